@@ -150,8 +150,7 @@ describe.skipIf(whyNoNetns() !== undefined)('a running controller', () => {
 
   it('exits with 0 after a second SIGTERM during the post-shutdown grace period', async () => {
     process.kill(world.daemon.pid, 'SIGTERM')
-    await until(async () => (await world.health('/healthz')) === '')
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await logged('shutdown is complete')
     if (world.daemon.isRunning()) process.kill(world.daemon.pid, 'SIGTERM')
     expect(await world.daemon.ended).toMatchObject({ exitCode: 0 })
   })

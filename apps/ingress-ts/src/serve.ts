@@ -169,7 +169,9 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   process.on('SIGTERM', () => {})
   await followCluster(base, { state, controller, options })
   await shutdown.done
-  await systemClock.sleep(flags['post-shutdown-grace-period'] * 1000)
+  const seconds = flags['post-shutdown-grace-period']
+  log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
+  await systemClock.sleep(seconds * 1000)
   return 0
 }
 
