@@ -45,6 +45,7 @@ spec:
             httpGet: { path: /healthz, port: 10256 }
           securityContext:
             privileged: true
+            readOnlyRootFilesystem: true
           resources:
             requests: { cpu: 50m, memory: 96Mi }
           volumeMounts:

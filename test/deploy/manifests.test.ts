@@ -52,6 +52,18 @@ describe.each(['coredns-ts', 'kube-proxy-ts', 'ingress-ts'])('deploy/%s', (daemo
     for (const file of resources) expect(parseManifests(read(file), file).problems, file).toEqual([])
   })
 
+  it('the root file system is read-only', () => {
+    const { spec } = parse(read(daemon === 'kube-proxy-ts' ? 'daemonset.yaml' : 'deployment.yaml'))
+    expect(spec.template.spec.containers).toMatchObject([{ securityContext: { readOnlyRootFilesystem: true } }])
+  })
+
+  it('troubleshooting has an entry for each alert, and for no other', () => {
+    const page = readFileSync(join(root, 'docs/troubleshooting.md'), 'utf8')
+    const section = page.split(/^## /m).find((text) => text.startsWith(`${daemon} alerts`)) ?? ''
+    const alerts = read('chart/files/alerts.yaml').match(/(?<=- alert: ).*/g) ?? []
+    expect(section.match(/(?<=^### ).*/gm)?.sort()).toEqual(alerts.sort())
+  })
+
   it('the image holds the bundle, and starts it under the name of the original', () => {
     const { steps, facts } = parseDockerfile(read('Dockerfile'))
     expect(steps).toContainEqual({ kind: 'copy', from: 'build', source: '/out/', target: `/opt/${daemon}/` })
