@@ -22,6 +22,14 @@ describe('an object that no API server would take is left out', () => {
       ],
     ],
     [
+      'values of a Secret, which are not quoted',
+      'apiVersion: v1\nkind: Secret\nmetadata: {name: tea}\ndata: password=hunter2\nstringData: {pin: 987654}',
+      [
+        'tea.yaml:4:1: error: Secret tea data: expected an object, found a string',
+        'tea.yaml:5:14: error: Secret tea stringData["pin"]: expected a string, found a number',
+      ],
+    ],
+    [
       'every wrong field at once',
       'apiVersion: v1\nkind: Service\nmetadata: []\nspec: {ports: [null, {port: a}]}',
       [

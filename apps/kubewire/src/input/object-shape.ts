@@ -50,9 +50,11 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
     return { object: whole, problems: unknown.map((field) => unknownProblem(field, ref, positionOf)) }
   }
   return {
-    problems: misfits.map(({ path, expected, found }) =>
-      problem(path, `expected ${expected}, found ${wordsFor(found)}`),
-    ),
+    problems: misfits.map(({ path, expected, found }) => {
+      // Problems end up in CI logs.
+      const isSecret = object.kind === 'Secret' && /^(?:data|stringData)\b/.test(path) && typeof found !== 'object'
+      return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : wordsFor(found)}`)
+    }),
   }
 }
 

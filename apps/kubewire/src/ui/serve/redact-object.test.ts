@@ -36,13 +36,22 @@ describe('an object on its way to the page', () => {
     expect(dataOf(shown)['ca.crt']).toBe(base64('public'))
   })
 
-  test('has no copy of them in what kubectl applied last', () => {
-    const metadata = {
-      name: 'a',
-      annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"a":"geheim"}}', other: 'kept' },
-    }
-    const shown = redactObject({ apiVersion: 'v1', kind: 'Secret', metadata })
-    expect(shown.metadata?.annotations).toEqual({ other: 'kept' })
+  test.each(['kubectl.kubernetes.io/last-applied-configuration', 'kapp.k14s.io/original'])(
+    'has no copy of them in %s',
+    (key) => {
+      const metadata = {
+        name: 'a',
+        annotations: { [key]: '{"data":{"a":"geheim"}}', other: 'kept' },
+      }
+      const shown = redactObject({ apiVersion: 'v1', kind: 'Secret', metadata })
+      expect(shown.metadata?.annotations).toEqual({ other: 'kept' })
+    },
+  )
+
+  test('has no private key in a combined PEM file', async () => {
+    const { cert, key } = await makeCertificate(['shop.example.org'])
+    const shown = redactObject(secret({ 'tls.crt': base64(key + cert), 'ca.crt': base64(cert + key.slice(0, -40)) }))
+    expect(dataOf(shown)).toEqual({ 'tls.crt': base64(cert), 'ca.crt': base64(cert) })
   })
 
   test('is the same value when it hides nothing', () => {

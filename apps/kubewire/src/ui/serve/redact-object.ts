@@ -13,7 +13,7 @@ const hidden = Buffer.from('hidden\n').toString('base64')
 
 /** The object without secrets; the same value where it holds none. */
 export function redactObject(object: KubeObject): KubeObject {
-  const shown = withoutLastApplied(object)
+  const shown = withoutCopies(object)
   if (shown.kind !== 'Secret' || (shown.apiVersion ?? 'v1') !== 'v1') return shown
   const { stringData, ...secret } = shown as Secret & { readonly stringData?: Readonly<Record<string, string>> }
   const texts = Object.entries(stringData ?? {}).map(
@@ -24,9 +24,16 @@ export function redactObject(object: KubeObject): KubeObject {
 }
 
 function redactEntry([key, base64]: readonly [string, string]): readonly [string, string] {
-  if (publicKeys.has(key)) return [key, base64]
+  if (publicKeys.has(key)) return [key, withoutPrivateKeys(base64)]
   if (key === 'tls.key') return [key, publicHalf(base64)]
   return [key, hidden]
+}
+
+/** A certificate file may be a combined PEM that includes its key. */
+function withoutPrivateKeys(base64: string): string {
+  const pem = Buffer.from(base64, 'base64').toString('latin1')
+  const kept = pem.replaceAll(/-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----\s*|$)/gs, '')
+  return kept === pem ? base64 : Buffer.from(kept, 'latin1').toString('base64')
 }
 
 /** A key file with nothing but the public half, in the shape of RSA (PKCS#1) or EC (SEC1) keys; `hidden` for others. */
@@ -87,9 +94,12 @@ function tlv(tag: number, body: Buffer): Buffer {
   return Buffer.concat([Buffer.of(tag, ...head), body])
 }
 
-function withoutLastApplied(object: KubeObject): KubeObject {
-  const { annotations } = object.metadata ?? {}
-  if (annotations?.[lastApplied] === undefined) return object
-  const kept = Object.fromEntries(Object.entries(annotations).filter(([key]) => key !== lastApplied))
-  return { ...object, metadata: { ...object.metadata, annotations: kept } }
+/** kubectl, kapp and other deployment tools copy the whole object into an annotation, as JSON. */
+function withoutCopies(object: KubeObject): KubeObject {
+  const all = Object.entries(object.metadata?.annotations ?? {})
+  const kept = all.filter(
+    ([key, value]) => key !== lastApplied && !(object.kind === 'Secret' && /"(?:data|stringData)"/.test(value)),
+  )
+  if (kept.length === all.length) return object
+  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } }
 }
