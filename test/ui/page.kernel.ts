@@ -90,7 +90,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
     await page.keyboard.press('Enter')
     await page.getByRole('heading', { name: 'Reaches one of 3 endpoints' }).waitFor()
     expect(await litTitles()).toEqual(
-      expect.arrayContaining(['PREROUTING', 'KUBE-SERVICES', 'KUBE-POSTROUTING', '10.244.1.11:8080']),
+      expect.arrayContaining(['PREROUTING', 'KUBE-SERVICES', 'KUBE-POSTROUTING', '10.244.1.11']),
     )
     expect(await page.locator('.inspector .line.is-lit').count()).toBe(4)
   })

@@ -88,8 +88,8 @@ describe('a question to the engine', () => {
         'POSTROUTING',
         'KUBE-POSTROUTING',
         'KUBE-SEP-',
-        '10.244.1.11:8080',
-        '10.244.2.11:8080',
+        '10.244.1.11',
+        '10.244.2.11',
       ],
     ],
     [
@@ -111,21 +111,14 @@ describe('a question to the engine', () => {
       { ...url, url: 'http://shop.example.org/tea/green?x=1' },
       'Goes to Service shop/tea as GET /tea/green?x=1',
       'good',
-      [
-        'shop.example.org/tea/green?x=1',
-        'shop.example.org',
-        '/tea/',
-        'shop-tea-80',
-        '10.244.1.11:8080',
-        '10.244.2.11:8080',
-      ],
+      ['shop.example.org/tea/green?x=1', 'shop.example.org', '/tea/', 'shop-tea-80', '10.244.1.11', '10.244.2.11'],
     ],
     [
       'a request that no Ingress takes',
       { ...url, url: 'http://nowhere.example.org/' },
       'No Ingress matches this request: the default backend returns 404',
       'bad',
-      ['nowhere.example.org/', '_', '/', 'upstream-default-backend', '127.0.0.1:8181'],
+      ['nowhere.example.org/', '_', '/', 'upstream-default-backend', '127.0.0.1'],
     ],
   ])('%s', async (_, question, headline, tone, lit) => {
     const answer = await engine.ask(question)

@@ -30,7 +30,7 @@ byId('main').append(form.element, views.map.element, views.path.element, views.f
 document.body.append(
   dialog.element,
   createShortcuts([
-    { key: '/', meaning: 'ask', run: () => form.focus() },
+    { key: '/', meaning: 'focus the form', run: () => form.focus() },
     { key: 'n', meaning: 'trace a DNS query', run: () => choose('name') },
     { key: 'c', meaning: 'trace a connection', run: () => choose('connection') },
     { key: 'u', meaning: 'trace an HTTP request', run: () => choose('url') },

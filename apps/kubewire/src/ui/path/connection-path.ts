@@ -127,13 +127,13 @@ function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {
     const note = rejectsWith === undefined ? {} : { note: `with ${rejectsWith}` }
     return { ...plainCard, id, kind: 'outcome', label: 'verdict', title, ...note, tone: 'bad' }
   }
-  const { title, label } = index.endpoint(packet.destination.text, packet.destinationPort)
+  const { title, label, name } = index.endpoint(packet.destination.text, packet.destinationPort)
   return {
     ...plainCard,
     id,
     kind: packet.isDnat ? 'endpoint' : 'outcome',
     label: packet.isDnat ? label : 'untranslated',
-    title,
+    title: packet.isDnat ? title : name,
     note: packet.isSnat ? 'source: this node' : 'source: unchanged',
     tone: packet.isDnat ? 'good' : 'plain',
     objects: index.ofAddress(packet.destination.text),

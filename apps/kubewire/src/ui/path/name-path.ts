@@ -72,7 +72,7 @@ function pluginCard(
         ? 'answers'
         : step.what === 'passes the query on'
           ? 'passes the query on'
-          : 'tries the next name'
+          : 'calls the next plugin'
   return {
     ...plainCard,
     ...place,

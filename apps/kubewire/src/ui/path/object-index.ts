@@ -58,8 +58,8 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
     endpoint: (address, port) => {
       const pod = assumed.get(address)
       const name = port === undefined ? address : joinHostPort(address, port)
-      // The port is in the label too, where a long title cannot cut it off.
-      if (pod === undefined) return { title: name, label: `endpoint :${port}`, name }
+      // The port is in the label, where a long title cannot cut it off.
+      if (pod === undefined) return { title: address, label: `endpoint :${port}`, name }
       const [kind, , workload = ''] = pod.origin.split(/[ /]/)
       return { title: workload, label: `${kind} :${port}`, name: `${pod.origin} on port ${port}` }
     },

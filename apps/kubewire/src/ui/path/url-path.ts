@@ -250,7 +250,9 @@ function drawAnswer(drawing: Drawing, trace: Trace, from: string): void {
 }
 
 function summary(trace: Trace, model: Model): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
-  const { outcome, unknownVariables } = trace
+  const { outcome } = trace
+  // Every request gets a random ID, so that is not worth a remark.
+  const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
   const remarks = [
     ...(unknownVariables.length === 0
       ? []
