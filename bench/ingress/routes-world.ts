@@ -192,7 +192,7 @@ async function waitForAnswer(netns: Netns, host: string): Promise<{ readonly ans
 
 // The line is written when there is time for it; what it says of the time is right.
 function listedAtMs(output: string, startMs: number): number {
-  const [, hours, minutes, seconds] = /(\d\d):(\d\d):([\d.]+) .*first state of the cluster is known/.exec(output) ?? []
+  const [, hours, minutes, seconds] = /(\d\d):(\d\d):([\d.]+) .*informer caches are synced/.exec(output) ?? []
   return new Date(startMs).setHours(Number(hours), Number(minutes), 0, Number(seconds) * 1000)
 }
 

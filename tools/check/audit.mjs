@@ -18,7 +18,7 @@ if (report === undefined) {
 } else {
   const advisories = Object.values(report.advisories ?? {})
   for (const { module_name: name, severity, title, patched_versions: patched } of advisories)
-    console.log(`${name}: ${severity}: ${title} (mended in ${patched})`)
+    console.log(`${name}: ${severity}: ${title} (fixed in ${patched})`)
   console.log(`${advisories.length} advisories for what is shipped`)
   process.exitCode = advisories.some(({ severity }) => severity === 'high' || severity === 'critical') ? 1 : 0
 }

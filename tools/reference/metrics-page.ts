@@ -5,7 +5,7 @@ import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
-import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
+import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { page, table } from './registry-pages.ts'
 
 type Row = readonly string[]
@@ -16,13 +16,13 @@ export function printMetricsPage(): string {
     'Metrics',
     'The Prometheus metrics of each daemon. Some appear only when their plugin, mode or flag is in use.',
     [
-      ...section(
-        'coredns-ts',
-        metricDefinitions.map(({ name, kind, labels, help }) => [name, kind, labels.join(', '), help]),
-      ),
+      ...section('coredns-ts', [
+        ...rowsOf(createMetrics()),
+        ...metricDefinitions.map(({ name, kind, labels, help }) => [name, kind, labels.join(', '), help]),
+      ]),
       ...section(
         'kube-proxy-ts',
-        ['iptables', 'nftables'].flatMap((mode) => rowsOf(createProxyMetrics([], mode).registry)),
+        ['iptables', 'nftables'].flatMap((mode) => rowsOf(proxyMetrics(mode))),
       ),
       ...section('ingress-ts', rowsOf(ingressMetrics())),
     ],
@@ -39,6 +39,12 @@ function rowsOf({ registry }: Metrics): readonly Row[] {
     const labels = 'labelNames' in metric && Array.isArray(metric.labelNames) ? metric.labelNames : []
     return [metric.name, String(metric.type), labels.join(', '), metric.help]
   })
+}
+
+function proxyMetrics(mode: string): Metrics {
+  const metrics = createProxyMetrics([], mode)
+  collectCounters(metrics, { ensure: async () => true, packets: async () => undefined })
+  return metrics.registry
 }
 
 function ingressMetrics(): Metrics {

@@ -53,8 +53,8 @@ export async function printAnnotationsPage(root: string): Promise<string | undef
   return page(
     'Ingress annotations',
     'All begin with `nginx.ingress.kubernetes.io/` unless `--annotations-prefix` says otherwise. *If invalid* ' +
-      'says what happens\nto a value that does not parse: it is ignored, the Ingress is rejected, or its locations ' +
-      'return 503.',
+      'says what happens\nto a value that does not parse: *ignore* the value, *reject* the Ingress, or *deny* its ' +
+      'requests with 503.',
     groups.flatMap((group) => [
       `## ${group}`,
       '',
@@ -68,7 +68,7 @@ export async function printAnnotationsPage(root: string): Promise<string | undef
             one.fallback,
             one.summary,
             one.risk,
-            one.invalid,
+            one.invalid === 'refuse' ? 'reject' : one.invalid,
           ]),
       ),
     ]),

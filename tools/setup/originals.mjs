@@ -16,11 +16,11 @@ process.exitCode = main()
 function main() {
   const reason = whyNoGo()
   if (reason !== undefined) {
-    console.log(`the originals are not built: ${reason}`)
+    console.log(`the upstream programs are not built: ${reason}`)
     console.log('nothing but `--target original` and `--api real` of pnpm conformance needs them')
     return 1
   }
-  console.log('building the originals into test/originals/bin')
+  console.log('building the upstream programs into test/originals/bin')
   const build = spawnSync('go', ['build', '-ldflags', linkerFlags, '-o', 'bin/', 'tool'], {
     cwd: dir,
     stdio: 'inherit',

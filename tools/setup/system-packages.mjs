@@ -63,7 +63,7 @@ export function installCommand(names) {
 export function installMissingPackages(say, wanted = systemPackages) {
   const missing = missingPackages(wanted)
   if (missing === undefined) {
-    say(`this is no Debian system; what is needed from the distribution: ${[...wanted.keys()].join(' ')}`)
+    say(`this is not a Debian system; install the equivalents of: ${[...wanted.keys()].join(' ')}`)
     return []
   }
   if (missing.length === 0) return []

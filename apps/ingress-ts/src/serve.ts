@@ -198,10 +198,10 @@ async function followCluster(
 ): Promise<void> {
   const { flags, log, shutdown } = base
   const { state, controller, options } = parts
-  log.info('waiting for the first state of the cluster')
+  log.info('waiting for informer caches to sync')
   // A signal closes the informers, which then can never be in sync.
   await Promise.race([state.synced().catch((error) => unlessEnding(error, shutdown)), shutdown.done])
-  if (!shutdown.signal.aborted) log.info('the first state of the cluster is known')
+  if (!shutdown.signal.aborted) log.info('informer caches are synced')
   const changes = state.changes$.subscribe((change) => controller.markDirty(change))
   shutdown.defer('changes', () => changes.unsubscribe())
   controller.markDirty()

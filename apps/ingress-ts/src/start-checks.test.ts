@@ -114,7 +114,7 @@ describe('Objects that flags name', () => {
     const clock = { nowMs: () => 0, sleep: async (ms: number) => void waits.push(Math.round(ms)) }
     const cluster = clusterOf({ '/version': new Error('connection refused') })
     const outcome = checkCluster(cluster, flagsOf(), silent, { clock: clock as never, random: () => 0.5 })
-    await expect(outcome).rejects.toThrow('the API server does not answer: connection refused')
+    await expect(outcome).rejects.toThrow('the API server is unreachable: connection refused')
     expect(waits.slice(0, 3)).toEqual([1000, 1500, 2250])
     expect(waits).toHaveLength(9)
   })
@@ -134,6 +134,6 @@ describe('The zone of the controller', () => {
     const warnings: string[] = []
     const log = { ...silent, warn: (message: string) => void warnings.push(message) }
     expect(await zoneOfPod(clusterOf({}), pod, log)).toBeUndefined()
-    expect(warnings).toEqual(['the zone of the node is not known, topology hints are not followed'])
+    expect(warnings).toEqual(['failed to read the zone of the Node, ignoring topology hints'])
   })
 })

@@ -79,8 +79,8 @@ export async function checkCluster(
     )
     if (signal?.aborted) return
     if (error === undefined) break
-    if (left === 0) throw new StartError(`the API server does not answer: ${error}`)
-    log.warn('the API server does not answer, trying again', { error, left })
+    if (left === 0) throw new StartError(`the API server is unreachable: ${error}`)
+    log.warn('the API server is unreachable, retrying', { error, left })
     await clock.sleep(delayMs * (1 + (random() - 0.5) / 5), signal)
     if (signal?.aborted) return
     delayMs *= 1.5
@@ -141,7 +141,7 @@ export async function zoneOfPod(
     const node = await cluster.request<Node>({ method: 'GET', path: resourcePath(Nodes, { name }) })
     return node.metadata?.labels?.[zoneLabel]
   } catch (error) {
-    log.warn('the zone of the node is not known, topology hints are not followed', { error: textOf(error) })
+    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: textOf(error) })
     return undefined
   }
 }

@@ -45,14 +45,14 @@ describe('an explanation', () => {
     const ends = (explainPacket(trace).steps ?? []).flatMap((step) => [step, ...(step.steps ?? [])])
     expect(ends.filter(({ where }) => where === 'result').map(({ what, why }) => [what, why])).toEqual([
       ['is dropped', undefined],
-      ['goes on untranslated with its own source', 'assuming from interface eth0'],
+      ['continues untranslated with its own source', 'assuming from interface eth0'],
     ])
   })
 
   it('says when nothing touches the packet', () => {
     const elsewhere = { ...packet, destination: parseIp('203.0.113.1') as Ip }
     expect(explainPacket(simulatePacket(ruleset, elsewhere, machine)).what).toBe(
-      'goes on untranslated with its own source',
+      'continues untranslated with its own source',
     )
   })
 })

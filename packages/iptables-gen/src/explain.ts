@@ -64,9 +64,9 @@ function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
   if (packet.isRedirected)
     return `is redirected to ${packet.destinationPort === undefined ? '' : `port ${packet.destinationPort} of `}this node ${source}`
   if (!packet.isDnat && path === 'input') return `is delivered to this node ${source}`
-  if (!packet.isDnat && packet.snatSource !== undefined) return `goes on with source ${packet.snatSource}`
-  if (!packet.isDnat && packet.isSnat) return 'goes on, masqueraded to an address of this node'
-  return packet.isDnat ? `reaches ${endpointOf(packet)} ${source}` : `goes on untranslated ${source}`
+  if (!packet.isDnat && packet.snatSource !== undefined) return `continues with source ${packet.snatSource}`
+  if (!packet.isDnat && packet.isSnat) return 'continues, masqueraded to an address of this node'
+  return packet.isDnat ? `reaches ${endpointOf(packet)} ${source}` : `continues untranslated ${source}`
 }
 
 function endpointOf(packet: PacketState): string {

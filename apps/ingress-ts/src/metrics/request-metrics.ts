@@ -143,7 +143,7 @@ function takeLine(line: string, metrics: RequestMetrics, log: Log): void {
   try {
     metrics.take(JSON.parse(line))
   } catch {
-    log.warn('a batch of request metrics is no JSON', { bytes: line.length })
+    log.warn('a batch of request metrics is not valid JSON, skipping it', { bytes: line.length })
   }
 }
 

@@ -125,7 +125,7 @@ async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalanc
 // Pods with the labels of our own.
 async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly Pod[]> {
   const own = await read<Pod>(cluster, resourcePath(Pods, pod))
-  if (own === undefined) throw new Error(`the own Pod ${pod.namespace}/${pod.name} does not exist`)
+  if (own === undefined) throw new Error(`the controller's Pod ${pod.namespace}/${pod.name} does not exist`)
   const labels = Object.entries(own.metadata?.labels ?? {}).filter(([key]) => !hashLabels.has(key))
   if (labels.length === 0) return [own]
   const labelSelector = labels.map(([key, value]) => `${key}=${value}`).join(',')

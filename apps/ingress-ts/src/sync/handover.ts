@@ -93,8 +93,8 @@ async function waitForGeneration({ nginx, push }: SyncParts, wanted: number): Pr
   for (;;) {
     const found = await push.generation().catch(() => 0)
     if (found >= wanted) return
-    if (nginx.pid === undefined) throw new Error('nginx ended before it took the new configuration')
-    if (systemClock.nowMs() > untilMs) throw new Error('nginx did not take the new configuration within a minute')
+    if (nginx.pid === undefined) throw new Error('nginx exited before it loaded the new configuration')
+    if (systemClock.nowMs() > untilMs) throw new Error('nginx did not load the new configuration within a minute')
     await systemClock.sleep(generationPollMs)
   }
 }

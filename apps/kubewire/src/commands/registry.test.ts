@@ -90,7 +90,7 @@ describe('a command prints', () => {
     ['proxy render -f FILE -o save --family ipv4', 0, /^:PREROUTING ACCEPT \[0:0\]$/m],
     ['proxy render -f FILE -o nft --family ipv4', 0, /^add table ip kube-proxy\n[\s\S]*10\.96\.4\.4/],
     ['proxy explain --from 10.244.1.9 --to service/shop/tea -f FILE', 0, /reaches 10\.244\.1\.11:8080/],
-    ['proxy explain --from 10.244.1.9 --to 10.96.4.4:81 -f FILE -o json', 0, /"what": "goes on untranslated/],
+    ['proxy explain --from 10.244.1.9 --to 10.96.4.4:81 -f FILE -o json', 0, /"what": "continues untranslated/],
     [
       'ingress render -f FILE',
       0,

@@ -28,7 +28,7 @@ const flags = {
 
 /** The command. */
 export const command: Command = defineCommand({
-  usage: '-f FOLDER [--once]',
+  usage: '-f DIRECTORY [--once]',
   flags,
   run: async ({ values, output }) => {
     const [folder] = values.filename

@@ -15,7 +15,7 @@ export const proxyFlags = {
   node: {
     kind: 'string',
     default: '',
-    help: 'node to generate rules for; default: the first Node, if any',
+    help: 'node to generate rules for; default: the node of --from or --to in explain, else the first Node',
   },
   'cluster-cidr': {
     kind: 'list',

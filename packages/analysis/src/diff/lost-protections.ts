@@ -49,13 +49,13 @@ export function lostProtections(old: Protections, now: Protections): readonly Lo
       old.basicAuth !== now.basicAuth && {
         name: 'basic authentication',
         before: 'answers 401 without a password',
-        after: now.basicAuth ? 'uses other passwords, or a Secret that is not in the files' : 'asks for no password',
+        after: now.basicAuth ? 'uses other passwords, or a Secret that is not in the files' : 'requires no password',
       },
     old.authUrl !== undefined &&
       old.authUrl !== now.authUrl && {
         name: 'external authentication',
         before: `${old.authUrl} decides`,
-        after: now.authUrl ? `${now.authUrl} decides` : 'asks no authentication service',
+        after: now.authUrl ? `${now.authUrl} decides` : 'sends no auth subrequest',
       },
     !!forged && {
       name: 'auth-response-headers',

@@ -32,7 +32,7 @@ export function explainGateway(
     scheme === 'https' && { where: 'certificate', what: "the listener's", origin: secrets },
     port.clientValidation?.isOptional === false && {
       where: 'access',
-      what: 'unknown: the client certificate decides; the simulation goes on',
+      what: 'unknown: the client certificate decides; the simulation continues',
     },
     isUncertain && { where: 'unknown', what: 'a regex of this host cannot be simulated, and is taken not to match' },
   ]

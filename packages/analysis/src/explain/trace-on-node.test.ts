@@ -12,7 +12,7 @@ const verdict = (text, details = {}) =>
     rules: { text, fileName: 'rules' },
     ...details,
   }).explanation.what
-const passes = 'goes on untranslated with its own source'
+const passes = 'continues untranslated with its own source'
 const reaches = 'reaches 10.244.1.2:8080 with its own source'
 const dnat = (match) => table('nat', `PREROUTING ${match} -j DNAT --to-destination 10.244.1.2:8080`)
 const local = dnat('-m addrtype --dst-type LOCAL')
@@ -23,7 +23,7 @@ it.each([
     'SNAT',
     table('nat', 'POSTROUTING -j SNAT --to-source 192.0.2.1 --random-fully'),
     {},
-    'goes on with source 192.0.2.1',
+    'continues with source 192.0.2.1',
   ],
   [
     'REDIRECT',
@@ -125,7 +125,7 @@ it.each([
     {},
     `is dropped; or ${passes}, assuming for example from interface a`,
   ],
-  ['MASQUERADE', table('nat', 'POSTROUTING -j MASQUERADE'), {}, 'goes on, masqueraded to an address of this node'],
+  ['MASQUERADE', table('nat', 'POSTROUTING -j MASQUERADE'), {}, 'continues, masqueraded to an address of this node'],
   ['local delivery', allowing(), { to: '192.0.2.1:80' }, 'is delivered to this node with its own source'],
   [
     'iptables -S of the security table',

@@ -35,7 +35,7 @@ export const fields: readonly Field[] = [
     default: '0.0.0.0',
     zeroIsDefault: true,
     flag: 'bind-address',
-    help: "Overrides kube-proxy's idea of what its node's primary IP is; nothing binds to it. Ignored with --config.",
+    help: "Overrides kube-proxy's idea of what its node's primary IP is; nothing binds to it.",
   },
   {
     path: 'bindAddressHardFail',
@@ -81,7 +81,7 @@ export const fields: readonly Field[] = [
     kind: 'string',
     default: '',
     flag: 'cluster-cidr',
-    help: 'The CIDR range of the pods in the cluster, or a dual-stack pair. Ignored with --config.',
+    help: 'The CIDR range of the pods in the cluster, or a dual-stack pair.',
   },
   {
     path: 'configSyncPeriod',
@@ -145,14 +145,14 @@ export const fields: readonly Field[] = [
     kind: 'string',
     default: '',
     flag: 'pod-bridge-interface',
-    help: 'A bridge interface name; traffic from it is local (mode BridgeInterface). Ignored with --config.',
+    help: 'A bridge interface name; traffic from it is local (mode BridgeInterface).',
   },
   {
     path: 'detectLocal.interfaceNamePrefix',
     kind: 'string',
     default: '',
     flag: 'pod-interface-name-prefix',
-    help: 'An interface name prefix; traffic from it is local (mode InterfaceNamePrefix). Ignored with --config.',
+    help: 'An interface name prefix; traffic from it is local (mode InterfaceNamePrefix).',
   },
   {
     path: 'detectLocalMode',
@@ -161,7 +161,7 @@ export const fields: readonly Field[] = [
     zeroIsDefault: true,
     flag: 'detect-local-mode',
     flagDefault: '',
-    help: 'Mode to use to detect local traffic. Ignored with --config.',
+    help: 'Mode to use to detect local traffic.',
   },
   {
     path: 'enableProfiling',
@@ -311,7 +311,7 @@ export const fields: readonly Field[] = [
     default: 'iptables',
     flag: 'proxy-mode',
     flagDefault: '',
-    help: 'Which proxy mode to use: iptables or nftables. Ignored with --config.',
+    help: 'Which proxy mode to use: iptables or nftables.',
   },
   { path: 'nftables.masqueradeAll', kind: 'bool', default: false },
   { path: 'nftables.masqueradeBit', kind: 'int', default: 14 },
@@ -322,7 +322,7 @@ export const fields: readonly Field[] = [
     kind: 'strings',
     default: null,
     flag: 'nodeport-addresses',
-    help: 'CIDRs, or primary, localhost, all: the local addresses that serve NodePorts. Ignored with --config.',
+    help: 'CIDRs, or primary, localhost, all: the local addresses that serve NodePorts.',
   },
   {
     path: 'oomScoreAdj',

@@ -62,7 +62,11 @@ const ownFlags = {
     default: false,
     help: 'Remove what the iptables, nftables and IPVS modes have installed, then exit.',
   },
-  config: { kind: 'string', default: '', help: 'The path to the configuration file.' },
+  config: {
+    kind: 'string',
+    default: '',
+    help: 'Path of a KubeProxyConfiguration. With it, flags that set its fields are ignored, except --hostname-override, --logging-format and --v.',
+  },
   'healthz-port': { kind: 'int', default: 10_256, help: 'Deprecated: use --healthz-bind-address.', isHidden: true },
   'init-only': {
     kind: 'bool',

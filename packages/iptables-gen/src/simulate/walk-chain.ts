@@ -50,7 +50,7 @@ export function walkChain(
   limits: WalkLimits,
   depth = 0,
 ): readonly ChainResult[] {
-  if (depth > maxDepth) throw new Error(`chains are nested deeper than ${maxDepth}: the kernel would refuse them`)
+  if (depth > maxDepth) throw new Error(`chains are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
   let open: Branch[] = [start]
   for (const [i, rule] of chain.rules.entries()) {

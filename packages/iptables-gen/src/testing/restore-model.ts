@@ -67,5 +67,5 @@ function checkReferences(chains: ReadonlyMap<string, readonly string[]>): void {
 }
 
 function refuse(line: string, why: string): never {
-  throw new Error(`iptables-restore would refuse "${line}": ${why}`)
+  throw new Error(`iptables-restore would reject "${line}": ${why}`)
 }

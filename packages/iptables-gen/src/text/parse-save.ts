@@ -54,11 +54,11 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
       chains = tableNames.includes(name) ? (tables[name] ?? new Map<string, OpenChain>()) : undefined
       if (chains !== undefined) tables[name] = chains
       if (chains === undefined)
-        refuse('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is left out')
+        refuse('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
       return
     }
     if (chains !== undefined && !readLine(line, chains, declared))
-      refuse('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is left out')
+      refuse('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is skipped')
   })
   return withProblems({ family, tables: closeTables(tables) }, problems)
 }

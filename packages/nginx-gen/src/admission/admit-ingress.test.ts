@@ -141,7 +141,7 @@ describe('what the admission webhook warns about', () => {
   it('a path that an expression of another Ingress changes', () => {
     const other = ingress({ name: 'old', path: '/a', annotations: rewrite })
     expect(warnings(ingress({ path: '/b', pathType: 'Exact' }), [other])).toEqual([
-      'host a.example.org: its paths are regexes, so Exact /b matches whatever begins with it, in any case of letters',
+      'host a.example.org: its paths are regexes, so Exact /b matches every path that begins with it, ignoring case',
     ])
   })
 

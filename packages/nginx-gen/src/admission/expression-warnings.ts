@@ -31,7 +31,7 @@ function warningsOf({ host, locations }: Server, key: string): readonly string[]
 }
 
 function plainPathWarning(host: string, { route: { pathType, rulePath } }: Location): string {
-  return `host ${host}: its paths are regexes, so ${pathType} ${rulePath} matches whatever begins with it, in any case of letters`
+  return `host ${host}: its paths are regexes, so ${pathType} ${rulePath} matches every path that begins with it, ignoring case`
 }
 
 function isExpression({ features, route }: Location): boolean {

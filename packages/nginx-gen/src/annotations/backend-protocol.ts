@@ -47,7 +47,7 @@ const upstreamVhost = defineAnnotation({
   risk: 'Low',
   value: hostWithVariables,
   invalid: 'refuse',
-  fallback: 'the host that the client asked for',
+  fallback: 'the Host of the request',
   summary: 'sends this Host header to the backend; nginx variables expand',
   tier: 1,
 })

@@ -71,7 +71,7 @@ const serviceUpstream = defineAnnotation({
   risk: 'Low',
   value: flag,
   invalid: 'ignore',
-  fallback: 'absent the ConfigMap value (false), else false',
+  fallback: 'the ConfigMap value (false) if absent; false if invalid',
   summary: 'sends requests to the cluster IP instead of the endpoints',
   tier: 1,
 })

@@ -44,7 +44,7 @@ const authSecret = defineAnnotation({
   risk: 'Medium',
   value: objectName,
   invalid: 'deny',
-  fallback: 'the locations answer 503',
+  fallback: 'none; required with auth-type',
   summary: 'Secret with the htpasswd entries',
   tier: 1,
 })

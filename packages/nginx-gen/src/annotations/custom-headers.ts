@@ -12,7 +12,7 @@ const customHeadersAnnotation = defineAnnotation({
   risk: 'Medium',
   value: basic,
   invalid: 'deny',
-  fallback: 'the locations answer 503',
+  fallback: 'no headers',
   summary: 'ConfigMap of response headers; each must be in global-allowed-response-headers',
   tier: 2,
 })

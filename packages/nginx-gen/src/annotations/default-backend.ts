@@ -31,7 +31,7 @@ export interface ErrorHandling {
 
 /** nginx takes no page for 499, which no client would see. */
 const codeList: ValueParser<readonly number[]> = {
-  expected: 'status codes from 400 to 599 but 499 between commas',
+  expected: 'comma-separated status codes from 400 to 599, except 499',
   parse: (text) =>
     /^(?:(?!499)[45][0-9]{2}(?: *, *| +|(?=[45])|$))*$/.test(text)
       ? [...new Set([...text.matchAll(/[45][0-9]{2}/g)].map(Number))]

@@ -69,7 +69,7 @@ const limitAllowlist = defineAnnotation({
   protective: true,
   value: cidrList,
   invalid: 'refuse',
-  fallback: 'nobody',
+  fallback: 'none',
   summary: 'clients without limits',
   tier: 2,
 })
@@ -80,7 +80,7 @@ const limitRate = defineAnnotation({
   value: integer,
   invalid: 'ignore',
   fallback: 'the ConfigMap value (0)',
-  summary: 'bytes of a response per second, KiB; needs proxy-buffering',
+  summary: 'response rate limit in KiB per second; needs proxy-buffering',
   tier: 2,
 })
 

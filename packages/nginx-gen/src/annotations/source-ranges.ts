@@ -20,7 +20,7 @@ const allowlistSourceRange = defineAnnotation({
   risk: 'Medium',
   value: cidrList,
   invalid: 'deny',
-  fallback: 'the ConfigMap value (everybody)',
+  fallback: 'the ConfigMap value (all clients)',
   summary: 'client CIDRs that are allowed; others get 403',
   tier: 1,
 })
@@ -33,7 +33,7 @@ const denylistSourceRange = defineAnnotation({
   risk: 'Medium',
   value: cidrList,
   invalid: 'deny',
-  fallback: 'the ConfigMap value (nobody)',
+  fallback: 'the ConfigMap value (none)',
   summary: 'client CIDRs that get 403',
   tier: 2,
 })

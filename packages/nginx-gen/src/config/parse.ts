@@ -97,7 +97,7 @@ function report(reading: Reading, message: string, offset: number): void {
     object: { kind: 'File', name: reading.fileName },
     path: '',
     message,
-    fallback: 'the statement is left out',
+    fallback: 'the statement is skipped',
     position: { file: reading.fileName, ...positionOf(reading.text, offset) },
   })
 }

@@ -30,7 +30,7 @@ export function whyNoRouter(model: Model): string | undefined {
 
 /** Why a server must keep its block; `undefined` when it can be data. */
 export function whyStatic(server: Server, model: Model, rendered: readonly RenderedSettings[]): string | undefined {
-  if (server.clientAuth !== undefined) return 'client certificates are asked for per server'
+  if (server.clientAuth !== undefined) return 'client certificates are requested per server block'
   if (server.ciphers !== undefined || server.prefersServerCiphers !== undefined) return 'ciphers are set per server'
   if (server.snippet !== undefined) return 'it has a server-snippet'
   if (server.aliases.some(isPattern)) return 'an alias is a pattern'

@@ -181,7 +181,7 @@ export const proxySettings: SettingTable<ProxySettings> = {
   'limit-rate': plain(
     integer,
     0,
-    'bytes of a response per second, KiB; needs proxy-buffering; the annotation overrides it',
+    'response rate limit in KiB per second; needs proxy-buffering; the annotation overrides it',
   ),
   'limit-rate-after': plain(
     integer,

@@ -70,7 +70,7 @@ export const anyLines: ValueParser<string> = { expected: 'nginx configuration', 
 /** Words between spaces, for directives that take several. */
 export const words: ValueParser<string> = textOf(
   /^[A-Za-z0-9_./+*-]+(?: +[A-Za-z0-9_./+*-]+)*$/,
-  'words between spaces',
+  'a space-separated list',
 )
 
 /** An expression that nginx compiles; none is none. */

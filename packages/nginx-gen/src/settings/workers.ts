@@ -63,9 +63,9 @@ const sharedDict: ValueParser<SharedDict> = {
 /** The keys of this area. */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': plain(flag, true, 'offers HTTP/2 over TLS'),
-  'http2-max-field-size': plain(optionalSize, '', 'obsolete in nginx'),
-  'http2-max-header-size': plain(optionalSize, '', 'obsolete in nginx'),
-  'http2-max-requests': plain(integer, 0, 'obsolete in nginx'),
+  'http2-max-field-size': plain(optionalSize, '', 'accepted and ignored: obsolete in nginx'),
+  'http2-max-header-size': plain(optionalSize, '', 'accepted and ignored: obsolete in nginx'),
+  'http2-max-requests': plain(integer, 0, 'accepted and ignored: obsolete in nginx'),
   'http2-max-concurrent-streams': {
     ...numberAs('http2_max_concurrent_streams', 128, '', 'parallel requests of one HTTP/2 connection'),
     value: positive,
@@ -131,7 +131,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   },
   'bind-address': allowList(ipAddress, [], '127.0.0.1', 'addresses to listen on'),
   'disable-ipv6': plain(flag, false, 'makes no IPv6 listeners'),
-  'disable-ipv6-dns': plain(flag, false, 'asks for no IPv6 addresses'),
+  'disable-ipv6-dns': plain(flag, false, 'disables IPv6 lookups in the nginx resolver'),
   'map-hash-bucket-size': { ...numberAs('map_hash_bucket_size', 64, '', 'hash size of maps'), value: bucketSize },
   'server-name-hash-max-size': plain(positive, 1024, 'hash size of host names'),
   'server-name-hash-bucket-size': plain(

@@ -23,7 +23,7 @@ it.each<[string, string, readonly string[]]>([
   [
     'with satisfy any the others are asked',
     'satisfy any; deny all; auth_request /auth;',
-    ['refused: 192.0.2.99 is in all', 'unknown: the answer to /auth decides; the simulation goes on'],
+    ['refused: 192.0.2.99 is in all', 'unknown: the answer to /auth decides; the simulation continues'],
   ],
 ])('%s', (_, directives, expected) => {
   expect(steps(directives)).toEqual(expected)

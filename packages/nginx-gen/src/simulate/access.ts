@@ -72,5 +72,5 @@ function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: Requ
   const node = asking ?? inForce(levels, 'auth_request')[0]
   const uri = asking === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
-  return { node, verdict: 'unknown', status: 401, what: `the answer to ${uri} decides; the simulation goes on` }
+  return { node, verdict: 'unknown', status: 401, what: `the answer to ${uri} decides; the simulation continues` }
 }

@@ -22,7 +22,7 @@ export function matchLocation(level: readonly SourceNode[], uri: string): Locati
   const slash = locations.find((location) => isSlashOf(location, uri))
   const prefix = longestPrefix(locations, uri)
   if (slash !== undefined && (prefix === undefined || prefix.text.length < uri.length)) {
-    return { ...chosen([slash.node], `the URI lacks the closing slash of ${slash.text}`), redirectsToSlash: true }
+    return { ...chosen([slash.node], `the URI lacks the trailing slash of ${slash.text}`), redirectsToSlash: true }
   }
   const nested = prefix === undefined ? undefined : matchLocation(prefix.node.children, uri)
   const ofPrefix = prefix && joined(prefix, nested)
@@ -73,7 +73,7 @@ function firstExpression(locations: readonly ReadLocation[], uri: string): Locat
     if (!match) continue
     const nested = matchLocation(node.children, uri)
     const path = [node, ...(nested?.path ?? [])]
-    const why = `${modifier} ${text} is the first expression that matches`
+    const why = `${modifier} ${text} is the first regex that matches`
     return { ...chosen(path, why), captures: new Map([...capturesOf(match), ...(nested?.captures ?? [])]) }
   }
   return undefined

@@ -46,7 +46,7 @@ export function attachCanaries(
   function attach(one: ReadIngress, name: string, locations: readonly LocationDraft[] | undefined, path: string): void {
     const alternative = backends.get(name)
     if (alternative === undefined) {
-      problems.push(unattached(one, path, 'expected each path of the canary to have an ordinary one, another has none'))
+      problems.push(unattached(one, path, 'another path of this canary has no main Ingress'))
       return
     }
     const mains = new Set(locations?.map((location) => backends.get(location.backend)))

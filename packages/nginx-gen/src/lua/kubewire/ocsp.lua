@@ -17,7 +17,7 @@ local _M = {}
 local function post(url, body)
   local host, port, path = url:match("^http://([^/:]+):?(%d*)(.*)$")
   if not host then
-    return nil, "the responder " .. url .. " is no http URL"
+    return nil, "the responder " .. url .. " is not an http URL"
   end
   local socket = ngx.socket.tcp()
   socket:settimeouts(2000, 2000, 5000)
