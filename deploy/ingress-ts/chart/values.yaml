@@ -76,7 +76,7 @@ controller:
   proxySetHeaders: {}
   # -- Headers added to responses.
   addHeaders: {}
-  # -- Allow snippet annotations. Anyone who can write an Ingress can then read the controller's Secrets.
+  # -- Allow snippet annotations; they also need `annotations-risk-level: Critical` in `config`. Anyone who can write an Ingress can then read the controller's Secrets.
   allowSnippetAnnotations: false
   # -- Validate annotation values.
   enableAnnotationValidations: true

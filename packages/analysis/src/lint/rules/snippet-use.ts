@@ -11,7 +11,8 @@ export const snippetUse: LintRule = {
   summary: 'an Ingress uses a snippet annotation',
   docs:
     'A snippet is raw nginx configuration that runs with the privileges of the controller, which can read every ' +
-    'Secret. It is rejected unless the ConfigMap has `allow-snippet-annotations: "true"`. Most snippets can be ' +
+    'Secret. It is rejected unless the ConfigMap has `allow-snippet-annotations: "true"` and ' +
+    '`annotations-risk-level: Critical`. Most snippets can be ' +
     'replaced with a dedicated annotation.',
   example: `apiVersion: networking.k8s.io/v1
 kind: Ingress
