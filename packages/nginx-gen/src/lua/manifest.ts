@@ -20,6 +20,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/hash_ring.lua',
   'kubewire/hash_subset.lua',
   'kubewire/hostnames.lua',
+  'kubewire/match.lua',
   'kubewire/metrics.lua',
   'kubewire/ocsp.lua',
   'kubewire/redirect.lua',

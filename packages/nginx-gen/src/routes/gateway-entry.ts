@@ -1,7 +1,9 @@
 // Gateway API in the routing table, as lua/kubewire/gateway_match.lua and gateway-match.ts read it. Keys start with a
 // capital letter: hosts and SNI are lower-cased, so no client can name one.
 
+import { groupBy } from '@kubewire/kube-model'
 import type { HeaderChange, RequestRedirect } from '@kubewire/kube-model/gateway'
+import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from './path-index.ts'
 import type { RouteEntry } from './route.ts'
 
 /** The key of a listener's entry. */
@@ -14,14 +16,13 @@ export function rulesKey(socket: string, listenerHostname: string, routeHostname
   return `R${socket} ${listenerHostname} ${routeHostname}`
 }
 
-/** The rules for one route hostname. Matches are in order of precedence. */
-export interface RulesEntry {
+/** The rules for one route hostname. */
+export interface RulesEntry extends PathIndex<MatchEntry> {
   readonly name: string
-  readonly matches: readonly MatchEntry[]
 }
 
 /** One match and where it leads. Exactly one of `exact`, `prefix` and `pattern` is set. */
-export interface MatchEntry {
+export interface MatchEntry extends IndexedRoute {
   readonly exact?: string
   readonly prefix?: string
   readonly pattern?: string
@@ -76,4 +77,23 @@ export interface CorsEntry {
   readonly headers: string
   readonly expose: string
   readonly maxAge: number
+}
+
+/** Indexes matches that are in order of precedence. Those with the same path form a chain. */
+export function rulesEntry(name: string, matches: readonly MatchEntry[]): RulesEntry {
+  const routes: MatchEntry[] = []
+  const paths: IndexedPath[] = []
+  // Equal regexes stay apart, because another one may rank between them.
+  const chains = groupBy(matches, (match) =>
+    match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
+  )
+  for (const chain of chains.values()) {
+    const route = routes.length
+    const { exact, prefix, pattern } = chain[0] as MatchEntry
+    if (pattern !== undefined) paths.push({ start: '', pattern, route })
+    else paths.push({ match: exact === undefined ? 'prefix' : 'exact', path: exact ?? `${prefix}/`, route })
+    for (const [at, match] of chain.entries())
+      routes.push(at + 1 < chain.length ? { ...match, next: route + at + 1 } : match)
+  }
+  return { name, ...indexPaths(paths), routes, isBySegment: true, isCaseSensitive: true }
 }

@@ -5,7 +5,8 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import { compilePattern, mayHitMatchLimit } from '../values/pattern.ts'
 import { listenerKey, type MatchEntry, type RulesEntry, rulesKey, type ValueEntry } from './gateway-entry.ts'
 import type { RoutedRequest } from './match.ts'
-import type { RouteTable } from './table.ts'
+import { candidateRoutes } from './path-index.ts'
+import { emptyParts, type RouteTable } from './table.ts'
 
 /** What the router reads of a request. */
 export interface GatewayRequest extends Pick<RoutedRequest, 'host' | 'uri' | 'args'> {
@@ -37,32 +38,30 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
   const entries = names.flatMap((name) => {
     const key = rulesKey(socket, listener, name)
     const text = table[key]
-    if (text !== undefined && !parsed.has(key)) parsed.set(key, JSON.parse(text) as RulesEntry)
+    if (text !== undefined && !parsed.has(key)) parsed.set(key, { ...emptyParts, ...(JSON.parse(text) as RulesEntry) })
     return parsed.get(key) ?? []
   })
-  let isUncertain = false
-  const test = (pattern: string, text: string): boolean => {
-    const compiled = compilePattern(pattern, false)
-    isUncertain ||= compiled === undefined || mayHitMatchLimit(pattern, text) || text.includes('\n')
-    return compiled?.test(text) ?? false
-  }
-  const holds = ({ value, pattern }: ValueEntry, found: string | undefined): boolean =>
-    found !== undefined && (pattern === undefined ? found === value : test(pattern, found))
   const { uri } = request
+  let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
+  const holds = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {
+    if (found === undefined) return false
+    if (pattern === undefined) return found === value
+    isUncertain ||= cannotEvaluate(pattern, found)
+    return compilePattern(pattern, false)?.test(found) ?? false
+  }
   const parameters = new URLSearchParams(request.args)
   const matches = entries
-    .flatMap((entry) => entry.matches)
+    .flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
     .filter(
-      ({ exact, prefix, pattern, suffix = '', method = request.method, headers = [], query = [] }) =>
-        (pattern !== undefined
-          ? test(pattern, uri)
-          : prefix !== undefined
-            ? `${uri}/`.startsWith(`${prefix}/`)
-            : uri === exact) &&
+      ({ suffix = '', method = request.method, headers = [], query = [] }) =>
         uri.endsWith(suffix) &&
         method === request.method &&
         headers.every((one) => holds(one, request.headers.get(one.name))) &&
         query.every((one) => holds(one, parameters.get(one.name) ?? undefined)),
     )
   return { listener, hostnames: entries.map(({ name }) => name), matches, isUncertain }
+}
+
+function cannotEvaluate(pattern: string, text: string): boolean {
+  return compilePattern(pattern, false) === undefined || mayHitMatchLimit(pattern, text) || text.includes('\n')
 }

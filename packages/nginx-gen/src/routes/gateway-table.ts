@@ -31,13 +31,14 @@ import { commonTransports, createTargetSplitter, mirrorSlots, type SplitTarget }
 import {
   listenerKey,
   type MatchEntry,
-  type RulesEntry,
+  rulesEntry,
   rulesKey,
   type TargetEntry,
   type ValueEntry,
 } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 import type { SplitOnce } from './split.ts'
+import { withoutEmptyPaths } from './table.ts'
 
 /** The Gateway API part of a table. */
 export interface GatewayTable {
@@ -127,7 +128,7 @@ function renderRules(
         }),
       }),
     )
-  return { classes, text: JSON.stringify({ name, matches } satisfies RulesEntry) }
+  return { classes, text: JSON.stringify(withoutEmptyPaths(rulesEntry(name, matches))) }
 }
 
 function conditionsOf({

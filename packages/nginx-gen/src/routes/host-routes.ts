@@ -4,7 +4,8 @@ import { byteLength } from '../config/byte-length.ts'
 import type { HostRedirect } from '../model/annotation.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import type { RenderedSettings, RenderModel } from '../render/render-model.ts'
-import type { HostMoved, HostRoutes, PathPattern, RouteEntry } from './route.ts'
+import { type IndexedPath, indexPaths } from './path-index.ts'
+import type { HostMoved, HostRoutes, RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 import { parseTemplate } from './template.ts'
@@ -31,16 +32,11 @@ export function hostRoutes(
     return splitLocation(location, settings[at] as RenderedSettings, server, render, splitOnce)
   })
   const { routes, numbers } = withoutTwins(locations)
-  const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
-  const patterns: PathPattern[] = []
-  let longest = 0
-  for (const [at, location] of server.locations.entries()) {
+  const paths = server.locations.map((location, at): IndexedPath => {
     const { match, path } = location.route
-    const number = numbers[at] ?? 0
-    if (match === 'regex') patterns.push(patternOf(location, number))
-    else byMatch[match].set(path, number)
-    if (match === 'prefix') longest = Math.max(longest, byteLength(path))
-  }
+    const route = numbers[at] ?? 0
+    return match === 'regex' ? patternOf(location, route) : { match, path, route }
+  })
   return {
     locations,
     classes: [...new Set(locations.map(({ settingsClass }) => settingsClass))],
@@ -48,11 +44,7 @@ export function hostRoutes(
       kind: 'host',
       name: server.host,
       redirects: redirectsOf(locations),
-      exact: Object.fromEntries(byMatch.exact),
-      prefix: Object.fromEntries(byMatch.prefix),
-      longest,
-      odd: [],
-      patterns,
+      ...indexPaths(paths),
       routes,
     },
   }

@@ -3,6 +3,7 @@
 
 import { catchAllHost } from '../model/server.ts'
 import { compilePattern } from '../values/pattern.ts'
+import { type Candidate, candidateRoutes } from './path-index.ts'
 import type { HostEntry, HostRoutes, RouteEntry } from './route.ts'
 import { fillTemplate, type TemplatePart } from './template.ts'
 
@@ -38,7 +39,7 @@ export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMa
   if (entry.kind === 'moved') return redirectTo(entry.status, entry.target, request)
   const answer = entry.redirects.find(({ path }) => path === request.uri)
   if (answer !== undefined) return redirectTo(answer.status, answer.target, request)
-  const found = findPath(entry, request.uri)
+  const [found] = candidateRoutes(entry, request.uri)
   if (found === undefined) return { kind: 'none' }
   return { kind: 'class', class: found.route.class, set: variablesOf(entry, found, request) }
 }
@@ -54,41 +55,10 @@ function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: '
   return undefined
 }
 
-interface FoundPath {
-  readonly route: RouteEntry
-  /** The URI lacks the closing slash of the route's path. */
-  readonly lacksSlash: boolean
-}
-
-function findPath(entry: HostRoutes, uri: string): FoundPath | undefined {
-  const routeAt = (at: number | undefined): FoundPath | undefined => {
-    const route = at === undefined ? undefined : entry.routes[at]
-    return route && { route, lacksSlash: false }
-  }
-  const exact = routeAt(own(entry.exact, uri))
-  if (exact !== undefined) return exact
-  const odd = entry.odd.find(([path]) => uri.startsWith(path))
-  const slashed = `${uri}/`
-  const slash = routeAt(own(entry.prefix, slashed) ?? own(entry.exact, slashed))
-  if (slash?.route.slash !== undefined && odd?.[0] !== uri) return { ...slash, lacksSlash: true }
-  const pattern = entry.patterns.find((one) => compilePattern(one.pattern, true)?.test(uri))
-  if (pattern !== undefined) return routeAt(pattern.route)
-  const prefix = longestPrefix(entry, uri)
-  return routeAt(odd !== undefined && odd[0].length > (prefix?.length ?? 0) ? odd[1] : own(entry.prefix, prefix ?? ''))
-}
-
-function longestPrefix(entry: HostRoutes, uri: string): string | undefined {
-  for (let at = uri.length; at > 0; at--) {
-    const path = uri.slice(0, at)
-    if (path.endsWith('/') && own(entry.prefix, path) !== undefined) return path
-  }
-  return undefined
-}
-
 /** The variables that the router sets for a route. */
 export function variablesOf(
   entry: Pick<HostRoutes, 'name'>,
-  { route, lacksSlash }: FoundPath,
+  { route, lacksSlash }: Candidate<RouteEntry>,
   request: RoutedRequest,
 ): { readonly [name: string]: string } {
   const set: { [name: string]: string } = { route_host: entry.name }
@@ -105,8 +75,4 @@ export function variablesOf(
 
 function redirectTo(status: number, target: readonly TemplatePart[], { variable }: RoutedRequest): RouteMatch {
   return { kind: 'redirect', status, location: fillTemplate(target, variable, () => '') }
-}
-
-function own(entries: { readonly [path: string]: number }, path: string): number | undefined {
-  return Object.hasOwn(entries, path) ? entries[path] : undefined
 }

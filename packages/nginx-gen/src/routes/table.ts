@@ -2,6 +2,7 @@
 
 import type { Server } from '../model/server.ts'
 import type { RouteLookup } from './match.ts'
+import type { IndexedRoute, PathIndex } from './path-index.ts'
 import type { HostEntry, HostMoved, HostRoutes } from './route.ts'
 
 /** Host name → JSON of its `HostEntry`. */
@@ -40,7 +41,13 @@ export function lookupIn(table: RouteTable): RouteLookup {
 
 // Most hosts have a path or two and nothing else: what is empty is not written, and both readers put it back (the router
 // one table for all, lua/kubewire/routes.lua).
-const emptyParts = { redirects: [], exact: {}, prefix: {}, odd: [], patterns: [] } as const
+export const emptyParts: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
+  redirects: [],
+  exact: {},
+  prefix: {},
+  odd: [],
+  patterns: [],
+}
 
 // Entries of servers that did not change are the same objects.
 const texts = new WeakMap<HostRoutes, string>()
@@ -48,20 +55,24 @@ const texts = new WeakMap<HostRoutes, string>()
 function textOf(entry: HostRoutes): string {
   const known = texts.get(entry)
   if (known !== undefined) return known
-  const { kind, name, redirects, exact, prefix, longest, odd, patterns, routes } = entry
   const text = JSON.stringify({
-    kind,
-    name,
-    redirects: redirects.length > 0 ? redirects : undefined,
-    exact: hasKeys(exact) ? exact : undefined,
-    prefix: hasKeys(prefix) ? prefix : undefined,
-    longest,
-    odd: odd.length > 0 ? odd : undefined,
-    patterns: patterns.length > 0 ? patterns : undefined,
-    routes,
+    ...withoutEmptyPaths(entry),
+    redirects: entry.redirects.length > 0 ? entry.redirects : undefined,
   })
   texts.set(entry, text)
   return text
+}
+
+/** An entry as it is written. */
+export function withoutEmptyPaths(entry: PathIndex<IndexedRoute>): object {
+  const { exact, prefix, odd, patterns } = entry
+  return {
+    ...entry,
+    exact: hasKeys(exact) ? exact : undefined,
+    prefix: hasKeys(prefix) ? prefix : undefined,
+    odd: odd.length > 0 ? odd : undefined,
+    patterns: patterns.length > 0 ? patterns : undefined,
+  }
 }
 
 function hasKeys(entries: object): boolean {

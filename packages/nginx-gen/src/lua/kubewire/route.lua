@@ -7,71 +7,11 @@ local gateway_match = require("kubewire.gateway_match")
 local hostnames = require("kubewire.hostnames")
 local routes = require("kubewire.routes")
 local template = require("kubewire.template")
-local find_pattern = ngx.re.find
+local find_route = require("kubewire.match").find
 local match_pattern = ngx.re.match
-local byte, sub = string.byte, string.sub
+local byte = string.byte
 
 local _M = {}
-
--- The longest prefix; prefixes end in a slash, all but the odd ones.
-local function longest_prefix(entry, uri, odd)
-  local prefix = entry.prefix
-  local last = #uri < entry.longest and #uri or entry.longest
-  for i = last, 1, -1 do
-    if byte(uri, i) == 47 then
-      local at = prefix[sub(uri, 1, i)]
-      if at then
-        return odd and #odd[1] > i and odd[2] or at
-      end
-    end
-  end
-  return odd and odd[2]
-end
-
-local function first_pattern(entry, uri)
-  local patterns = entry.patterns
-  local low = uri:lower()
-  for i = 1, #patterns do
-    local one = patterns[i]
-    local start = one.start
-    if sub(low, 1, #start) == start then
-      local from, _, err = find_pattern(uri, one.pattern, "ijo")
-      if from then
-        return one.route
-      end
-      if err then
-        -- Fails the request with 500, as nginx does: a later route might lack this one's access rules.
-        error("failed to match a path regex of " .. entry.name .. ": " .. err, 0)
-      end
-    end
-  end
-end
-
--- The route of a path, and whether the path lacks only its closing slash.
-local function find_route(entry, uri)
-  local all = entry.routes
-  local at = entry.exact[uri]
-  if at then
-    return all[at + 1]
-  end
-  local odd
-  for i = 1, #entry.odd do
-    local one = entry.odd[i]
-    if sub(uri, 1, #one[1]) == one[1] then
-      odd = one
-      break
-    end
-  end
-  if byte(uri, -1) ~= 47 and not (odd and odd[1] == uri) then
-    local slashed = uri .. "/"
-    local route = all[(entry.prefix[slashed] or entry.exact[slashed] or -1) + 1]
-    if route and route.slash then
-      return route, true
-    end
-  end
-  at = #entry.patterns > 0 and first_pattern(entry, uri) or longest_prefix(entry, uri, odd)
-  return at and all[at + 1]
-end
 
 local function redirect(answer)
   return ngx.redirect(template.fill(answer.target), answer.status)
@@ -180,7 +120,8 @@ end
 
 -- Whether an Ingress without a host, or nginx's health check, has this path. The fourth item is $ingress_name.
 local function is_caught(uri, version)
-  local route = find_route(routes.get("_", version), uri)
+  local entry = routes.get("_", version)
+  local route = entry and find_route(entry, uri)
   return route and route.set[4] ~= ""
 end
 

@@ -81,7 +81,7 @@ function _M.get(name, version)
   if not entry then
     error("failed to decode the routes of " .. name, 0)
   end
-  if entry.kind == "host" then
+  if entry.routes then
     setmetatable(entry, host_entry)
   end
   entry.version, entry.stamp = version, stamp

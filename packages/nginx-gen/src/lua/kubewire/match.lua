@@ -1,0 +1,100 @@
+-- Which route of a host takes a request, for Ingress and Gateway API alike: an exact path, then the first regex, then
+-- the longest prefix. A route whose conditions do not hold is skipped. Its pure twin is routes/path-index.ts.
+
+local find_pattern = ngx.re.find
+local byte, sub = string.byte, string.sub
+
+local _M = {}
+
+local function test(pattern, text, flags)
+  local from, _, err = find_pattern(text, pattern, flags)
+  if err then
+    -- Fails the request with 500, as nginx does: a later route might lack this one's access rules.
+    error("failed to match the regex " .. pattern .. ": " .. err, 0)
+  end
+  return from ~= nil
+end
+
+-- Of repeated headers the joined value counts, of repeated query parameters the first.
+local function all_hold(conditions, values, joins)
+  for i = 1, #conditions do
+    local one = conditions[i]
+    local found = rawget(values, one.name)
+    if type(found) == "table" then
+      found = joins and table.concat(found, ",") or found[1]
+    end
+    found = found == true and "" or found
+    if not found or not (found == one.value or one.pattern and test(one.pattern, found, "sjo")) then
+      return false
+    end
+  end
+  return true
+end
+
+local function fits(route, uri)
+  return (not route.method or route.method == ngx.req.get_method())
+    and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
+    and (not route.headers or all_hold(route.headers, ngx.req.get_headers(0), true))
+    and (not route.query or all_hold(route.query, ngx.req.get_uri_args(0), false))
+end
+
+-- The route with this number, or the first of its successors that fits.
+local function first_fit(entry, at, uri)
+  local route = at and entry.routes[at + 1]
+  if not route or fits(route, uri) then
+    return route
+  end
+  return first_fit(entry, route.next, uri)
+end
+
+local function first_pattern(entry, uri)
+  local patterns = entry.patterns
+  local low, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
+  for i = 1, #patterns do
+    local one = patterns[i]
+    local route = sub(low, 1, #one.start) == one.start
+      and test(one.pattern, uri, flags)
+      and first_fit(entry, one.route, uri)
+    if route then
+      return route
+    end
+  end
+end
+
+-- Prefixes end in a slash, all but the odd ones.
+local function longest_prefix(entry, uri, odd)
+  local path = entry.isBySegment and #uri < entry.longest and uri .. "/" or uri
+  for i = math.min(#path, entry.longest), odd and #odd[1] or 1, -1 do
+    local route = byte(path, i) == 47 and first_fit(entry, entry.prefix[sub(path, 1, i)], uri)
+    if route then
+      return route
+    end
+  end
+  return odd and entry.routes[odd[2] + 1]
+end
+
+-- The route of a path, and whether the path lacks only its closing slash.
+function _M.find(entry, uri)
+  local route = first_fit(entry, entry.exact[uri], uri)
+  if route then
+    return route
+  end
+  local odd
+  for i = 1, #entry.odd do
+    local one = entry.odd[i]
+    if sub(uri, 1, #one[1]) == one[1] then
+      odd = one
+      break
+    end
+  end
+  if byte(uri, -1) ~= 47 and not (odd and odd[1] == uri) then
+    local slashed = uri .. "/"
+    route = entry.routes[(entry.prefix[slashed] or entry.exact[slashed] or -1) + 1]
+    if route and route.slash then
+      return route, true
+    end
+  end
+  return #entry.patterns > 0 and first_pattern(entry, uri) or longest_prefix(entry, uri, odd)
+end
+
+return _M
