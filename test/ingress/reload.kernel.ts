@@ -17,12 +17,12 @@ const site = (seconds: number) =>
     { 'nginx.ingress.kubernetes.io/proxy-read-timeout': String(seconds) },
   )
 
-describe.skipIf(missing !== undefined)('reloads under load', () => {
+describe.skipIf(missing !== undefined).each(['static', 'data'])('reloads under load with --routes=%s', (routes) => {
   let world: World
   beforeAll(async () => {
     world = await startWorld({
       label: 'reload',
-      flags: ['--watch-ingress-without-class', '--routes=static'],
+      flags: ['--watch-ingress-without-class', `--routes=${routes}`],
       objects: [
         service('shop/tea', { ports: [{ port: 80, targetPort: 8080, protocol: 'TCP' }] }),
         endpointSlice('shop/tea', ['10.20.3.4']),

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { type Log, runCommand, systemClock } from '@kubewire/daemon-kit'
-import { isAlive } from './running-nginx.ts'
+import { isAlive, workersOf } from './running-nginx.ts'
 
 /** How nginx is called. */
 export interface NginxOptions {
@@ -73,7 +73,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
     },
     test: (file) => testFile(options, file),
     start: async (file) => follow(await startMaster(options, file)),
-    hasOldWorkers: () => master !== undefined && oldWorkersOf(master.pid) > 0,
+    hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
       if (master !== undefined) process.kill(master.pid, 'SIGHUP')
     },
@@ -139,16 +139,6 @@ async function testFile(options: NginxOptions, file: string): Promise<NginxRefus
   const message = (/\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1] ?? text.trim()).slice(0, 500)
   const line = new RegExp(`${escapeRegExp(file)}:(\\d+)`).exec(message)?.[1]
   return { message: message.replaceAll(file, 'nginx.conf'), line: line === undefined ? undefined : Number(line) }
-}
-
-// nginx writes into a worker's title that it is on its way out (ngx_process_cycle.c).
-function oldWorkersOf(masterPid: number): number {
-  try {
-    const children = readFileSync(`/proc/${masterPid}/task/${masterPid}/children`, 'utf8').split(' ').filter(Boolean)
-    return children.filter((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('is shutting down')).length
-  } catch {
-    return 0 // one of them ended while we looked
-  }
 }
 
 function signalGroup(pid: number): void {

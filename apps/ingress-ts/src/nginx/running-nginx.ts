@@ -1,6 +1,6 @@
 // An nginx that a controller before us has left behind: it goes on serving, so it is taken over instead of started anew.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** A master process of our run directory. */
@@ -30,6 +30,14 @@ export function isAlive(pid: number): boolean {
   }
 }
 
+/** The workers of a master. nginx writes into a worker's title that it is exiting (ngx_process_cycle.c). */
+export function workersOf(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
+  return childrenOf(master).flatMap((pid) => {
+    const title = readOr(`/proc/${pid}/cmdline`, '')
+    return title.startsWith('nginx: worker') ? { pid, isExiting: title.includes('is shutting down') } : []
+  })
+}
+
 function configOf(master: number, file: string): string | undefined {
   try {
     const writtenMs = statSync(file).mtimeMs
@@ -40,11 +48,9 @@ function configOf(master: number, file: string): string | undefined {
   }
 }
 
+// The master forks from its main thread.
 function childrenOf(pid: number): readonly number[] {
-  const tasks = readdirSync(`/proc/${pid}/task`)
-  return tasks.flatMap((task) =>
-    readOr(`/proc/${pid}/task/${task}/children`, '').split(' ').filter(Boolean).map(Number),
-  )
+  return readOr(`/proc/${pid}/task/${pid}/children`, '').split(' ').filter(Boolean).map(Number)
 }
 
 function readOr(file: string, fallback: string): string {

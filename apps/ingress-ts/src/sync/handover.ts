@@ -5,26 +5,37 @@ import { systemClock } from '@kubewire/daemon-kit'
 import { foundState, planUpdate } from '@kubewire/nginx-gen'
 import type { WantedState } from '@kubewire/nginx-gen/quarantine'
 import { PushError, takenOver } from '../nginx/data-push.ts'
+import { workersOf } from '../nginx/running-nginx.ts'
 import type { SyncParts } from './sync-parts.ts'
 
 /** From one configuration of nginx to the next, and from another controller's nginx to ours. */
 export function createHandover(parts: SyncParts): {
   /** Goes on with an nginx that runs already, where what it has read will do. */
   adopt(wanted: WantedState): Promise<WantedState | undefined>
-  applyReload(wanted: WantedState, reasons: readonly string[]): Promise<void>
+  applyReload(wanted: WantedState, reasons: readonly string[], running: WantedState | undefined): Promise<void>
 } {
   // What an nginx has read that another controller started, until we know what it holds.
   let { found } = parts
-  const applyReload = async (wanted: WantedState, reasons: readonly string[]): Promise<void> => {
+  const applyReload = async (
+    wanted: WantedState,
+    reasons: readonly string[],
+    running: WantedState | undefined,
+  ): Promise<void> => {
     const isStart = parts.nginx.pid === undefined
     const isOurs = !isStart && found === undefined
     if (isOurs && !(await parts.push.isOwner())) throw new PushError('another controller has taken over', takenOver)
     const isResized =
       !isStart && dictionariesOf(readFileSync(parts.files.configFile, 'utf8')) !== dictionariesOf(wanted.text)
+    const oldWorkers = activeWorkers(parts)
     await swapConfig(parts, wanted, isStart, isResized)
+    // The push cannot wait if the new workers lack a class of the old routes.
+    if (wanted.classes.length === 0 || running?.classes.every((name) => wanted.rendered.includes(name)))
+      await waitUntilExiting(parts, oldWorkers)
     if (!isOurs || isResized) await parts.push.takeOver()
     found = undefined
     await retryPush(parts, () => parts.push.pushAll(wanted.data))
+    // The old routes may name a password file.
+    parts.files.removeFilesExcept(new Set(wanted.files.map((file) => file.name)))
     parts.log.info(isStart ? 'nginx started' : 'nginx reloaded', { reasons: reasons.join('; ') })
     parts.onReload({ isAccepted: true, reasons })
   }
@@ -62,10 +73,7 @@ async function swapConfig(parts: SyncParts, wanted: WantedState, isStart: boolea
     await waitForGeneration(parts, before + 1).finally(() => rmSync(files.seedFile, { force: true }))
     // Old workers accept connections for 100 ms more (ngx_master_process_cycle), and would put pushes into the old dictionaries.
     if (isResized) await systemClock.sleep(500)
-    // They also lack the new classes, so a changed route must not reach them before they stop reading the table.
-    else if (wanted.model.gateway !== undefined) await systemClock.sleep(250)
   }
-  files.removeFilesExcept(new Set(wanted.files.map((file) => file.name)))
 }
 
 // A reload closes connections that wait for their next request, and one that is on its way then is lost. Whoever asks
@@ -97,6 +105,19 @@ async function waitForGeneration({ nginx, push }: SyncParts, wanted: number): Pr
     if (systemClock.nowMs() > untilMs) throw new Error('nginx did not load the new configuration within a minute')
     await systemClock.sleep(generationPollMs)
   }
+}
+
+function activeWorkers({ nginx: { pid } }: SyncParts): readonly number[] {
+  return pid === undefined ? [] : workersOf(pid).flatMap((worker) => (worker.isExiting ? [] : worker.pid))
+}
+
+const exitingLimitMs = 2000
+
+/** Old workers lack the new settings classes, and follow the routing table until they begin to exit. */
+async function waitUntilExiting(parts: SyncParts, workers: readonly number[]): Promise<void> {
+  const untilMs = systemClock.nowMs() + exitingLimitMs
+  while (systemClock.nowMs() < untilMs && activeWorkers(parts).some((pid) => workers.includes(pid)))
+    await systemClock.sleep(10)
 }
 
 // 1 s, then 1.3 times as long each time (ingress-nginx 1.15, dynamic configuration back-off).

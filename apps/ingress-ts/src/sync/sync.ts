@@ -142,7 +142,7 @@ export function createSynchronizer(parts: SyncParts): Synchronizer {
       }
     }
     const isStart = running === undefined
-    if (plan.kind === 'reload') await applyReload(wanted, plan.reasons)
+    if (plan.kind === 'reload') await applyReload(wanted, plan.reasons, running)
     else if (plan.kind === 'data') {
       await parts.files.writeFiles(newFiles(running, wanted))
       await pushData(plan.change)
