@@ -21,6 +21,12 @@ const moody = http.createServer(({ url = '', headers }, response) => {
   if (seen.filter((one) => one === url).length <= Number(/fail=(\d+)/.exec(url)?.[1] ?? 0)) response.statusCode = 503
   response.end('{"name":"moody"}')
 })
+moody.on('upgrade', ({ headers: { upgrade } }, socket) => {
+  socket.on('error', () => socket.destroy())
+  socket.end(
+    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${upgrade}\r\n\r\nupgraded to ${upgrade}`,
+  )
+})
 const servers = [
   moody,
   http2.createServer((_, response) => response.end('{"name":"h2c"}')),

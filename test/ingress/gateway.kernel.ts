@@ -74,6 +74,11 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
         ...gatewayObjects.filter((one) => !gatewayKindOf(one)),
         ...serviceAt('controller', '10.20.3.9'),
         ...['moody', 'h2c', 'tls'].flatMap((name, at) => serviceAt(name, '10.20.3.4', 9000 + at)),
+        ...serviceAt('declared', '10.20.3.4', 9001).map((one) =>
+          one.kind === 'Service'
+            ? { ...one, spec: { ...one.spec, ports: [{ ...one.spec.ports[0], appProtocol: 'kubernetes.io/h2c' }] } }
+            : one,
+        ),
         // With one worker, a change that one request has seen holds for the next.
         settingsOf({ 'worker-processes': '1' }),
       ],
@@ -112,27 +117,30 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
     await world.daemon.waitUntil(() => /^\d+ $/.test(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 45_000)
   }
 
-  it.each(gatewayCases.map(([request, answer, headers = {}]) => ({ request, answer, headers })))(
-    '$request is $answer',
-    async ({ request, answer, headers }) => {
-      const { method, host, path } = parseCaseRequest(request)
-      const sent = Object.entries({ host, ...headers.sent }).flatMap(([name, value]) => ['-H', `${name}: ${value}`])
-      const [head = '', body = ''] = (
-        await curl('-i', '--path-as-is', '-X', method, ...sent, `127.0.0.1${path}`)
-      ).stdout.split('\r\n\r\n')
-      const header = (name: string) => new RegExp(`^${name}: (.*)`, 'im').exec(head)?.[1] ?? ''
-      const echo = body.startsWith('{') ? JSON.parse(body) : undefined
-      expect(echo ? `${echo.name} ${echo.path}` : `${head.split(' ')[1]} ${header('location')}`.trim()).toBe(answer)
-      for (const [name, value] of Object.entries(headers.upstream ?? {}))
-        expect(echo.headers[name] ?? '', name).toBe(value)
-      for (const [name, value] of Object.entries(headers.response ?? {})) expect(header(name), name).toBe(value)
-    },
-  )
+  const answersAllCases = () =>
+    it.each(gatewayCases.map(([request, answer, headers = {}]) => ({ request, answer, headers })))(
+      '$request is $answer',
+      async ({ request, answer, headers }) => {
+        const { method, host, path } = parseCaseRequest(request)
+        const sent = Object.entries({ host, ...headers.sent }).flatMap(([name, value]) => ['-H', `${name}: ${value}`])
+        const [head = '', body = ''] = (
+          await curl('-i', '--path-as-is', '-X', method, ...sent, `127.0.0.1${path}`)
+        ).stdout.split('\r\n\r\n')
+        const header = (name: string) => new RegExp(`^${name}: (.*)`, 'im').exec(head)?.[1] ?? ''
+        const echo = body.startsWith('{') ? JSON.parse(body) : undefined
+        expect(echo ? `${echo.name} ${echo.path}` : `${head.split(' ')[1]} ${header('location')}`.trim()).toBe(answer)
+        for (const [name, value] of Object.entries(headers.upstream ?? {}))
+          expect(echo.headers[name] ?? '', name).toBe(value)
+        for (const [name, value] of Object.entries(headers.response ?? {})) expect(header(name), name).toBe(value)
+      },
+    )
+
+  answersAllCases()
 
   it('reports addresses, dropped rules and hosts that an Ingress keeps', async () => {
     await poll(() => statusOf(gateway('shop/edge'))).toContain('192.0.2.1')
     expect(await statusOf(httpRoute('shop/broken', []))).toMatch(/BackendNotFound.*Dropped Rule/)
-    expect(await statusOf(httpRoute('shop/both', []))).toContain('ShadowedByIngress')
+    expect(await statusOf(httpRoute('shop/both', []))).toMatch(/ShadowedByIngress.*Ingress shop\/both serves both.test/)
   })
 
   it('changes hosts, weights, filters, listeners and certificates without a reload', async () => {
@@ -243,6 +251,25 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
     await poll(async () => (await curl('-H', 'Host: moody.test', '127.0.0.1/request/drip')).exitCode).toBe(partialFile)
   })
 
+  it('carries WebSocket upgrades, and speaks h2c to a Service that asks for it', async () => {
+    await put(
+      httpRoute('shop/protocols', [
+        ruleTo('moody'),
+        ruleTo('moody', prefix('/filtered'), setHeader('A', 'b')),
+        ruleTo('declared', prefix('/h2c')),
+      ]),
+    )
+    await world.until('200 h2c', 'protocols.test', '/h2c')
+    const upgrade = ['Host: protocols.test', 'Connection: Upgrade', 'Upgrade: websocket'].flatMap((line) => [
+      '-H',
+      line,
+    ])
+    for (const path of ['/', '/filtered'])
+      expect((await curl('-i', ...upgrade, `127.0.0.1${path}`)).stdout).toMatch(
+        /^HTTP\/1.1 101 .*upgraded to websocket/s,
+      )
+  })
+
   it('keeps Gateways with their own Service apart, and redirects to their public port', async () => {
     const moved = {
       matches: [prefix('/moved')],
@@ -316,13 +343,80 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
     await poll(() => as('backend.test')).toBe('backend.test 200 tls')
   })
 
-  it('keeps serving a Gateway with its own Service when a catch-all Ingress needs server blocks', async () => {
-    await put(site('catch-all', { 'ssl-ciphers': 'HIGH' }, { host: '', service: 'one' }))
-    await poll(() => statusOf(gateway('shop/edge'))).toContain('need dynamic routing')
+  it('keeps serving Gateways when a catch-all Ingress needs server blocks', async () => {
+    const all = httpRoute('shop/all', [ruleTo('two')], { hostnames: [] })
+    await put(
+      all,
+      site('catch-all', { 'ssl-ciphers': 'HIGH' }, { host: '', service: 'one' }),
+      site('wild', {}, { host: '*.wild.test', service: 'moody' }),
+    )
+    await poll(() => statusOf(all)).toContain('Ingress shop/catch-all serves all other hosts')
+    await world.until('200 moody', 'a.wild.test', '/long')
     await world.until('200 one', 'unknown.test')
+    await world.until('200 two', 'team.test')
+    await world.until('401', 'guard.test', '/basic')
+    await poll(() => overTls('grpc.test', 443)).toBe('second 200 h2c')
     const port = await ownAddress('spared', {}, [ruleTo('two', {}, setHeader('A', 'b'))])
     await poll(async () => (await curl(`127.0.0.1:${port}`)).stdout).toContain('"name":"two"')
-    await world.api('DELETE', site('catch-all'))
-    await world.until('200 two', 'team.test')
+    for (const name of ['wild', 'catch-all']) await world.api('DELETE', site(name))
+    await world.until('200 two', 'unknown.test')
+    await world.api('DELETE', all)
+    await world.until('404', 'unknown.test')
+  })
+
+  describe('with a ConfigMap that gives every Ingress host a server block', () => {
+    const settings = {
+      'worker-processes': '1',
+      'ssl-reject-handshake': 'true',
+      'server-snippet': 'location /metrics { return 410; } if ($server_name = gone.wild.test) { return 451; }',
+      'location-snippet': 'grpc_read_timeout 1h; more_set_input_headers "Edge: 1";',
+    }
+    beforeAll(async () => {
+      await put(site('both', {}, { service: 'one' }), settingsOf(settings))
+      await world.until('410', 'match.test', '/metrics')
+      await world.until('200 one', 'both.test')
+      await world.daemon.waitUntil(
+        async () => (await curl('-H', 'Host: match.test', '127.0.0.1')).stdout.includes('"edge":"1"'),
+        45_000,
+      )
+      await oldWorkersGone()
+    }, 120_000)
+
+    answersAllCases()
+
+    it('adds a host without a reload, and leaves other hosts to the default backend', async () => {
+      const before = await reloads()
+      await put(httpRoute('shop/late', [ruleTo('two')]))
+      await world.until('200 two', 'late.test')
+      expect(await reloads()).toBe(before)
+      await world.until('451', 'gone.wild.test')
+      await world.until('404', 'unknown.test')
+      await world.until('200', 'unknown.test', '/healthz')
+    })
+
+    it('rejects the handshake for unknown names', async () => {
+      const port = await ownAddress('strict', httpsListener('strict', 'live'), [ruleTo('one')])
+      await poll(() => overTls('strict.test', port)).toBe('second 200 one')
+      await poll(() => overTls('grpc.test', 443)).toBe('second 200 h2c')
+      for (const one of [443, port]) expect(await overTls('match.test', one)).toBe('')
+    })
+
+    it("runs a snippet's Lua access check for rules with filters", async () => {
+      await put(
+        settingsOf({
+          ...settings,
+          'server-snippet': 'access_by_lua_block { if ngx.var.arg_bad then ngx.exit(403) end }',
+        }),
+      )
+      await world.until('403', 'rewrite.test', '/strip?bad=1')
+      await world.until('200 one', 'rewrite.test', '/strip')
+    })
+
+    it('serves only Ingresses under a snippet that routes cannot have', async () => {
+      await put(settingsOf({ 'location-snippet': 'header_filter_by_lua_block { ngx.header.a = nil }' }))
+      await poll(() => statusOf(gateway('shop/edge'))).toContain('uses header_filter_by_lua_block')
+      await world.until('404', 'match.test')
+      await world.until('200 one', 'both.test')
+    })
   })
 })

@@ -1,8 +1,12 @@
 // The ingress chart and image under the settings that operators choose.
 
 import assert from 'node:assert/strict'
+import type { KubeObject } from '@kubewire/kube-model'
+import { gateway, httpRoute, ruleTo } from '@kubewire/kube-model/testing'
+import { gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { imageOf } from '../images/sources.ts'
 import { eventually } from '../wait.ts'
+import type { Workstation } from '../workstation.ts'
 import type { Scenario } from './scenario.ts'
 import { expectCleanStart, installIngressChart, requestWeb } from './steps.ts'
 
@@ -31,17 +35,40 @@ export const ingressChart: readonly Scenario[] = [
         'enable-owasp-modsecurity-crs': true,
         'modsecurity-snippet': 'Include /etc/nginx/modsecurity/modsecurity.conf\nSecRuleEngine On',
       }
-      const url = await installIngressChart(shell, 'ingress-ts', { controller: { config } })
+      await shell.sh(
+        'kubectl apply -f - && kubectl wait --for condition=Established crd --all',
+        listOf(gatewayApiDefinitions()),
+      )
+      const url = await installIngressChart(shell, 'ingress-ts', {
+        controller: { config },
+        gatewayAPI: { enabled: true },
+      })
       await expectCleanStart(shell, '-n ingress-ts deployment/ingress-ts-controller')
       assert.match(
         await requestWeb(shell, url, "-H 'Accept-Encoding: br' -o /dev/null -D -"),
         /^content-encoding: br/im,
       )
       await assert.rejects(requestWeb(shell, `${url}/?q=<script>alert(1)</script>`), /error: 403/)
+      await expectInspectedRoute(shell, url)
       // MaxMind's databases need a license, so this checks only that nginx loads the module.
       const geoip2 = 'load_module modules/ngx_http_geoip2_module.so; pid /tmp/test.pid; events {}'
       const test = 'cat > /tmp/test.conf && nginx -t -e stderr -c /tmp/test.conf'
       await shell.sh(`kubectl -n ingress-ts exec -i deployment/ingress-ts-controller -- sh -c '${test}'`, geoip2)
+      await shell.sh('helm uninstall ingress-ts -n ingress-ts && kubectl delete -f -', listOf(gatewayApiDefinitions()))
     },
   },
 ]
+
+function listOf(items: readonly KubeObject[]): string {
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+}
+
+/** ModSecurity checks the query and the body of an HTTPRoute's requests too. */
+async function expectInspectedRoute(shell: Workstation, url: string): Promise<void> {
+  await shell.sh('kubectl apply -f -', listOf([gateway('default/edge'), httpRoute('default/route', [ruleTo('web')])]))
+  const request = (flags: string): Promise<string> =>
+    shell.sh(`curl -fsS --max-time 30 -H 'Host: route.test' ${flags} ${url}`)
+  assert.match(await eventually(() => request('-d q=tea')), /"bytes":5/)
+  for (const flags of ['-G -d', '-d'])
+    await assert.rejects(request(`${flags} 'q=<script>alert(1)</script>'`), /error: 403/)
+}

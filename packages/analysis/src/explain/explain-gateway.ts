@@ -8,7 +8,7 @@ import {
   type GatewayTrace,
   hasIngressHost,
   type MatchEntry,
-  whyNoRouter,
+  whyNoGateways,
 } from '@kubewire/nginx-gen/gateway'
 import { unhandledParents } from '../input/gateway-input.ts'
 import { explainAnswer } from './ask-request.ts'
@@ -148,10 +148,10 @@ export function routeHints(
     if (fault !== undefined) return `is attached to ${listener}, which is invalid: ${fault.message}`
     if (traced !== undefined || object.port !== port || object.protocol.toLowerCase() !== scheme)
       return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
-    const noRouter = whyNoRouter(model)
-    return noRouter === undefined
+    const obstacle = whyNoGateways(model)
+    return obstacle === undefined
       ? `yields to an Ingress on a shared address; use --gateway to trace ${listener}`
-      : `needs dynamic routing, which is off: ${noRouter}`
+      : `is not served: ${obstacle}`
   }
   return routes
     .filter(({ hostnames }) =>

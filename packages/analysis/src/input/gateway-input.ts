@@ -2,17 +2,16 @@
 
 import { type KubeObject, type ObjectRef, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {
-  coversHostname,
   type GatewayKind,
   type GatewayRoute,
   type GatewaySnapshot,
   gatewaySchemaFaults,
-  hostnamesIntersect,
   parentKey,
   type ResolvedListener,
   type ResolvedMatch,
   type ResolvedRoute,
   type RuleTarget,
+  servedHostnames,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
@@ -89,9 +88,7 @@ export function servedRules({ gateway }: Model): readonly ServedRule[] {
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) =>
       listener.routes.flatMap(({ ref, hostnames, rules }) => {
-        const served = hostnames
-          .filter((name) => hostnamesIntersect(name, listener.hostname))
-          .map((name) => (coversHostname(name, listener.hostname) ? listener.hostname : name))
+        const served = servedHostnames(hostnames, listener.hostname)
         const pairs = rules.flatMap(({ matches, targets }) =>
           matches.flatMap((match) => targets.map((target) => ({ match, target }))),
         )

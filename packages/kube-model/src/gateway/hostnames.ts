@@ -17,3 +17,10 @@ export function hostnamesIntersect(a: string, b: string): boolean {
 export function coveringHostnames(host: string): readonly string[] {
   return [host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`), anyHostname]
 }
+
+/** The intersections of a route's hostnames with that of a listener. */
+export function servedHostnames(ofRoute: readonly string[], ofListener: string): readonly string[] {
+  return ofRoute
+    .filter((name) => hostnamesIntersect(name, ofListener))
+    .map((name) => (coversHostname(name, ofListener) ? ofListener : name))
+}

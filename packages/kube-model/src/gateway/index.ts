@@ -33,7 +33,7 @@ export {
 export { type Condition, type Fault, isFault, isTrue } from './conditions.ts'
 export { type ObjectFault, resolutionFaults } from './faults.ts'
 export { parentKey } from './gateways.ts'
-export { anyHostname, coveringHostnames, coversHostname, hostnamesIntersect } from './hostnames.ts'
+export { anyHostname, coveringHostnames, coversHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'
 export { frontendValidation } from './listeners.ts'
 export { compareMatches } from './matches.ts'
 export type {

@@ -15,8 +15,10 @@ import type { GatewayModel } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
 import { type GatewayOptions, sharesAddress } from '../options/gateway-options.ts'
-import { whyNoRouter } from '../routes/plan-hosts.ts'
+import { hasCatchAllIngress } from '../routes/gateway-servers.ts'
+import { whyNoGateways } from '../routes/gateway-snippets.ts'
 import { listenersBySocket } from '../translate/gateway-ports.ts'
+import { withShadowedHosts } from '../translate/gateway-problems.ts'
 import { gatewayServiceName, isGatewayService } from './services.ts'
 
 /**
@@ -38,7 +40,7 @@ export function planGatewayStatuses(
     options: { gateway: options },
   } = model
   if (gateway === undefined || options === undefined) return []
-  const noRouter = whyNoRouter(model) ?? 'an Ingress without a host, or --extension, needs server blocks'
+  const obstacle = whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
     const found = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
@@ -47,17 +49,20 @@ export function planGatewayStatuses(
     const addresses = found.flatMap(({ ip, hostname }) =>
       ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
     )
-    if (isShared ? running.routed.size === 0 : running.classes.length === 0)
+    if (running.classes.length === 0 && gateway.ports.length > 0)
       return {
         addresses,
-        fault: { reason: 'Invalid', message: `Gateways need dynamic routing, which is off: ${noRouter}` },
+        fault: { reason: 'Invalid', message: `no Gateway is served: ${obstacle}` },
       }
     return {
       addresses,
       fault: addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
     }
   }
-  return gatewayStatusUpdates(gateway.resolution, snapshot, {
+  // In a server block, an Ingress without a host keeps every path of the hosts that nothing names.
+  const isCaught = running.routed.size === 0 && hasCatchAllIngress(model)
+  const resolution = isCaught ? withShadowedHosts(gateway.resolution, gateway.ports, model, true) : gateway.resolution
+  return gatewayStatusUpdates(resolution, snapshot, {
     controllerName: options.controllerName,
     now,
     supportedFeatures: supportedGatewayFeatures(model),

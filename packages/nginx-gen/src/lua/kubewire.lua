@@ -52,7 +52,10 @@ _M.route_gateway = route.route_gateway
 _M.gateway = gateway_action
 
 -- ssl_certificate on the ports of Gateways that have a Service.
-function _M.gateway_certificate()
+function _M.gateway_certificate(rejects_unknown)
+  if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
+    return ngx.exit(ngx.ERROR)
+  end
   return certificates.choose(ssl.server_name(), false, ssl.server_port())
 end
 

@@ -2,6 +2,7 @@
 // mirrors, retries and backend TLS need. Whatever can be data is not here.
 
 import { upstreaming } from '../annotations/backend-protocol.ts'
+import { withoutModsecurity } from '../annotations/modsecurity.ts'
 import { proxy } from '../annotations/proxy.ts'
 import { sourceRanges } from '../annotations/source-ranges.ts'
 import {
@@ -24,6 +25,7 @@ import { locationSettings } from '../render/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../render/render-model.ts'
 import { renderKeepalive } from '../render/upstreams.ts'
 import { managedVariable } from './gateway-action.ts'
+import { snippetControlsAccess, snippetGrpcSettings } from './gateway-snippets.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 
@@ -104,13 +106,16 @@ function withTransport(
   render: RenderModel,
 ): RenderedSettings {
   const { isHttp2, hasAction, retryCodes, tls } = transport
+  const { settings } = render.model
   const module = isHttp2 ? 'grpc' : 'proxy'
   // nginx reuses a connection by its address alone, whatever protocol and TLS identity it has.
   const upstream = `gateway_${module}${tls === undefined ? '' : `_${hashText(JSON.stringify(tls))}`}`
   const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
-  const mirrors = renderMirrors(transport.mirrorSlots, common.body)
+  const mirrors = renderMirrors(transport.mirrorSlots, common.body, render)
   const replacements = [
-    ...(hasAction ? renderHooks(featureOf(features, sourceRanges).satisfy === 'any') : []),
+    ...(hasAction
+      ? renderHooks(featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
+      : []),
     ...(retryCodes === undefined
       ? [directive(`${module}_next_upstream_tries`, featureOf(features, proxy).nextUpstreamTries)]
       : [
@@ -121,6 +126,7 @@ function withTransport(
     directive(`${module}_pass`, `${scheme}://${upstream}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
   ]
   const replaced = new Set(replacements.map(({ name }) => name))
+  const leftToSnippet = snippetGrpcSettings(settings)
   return {
     redirects: [],
     body: [
@@ -130,16 +136,16 @@ function withTransport(
       ...mirrors.body,
       ...common.body.filter((node) => !('name' in node && replaced.has(node.name))),
       ...replacements,
-    ],
+    ].filter((node) => !('name' in node && leftToSnippet.includes(node.name))),
     server: [...common.server, ...mirrors.server],
     http: [...common.http, block('upstream', [upstream], [...luaUpstream(), ...renderKeepalive(render.model)])],
   }
 }
 
 /** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */
-function renderHooks(satisfiesAny: boolean): readonly (Directive | LuaBlock)[] {
+function renderHooks(leavesAccessPhase: boolean): readonly (Directive | LuaBlock)[] {
   return [
-    ...(satisfiesAny
+    ...(leavesAccessPhase
       ? [lua('rewrite_by_lua_block', 'kubewire.gateway.begin()\nkubewire.gateway.change_request()')]
       : [
           lua('rewrite_by_lua_block', 'kubewire.gateway.begin()'),
@@ -170,7 +176,11 @@ function renderBackendTls(
   ]
 }
 
-function renderMirrors(slots: number, body: readonly ConfigNode[]): Pick<RenderedSettings, 'body' | 'server'> {
+function renderMirrors(
+  slots: number,
+  body: readonly ConfigNode[],
+  { model }: RenderModel,
+): Pick<RenderedSettings, 'body' | 'server'> {
   if (slots === 0) return { body: [], server: [] }
   const headers = body.flatMap((node) =>
     node.kind === 'directive' && /^(proxy|grpc)_set_header$/.test(node.name)
@@ -183,6 +193,7 @@ function renderMirrors(slots: number, body: readonly ConfigNode[]): Pick<Rendere
     [path],
     [
       directive('internal'),
+      ...withoutModsecurity(model.settings, model.options),
       directive('access_log', 'off'),
       directive('client_max_body_size', 0),
       lua('rewrite_by_lua_block', 'kubewire.gateway.mirror()'),

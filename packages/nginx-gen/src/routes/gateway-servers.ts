@@ -1,37 +1,44 @@
-// The servers of Gateways that have a Service: one for all ports, and one more for each way to validate clients.
+// The server blocks of Gateways. Those with a Service get one for all ports, and one more for each way to validate clients.
+// Those on the shared address need their own only while every Ingress host has a server block.
 
 import { groupBy } from '@kubewire/kube-model'
-import { block, type ConfigNode, directive, interpolated, literal, lua } from '../config/node.ts'
+import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
+import { withoutModsecurity } from '../annotations/modsecurity.ts'
+import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../config/node.ts'
 import { luaRoute } from '../lua/directives.ts'
 import type { GatewayModel, GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
+import { catchAllHost } from '../model/server.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
 import { backlogOf, listenAddresses, listenArgument } from '../render/listeners.ts'
 import type { RenderModel } from '../render/render-model.ts'
 import { defaultServer } from '../render/render-model.ts'
+import { quoteRegex } from './gateway-action.ts'
 import { routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** What Gateway API adds to `http`. */
 export function renderGatewayHttp(
   { ports }: GatewayModel,
-
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
   const own = ports.filter(({ localPort }) => localPort !== undefined)
   const shared = routerParts(defaultServer, render).head.filter(
-    (node) => !('name' in node && /^(listen|ssl_\w+_by_lua_block)$/.test(node.name)),
+    (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
   )
   const servers = [...groupBy(own, ({ clientValidation }) => JSON.stringify(clientValidation)).values()].map(
     (group) => {
       const head = [
         ...group.flatMap((port) => renderListen(port, render.model)),
         ...shared,
-        lua('ssl_certificate_by_lua_block', 'kubewire.gateway_certificate()'),
+        lua(
+          'ssl_certificate_by_lua_block',
+          `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
+        ),
         ...renderValidation(group[0]?.clientValidation, shared, render),
       ]
-      return routerServer({ head, own: [] }, classes, false, luaRoute('route_gateway')).server
+      return gatewayServer(head, classes, luaRoute('route_gateway'), render)
     },
   )
   const variables = ['action', 'prefix', 'port', 'target', 'mirror_target'].map((name) =>
@@ -40,6 +47,68 @@ export function renderGatewayHttp(
   // Lua can set only variables that some directive reads.
   const reader = block('map', [interpolated('$gateway_action$gateway_prefix$gateway_port'), '$gateway_state'], [])
   return [...variables, reader, ...servers]
+}
+
+/** Whether an Ingress without a host uses the default server. */
+export function hasCatchAllIngress({ servers }: Model): boolean {
+  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
+  return (snippet ?? clientAuth) !== undefined || locations.some(({ route }) => route.ingress !== undefined)
+}
+
+/** The servers of the shared address. Their names are regexes, so that after the servers of Ingresses they take no host of those. */
+export function renderSharedServers(
+  { ports }: GatewayModel,
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): readonly ConfigNode[] {
+  const { head } = routerParts({ ...defaultServer, host: '' }, render)
+  const shared = ports.filter(({ localPort }) => localPort === undefined)
+  return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
+    const names = serverNames(group, render.model)
+    const isKept = (node: ConfigNode): boolean => {
+      if (node.kind !== 'directive') return true
+      const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
+      return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
+    }
+    if (names.length === 0) return []
+    return gatewayServer(
+      [directive('server_name', ...names.map(regex)), ...head.filter(isKept)],
+      classes,
+      luaRoute('route_shared'),
+      render,
+    )
+  })
+}
+
+/** Every name, so that a new hostname needs no reload, unless the default server must keep the unknown ones. */
+function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
+  const served = ports
+    .flatMap(({ listeners }) => listeners)
+    .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
+  const rejectsUnknown = ports[0]?.scheme === 'https' && model.settings['ssl-reject-handshake']
+  if (!hasCatchAllIngress(model) && (!rejectsUnknown || served.includes(anyHostname))) return ['~.']
+  return [...new Set(served)]
+    .filter((name) => name !== anyHostname)
+    .sort()
+    .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
+}
+
+function gatewayServer(
+  head: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  router: ConfigNode,
+  { model: { settings, options } }: RenderModel,
+): ConfigNode {
+  // The snippet runs before the router, and reads this variable in place of $server_name.
+  const name = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
+  // ModSecurity inspects the request once, in its class.
+  return routerServer(
+    { head: [...name, ...head], own: [] },
+    classes,
+    false,
+    ...withoutModsecurity(settings, options),
+    router,
+  ).server
 }
 
 function renderListen({ localPort = 0, scheme }: GatewayPort, model: Model): readonly ConfigNode[] {

@@ -14,7 +14,8 @@ import { type ConfigPaths, defaultConfigPaths } from '../render/paths.ts'
 import { renderTree } from '../render/render.ts'
 import { type RenderedSettings, type RenderModel, renderModelOf } from '../render/render-model.ts'
 import { isGatewayClass } from './gateway-class.ts'
-import { renderGatewayHttp } from './gateway-servers.ts'
+import { hasCatchAllIngress, renderGatewayHttp, renderSharedServers } from './gateway-servers.ts'
+import { whyNoGateways } from './gateway-snippets.ts'
 import { createGatewayTable, type GatewayTable } from './gateway-table.ts'
 import { hostRoutes, movedHost, type RoutedHost, withOddPaths } from './host-routes.ts'
 import { type ClassKeeper, createClassKeeper, type HeldClasses } from './kept-classes.ts'
@@ -114,25 +115,10 @@ function routedConfig(rendered: Rendered, keeper: ClassKeeper, held: HeldClasses
   const catchAll = routed.find(({ host }) => host === catchAllHost)
   if (catchAll === undefined) return withOnlyGateways(rendered, hosts, keeper, held) ?? withoutRouter(render, hosts)
   const router = routerParts(catchAll, render)
-  const entries = routed.map((server) => ({ server, host: routedHost(server, rendered) }))
   // A redirect has no server-snippet, and must win against the pattern of a server block.
   const areRedirectsServers =
     model.settings['server-snippet'] !== '' || own.some(({ host, aliases }) => isPattern(host) || aliases.length > 0)
-  const gateways = model.gateway && rendered.gatewayTable(model.gateway)
-  const table = routeTable(
-    entries.map(({ server, host }) => ({
-      server,
-      entry: server === catchAll ? withOddPaths(host.entry, router.own) : host.entry,
-    })),
-    (areRedirectsServers ? [] : model.wwwRedirects).map(
-      (one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const,
-    ),
-    gateways?.entries,
-  )
-  const used = new Map<string, SettingsClass>()
-  for (const { host } of entries) for (const one of host.classes) used.set(one.name, one)
-  for (const { settingsClass } of router.own) used.set(settingsClass.name, settingsClass)
-  for (const one of gateways?.classes ?? []) used.set(one.name, one)
+  const { table, used } = routesOf(routed, areRedirectsServers ? [] : model.wwwRedirects, rendered)
   const kept = keeper(used, held, render)
   const rest = {
     ...render,
@@ -150,29 +136,53 @@ function routedConfig(rendered: Rendered, keeper: ClassKeeper, held: HeldClasses
   return { ...withClasses(treeWith, used, kept), table, hosts }
 }
 
-/** A tenant's catch-all Ingress can turn routing off for the shared address, but not for Gateways with their own. */
+/** Every Ingress host has a server block, and only Gateways are routed. */
 function withOnlyGateways(
-  { render, gatewayTable }: Rendered,
+  rendered: Rendered,
   hosts: readonly HostPlan[],
   keeper: ClassKeeper,
   held: HeldClasses,
 ): RoutedConfig | undefined {
-  const { gateway } = render.model
-  if (!gateway?.ports.some(({ localPort }) => localPort) || whyNoRouter(render.model) !== undefined) return undefined
-  const { entries, classes } = gatewayTable(gateway)
-  const used = new Map(classes.map((one) => [one.name, one]))
+  const { render } = rendered
+  const { gateway, servers } = render.model
+  if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
+  // Requests that no rule takes get the answers of the default server, unless an Ingress has that.
+  const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
+  const { table, used } = routesOf(unmatched, [], rendered)
   const treeWith = (all: readonly SettingsClass[]): ConfigTree => {
     const tree = renderTree(render, {
       server: comment('only Gateways are routed'),
       http: all.flatMap(({ http }) => http),
     })
-    return withRouterHttp(withServingName(withInHttp(tree, renderGatewayHttp(gateway, all, render))))
+    const more = [
+      ...renderSharedServers(gateway, all, render),
+      ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render),
+    ]
+    return withRouterHttp(withServingName(withInHttp(tree, more)))
   }
-  return {
-    ...withClasses(treeWith, used, keeper(used, held, render).filter(isGatewayClass)),
-    table: Object.fromEntries(entries),
-    hosts,
-  }
+  return { ...withClasses(treeWith, used, keeper(used, held, render)), table, hosts }
+}
+
+/** The table of these hosts and of the Gateways, and the classes that it names. */
+function routesOf(
+  servers: readonly Server[],
+  redirects: Model['wwwRedirects'],
+  rendered: Rendered,
+): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
+  const { model } = rendered.render
+  const used = new Map<string, SettingsClass>()
+  const entries = servers.map((server) => {
+    const { entry, classes } = routedHost(server, rendered)
+    for (const one of classes) used.set(one.name, one)
+    if (server.host !== catchAllHost) return { server, entry }
+    const { own } = routerParts(server, rendered.render)
+    for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)
+    return { server, entry: withOddPaths(entry, own) }
+  })
+  const gateways = model.gateway && rendered.gatewayTable(model.gateway)
+  for (const one of gateways?.classes ?? []) used.set(one.name, one)
+  const moved = redirects.map((one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const)
+  return { table: routeTable(entries, moved, gateways?.entries), used }
 }
 
 function withClasses(

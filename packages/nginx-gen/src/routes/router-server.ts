@@ -38,13 +38,13 @@ export function routerServer(
   { head }: RouterParts,
   classes: readonly SettingsClass[],
   matchesEverySni: boolean,
-  router: ConfigNode,
+  ...router: readonly ConfigNode[]
 ): RenderedServer {
   const sorted = [...classes].sort((a, b) => (a.name < b.name ? -1 : 1))
   const children = [
     ...head,
     ...(matchesEverySni ? [directive('server_name', regex('~.'))] : []),
-    block('location', ['/'], [directive('client_max_body_size', 0), router]),
+    block('location', ['/'], [directive('client_max_body_size', 0), ...router]),
     renderDeclarations(),
     ...unique(sorted.flatMap(({ server }) => server)),
     ...sorted.map(({ location }) => location),

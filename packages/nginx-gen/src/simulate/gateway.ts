@@ -78,7 +78,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
     (found.hostnames.length === 0 || [found.listener, ...found.hostnames].every((name) => name === anyHostname))
   ) {
     const caught = matchRoute(lookupIn(table), { ...asked, variable: () => '' })
-    if (caught.kind === 'class' && caught.set['ingress_name']) return undefined
+    // The table lacks the default server when an Ingress has it as a server block.
+    if (caught.kind !== 'class' || caught.set['ingress_name']) return undefined
   }
   const rules = found.matches.flatMap((match) => {
     const [kind, namespace, name, index] = match.source

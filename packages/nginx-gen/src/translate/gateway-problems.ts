@@ -1,18 +1,21 @@
 // What users must know about their Gateway API objects: conditions as problems, and hosts that an Ingress keeps.
 
-import { type Problem, printRef } from '@kubewire/kube-model'
+import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import {
+  anyHostname,
   type Condition,
-  coversHostname,
   type GatewayResolution,
+  isTrue,
   type ObjectFault,
   parentKey,
   type ResolvedRoute,
+  servedHostnames,
   shadowedCondition,
 } from '@kubewire/kube-model/gateway'
 import type { GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
+import { catchAllHost, type Server } from '../model/server.ts'
 import type { GatewayOptions } from '../options/gateway-options.ts'
 
 /** A condition as a problem. */
@@ -51,45 +54,64 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
-const ingressNames = oncePerObject(
-  ({ servers, wwwRedirects }: Model) =>
-    new Set([...servers.flatMap(({ host, aliases }) => [host, ...aliases]), ...wwwRedirects.map(({ from }) => from)]),
-)
+const serversByName = oncePerObject(({ servers, wwwRedirects }: Model): ReadonlyMap<string, Server | undefined> => {
+  const named = new Map(
+    servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server] as const)),
+  )
+  return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to)] as const), ...named])
+})
+
+function serverOf(model: Model, host: string): Server | undefined {
+  return serversByName(model).get(host) ?? serversByName(model).get(host.replace(/^[^.]+/, '*'))
+}
 
 /** Whether an Ingress names this host or has a wildcard for it. */
 export function hasIngressHost(model: Model, host: string): boolean {
-  return ingressNames(model).has(host) || ingressNames(model).has(host.replace(/^[^.]+/, '*'))
+  return serverOf(model, host) !== undefined
 }
 
-/** Adds a condition to routes on the shared address that name a host of an Ingress. */
+/**
+ * Adds a condition to routes on the shared address that name a host of an Ingress.
+ *
+ * @param isCaught - the default server also keeps the requests of routes without a hostname
+ */
 export function withShadowedHosts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
   model: Model,
+  isCaught = false,
 ): GatewayResolution {
-  const shadowed = new Map<ResolvedRoute, Map<string, string>>()
+  const noticeOf = (host: string): Condition | undefined => {
+    const server = serverOf(model, isCaught && host === anyHostname ? catchAllHost : host)
+    const ingress = server?.locations.find(({ route }) => route.ingress)?.route.ingress
+    return (
+      server && {
+        type: shadowedCondition,
+        status: 'True',
+        reason: 'HostnameConflict',
+        path: 'spec.hostnames',
+        message: `${ingress ? printRef(ingress) : 'an Ingress'} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`,
+      }
+    )
+  }
+  const shadowed = new Map<ObjectRef, Map<string, Condition>>()
   for (const { ref, hostname, routes } of ports.flatMap(({ localPort, listeners }) =>
     localPort === undefined ? listeners : [],
   )) {
     for (const route of routes) {
-      const hosts = route.hostnames.map((name) => (coversHostname(name, hostname) ? hostname : name))
-      const host = hosts.find((name) => coversHostname(hostname, name) && hasIngressHost(model, name))
-      if (host !== undefined) shadowed.set(route, (shadowed.get(route) ?? new Map()).set(printRef(ref), host))
+      const notice = servedHostnames(route.hostnames, hostname).map(noticeOf).find(Boolean)
+      if (notice !== undefined)
+        shadowed.set(route.ref, (shadowed.get(route.ref) ?? new Map()).set(printRef(ref), notice))
     }
   }
   const marked = (route: ResolvedRoute): ResolvedRoute => ({
     ...route,
     parents: route.parents.map((parent) => {
-      const host = shadowed.get(route)?.get(parentKey(route.ref, parent.parentRef))
-      const notice: Condition = {
-        type: shadowedCondition,
-        status: 'True',
-        reason: 'HostnameConflict',
-        path: 'spec.hostnames',
-        message: `an Ingress serves ${host} on the same address`,
-      }
-      return host === undefined ? parent : { ...parent, conditions: [...parent.conditions, notice] }
+      const notice = shadowed.get(route.ref)?.get(parentKey(route.ref, parent.parentRef))
+      return notice === undefined || isTrue(parent.conditions, shadowedCondition)
+        ? parent
+        : { ...parent, conditions: [...parent.conditions, notice] }
     }),
   })
-  return { ...resolution, routes: resolution.routes.map((route) => (shadowed.has(route) ? marked(route) : route)) }
+  return { ...resolution, routes: resolution.routes.map((route) => (shadowed.has(route.ref) ? marked(route) : route)) }
 }

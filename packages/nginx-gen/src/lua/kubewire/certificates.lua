@@ -18,7 +18,8 @@ local function id_of(host)
   return hosts:get(host) or hosts:get((host:gsub("^[^.]+", "*", 1)))
 end
 
-local function id_of_listener(socket, host)
+-- The id of the certificate that a Gateway's listener has for a host.
+function _M.of_listener(socket, host)
   for _, name in ipairs(hostnames.covering(hostnames.normalize(host or ""))) do
     local id = hosts:get("L" .. socket .. " " .. name)
     if id then
@@ -73,7 +74,7 @@ end
 -- registered. With `staples` the answer of its OCSP responder goes along, which the hello is too early for.
 -- `gateway_port` is given on a port that serves no Ingress.
 function _M.choose(name, staples, gateway_port)
-  local id = not gateway_port and name and id_of(name) or id_of_listener(gateway_port or "https", name)
+  local id = not gateway_port and name and id_of(name) or _M.of_listener(gateway_port or "https", name)
   if not id or id == "default" then
     return
   end
