@@ -5,7 +5,7 @@ import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { httpRoute } from '@kubewire/kube-model/testing'
 import { checkConfig, printConfig, renderRouted, translateIngresses } from '@kubewire/nginx-gen'
-import { runIngressCase } from '@kubewire/nginx-gen/cases'
+import { isIngressCase, runIngressCase } from '@kubewire/nginx-gen/cases'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { describe, expect, it } from 'vitest'
 import { gatewayCases, gatewayObjects, parseCaseRequest } from './gateway-cases.ts'
@@ -54,6 +54,14 @@ describe('Gateway API, simulated', () => {
     const requests = [{ host: 'match.test', path: '/v2', expect: { backend: 'shop/two' } }]
     const outcomeWith = (flags) => runIngressCase({ suite: '', data: { cluster, requests, flags } }).at(-1).outcome
     expect([outcomeWith([]), outcomeWith(['--gateway-class=other'])]).toEqual(['failed', 'passed'])
+  })
+
+  it('recognizes a scenario that has requests only in its steps', () => {
+    expect([{ requests: [] }, {}, null].map((step) => isIngressCase({ cluster: [], steps: [step] }))).toEqual([
+      true,
+      false,
+      false,
+    ])
   })
 
   it('runs scenarios, with every weighted backend', () => {

@@ -11,6 +11,7 @@ import {
   service,
 } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { readManifests } from '../input/read-manifests.ts'
 import { lint } from '../lint/lint.ts'
 import { explainIngress } from './explain-ingress.ts'
 
@@ -51,6 +52,46 @@ describe('Gateway API offline', () => {
   it('assumes a certificate that is not in the files', () => {
     expect(explain([https], { url: 'https://web.test/' })).toContain('goes to shop/tea:80')
     expect([false, true].map((isComplete) => lint([...base, https], { isComplete }).isClean)).toEqual([true, false])
+  })
+
+  it('names the settings of an ExtensionRef although no endpoint is ready, and a Secret that it lacks', () => {
+    const withSettings = (data: object) =>
+      explain([
+        service('shop/idle'),
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name: 'guard' }, data },
+        httpRoute('shop/web', [ruleTo('idle', {}, extensionRef('guard'))]),
+      ])
+    expect(withSettings({ 'allowlist-source-range': '10.0.0.0/8' })).toMatch(
+      /answers 503.*ConfigMap guard: allowlist-source-range/s,
+    )
+    expect(withSettings({ 'auth-type': 'basic', 'auth-secret': 'users' })).toContain('Secret users does not exist')
+  })
+
+  it('checks the routes of each environment against a Gateway in another directory', () => {
+    const file = (name: string, ...items: KubeObject[]) => ({
+      name,
+      text: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+    })
+    const { findings, notes } = lint(
+      readManifests([
+        file(
+          'platform/edge.json',
+          gateway('shop/edge', [{ hostname: 'web.test' }, { name: 'db', protocol: 'TCP', port: 5432 }]),
+        ),
+        file('prod/web.json', service('shop/tea'), httpRoute('shop/web', [ruleTo('tea')])),
+        file(
+          'staging/web.json',
+          service('shop/tea'),
+          httpRoute('shop/web', [ruleTo('tea')], { hostnames: ['staging.test'] }),
+        ),
+      ]),
+      { only: ['gateway-invalid', 'route-not-attached'] },
+    )
+    expect(findings.map(({ severity, rule, position }) => `${severity} ${rule} ${position?.file}`)).toEqual([
+      'error gateway-invalid platform/edge.json',
+      'error route-not-attached staging/web.json',
+    ])
+    expect(notes.at(-1)).toContain('2 routes')
   })
 
   it('lets the caller choose among Gateways', () => {

@@ -1,6 +1,14 @@
 // A request to a Gateway in words, and why a route does not get it.
 
-import { type ClusterSnapshot, type Explanation, keyOf, printPercent, printRef } from '@kubewire/kube-model'
+import {
+  type ClusterSnapshot,
+  type ConfigMap,
+  type Explanation,
+  keyOf,
+  objectKey,
+  printPercent,
+  printRef,
+} from '@kubewire/kube-model'
 import { anyHostname, coversHostname, type ResolvedListener, type ServiceBackend } from '@kubewire/kube-model/gateway'
 import { type Model, printOutcome, type SimulatedRequest } from '@kubewire/nginx-gen'
 import {
@@ -116,7 +124,7 @@ function branchSteps(
   return [
     ...target.filters.extensions.map(({ name }) => ({
       where: 'filter',
-      what: `ExtensionRef applies the settings of ConfigMap ${name}`,
+      what: `ExtensionRef applies ConfigMap ${name}: ${extensionKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
     })),
     ...target.filters.mirrors.map(({ backend, fraction }) => ({
       where: 'filter',
@@ -127,6 +135,11 @@ function branchSteps(
       : [{ where: 'TLS', what: `the backend must have a certificate for ${target.backend.tls.hostname}` }]),
     ...steps,
   ]
+}
+
+function extensionKeys({ gateway }: Model, key: string): readonly string[] {
+  const configMap: ConfigMap | undefined = gateway?.loaded.find((one) => one.kind !== 'Secret' && keyOf(one) === key)
+  return Object.keys(configMap?.data ?? {})
 }
 
 /** Why routes for the request's host do not get it. */

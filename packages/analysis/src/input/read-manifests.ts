@@ -2,6 +2,7 @@
 
 import {
   clusterScopedKinds,
+  deepEqual,
   groupBy,
   type KubeObject,
   type Problem,
@@ -115,18 +116,26 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
   return { ...object, metadata: { ...object.metadata, namespace } }
 }
 
-function inputOf({ placed, problems, skipped }: Reading): Input {
+/** `borrowed` objects are only in the snapshot, for others to refer to. */
+function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ManifestObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
   const places = new Map([...others, ...read].map((one) => [nameOf(one), one]))
   const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
-  const inferred = manifestSnapshot(read.map(({ object }) => object))
+  const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
   const directoryAt = ({ position }: ManifestObject): string => directoryOf(position.file)
   const hasVariants = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
-  const directories = (): readonly Input[] =>
-    [...groupBy(placed, directoryAt).values()].map((part) => inputOf({ placed: [...part], problems: [], skipped: [] }))
+  const directories = (): readonly Input[] => {
+    const shared = sharedGatewayObjects(read)
+    return [...groupBy(placed, directoryAt)].map(([directory, part]) =>
+      inputOf(
+        { placed: [...part], problems: [], skipped: [] },
+        part.some(({ object }) => gatewayKindOf(object)) ? shared.filter((one) => directoryAt(one) !== directory) : [],
+      ),
+    )
+  }
   return {
     objects: [...read, ...others].map(({ object }) => object),
     snapshot: inferred.snapshot,
@@ -136,6 +145,15 @@ function inputOf({ placed, problems, skipped }: Reading): Input {
     skipped,
     ...(hasVariants ? { directories } : {}),
   }
+}
+
+/** What routes attach through usually has a directory of its own. It counts for all directories if its copies agree. */
+function sharedGatewayObjects(read: readonly ManifestObject[]): readonly ManifestObject[] {
+  const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
+  const wanted = read.filter(({ object }) => kinds.includes(object.kind ?? ''))
+  return [...groupBy(wanted, nameOf).values()].flatMap(([first, ...rest]) =>
+    first !== undefined && rest.every(({ object }) => deepEqual(object, first.object)) ? first : [],
+  )
 }
 
 function nameOf({ object }: ManifestObject): string {

@@ -10,7 +10,7 @@ import {
   snapshotOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
 import { isReadKind } from '../input/api-versions.ts'
@@ -63,7 +63,13 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const { whole = input, holds = () => true } = input.selected ?? {}
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  const findings = results.flatMap((result) => result.findings).filter(({ object }) => holds(object))
+  const findings = results
+    .flatMap((result) => result.findings)
+    // An object that a directory borrows has no position there, and is reported in its own.
+    .filter(
+      ({ object, position }) =>
+        holds(object) && !(parts.length > 1 && object.kind in gatewayKinds && position === undefined),
+    )
   const isDuplicate = ({ code }: Problem): boolean => code === 'CLI_DUPLICATE_OBJECT'
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
   const problems = [
@@ -79,7 +85,8 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
     .map((one) => `${printRef(refOf(one))} of class ${classOf(one) ?? 'none'}`)
   const count = (wanted: string): number =>
     input.objects.filter((object) => object.kind === wanted && isReadKind(object)).length
-  const foreign = results.flatMap((result) => result.foreignGateways)
+  const foreign = [...new Set(results.flatMap((result) => result.foreignGateways))]
+  const routes = results.reduce((sum, result) => sum + result.routeCount, 0)
   const notes = [
     ...(foreign.length > 0
       ? [`Gateways of other controllers and their routes not checked (see --gateway-class): ${listNames(foreign)}`]
@@ -90,7 +97,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
     ...(unchecked.length > 0
       ? [`Ingresses of other controllers not checked (see --ingress-class): ${listNames(unchecked)}`]
       : []),
-    `checked ${counted(count('Service'), 'Service')} and ${counted(count('Ingress') - unchecked.length, 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
+    `checked ${counted(count('Service'), 'Service')}${routes > 0 ? `, ${counted(routes, 'route')}` : ''} and ${counted(count('Ingress') - unchecked.length, 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
   ]
   // kubectl rejects an unknown field, although the rest of the object would work.
   const isRejected = problems.some(({ severity, code }) => severity === 'error' || code === 'CLI_UNKNOWN_FIELD')
@@ -115,6 +122,8 @@ function lintPart(
   readonly findings: readonly RuleFinding[]
   readonly unchecked: readonly Ingress[]
   readonly foreignGateways: readonly string[]
+  /** Of the routes that name a handled Gateway. */
+  readonly routeCount: number
 } {
   // An Ingress without a class is checked too; `ingress-of-nobody` tells that it may not be served.
   const main = findController(input, { ...options.ingress, watchWithoutClass: true })
@@ -130,6 +139,8 @@ function lintPart(
   return {
     findings: [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()],
     foreignGateways: foreignGateways(main),
+    routeCount:
+      main.translation.value.gateway?.resolution.routes.filter(({ parents }) => parents.length > 0).length ?? 0,
     unchecked: main.others.filter(
       ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
     ),

@@ -2,7 +2,7 @@
 
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
-import { condition, type Fault, isFault } from './conditions.ts'
+import { condition, type Fault, ignoredOptions, isFault } from './conditions.ts'
 import { grantFault, isCoreKind, missing, noValidCa, referent, resolveCaBundles, type Scope } from './references.ts'
 import type { BackendTls, Resolved, ServiceBackend } from './resolution.ts'
 import { wellFormed } from './schema.ts'
@@ -56,6 +56,7 @@ export function resolveTlsPolicies(scope: Scope): TlsPolicies {
           conflict ?? rejection ?? targets.map((one) => targetFault(scope, ref, one)).find(isFault),
         ),
         condition('ResolvedRefs', fault),
+        ...ignoredOptions('spec.options', object.spec?.options),
       ],
     }
   })

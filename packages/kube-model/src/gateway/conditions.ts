@@ -41,3 +41,14 @@ export function isFault(value: unknown): value is Fault {
 export function unsupported(path: string, message: string): Fault {
   return { reason: 'UnsupportedValue', path, message }
 }
+
+/** A condition of this project: a listener or policy has TLS options, which each implementation defines for itself. */
+export const ignoredOptionsCondition = 'kubewire/IgnoredOptions'
+
+/** That condition, if there are options. */
+export function ignoredOptions(path: string, options: object | undefined): readonly Condition[] {
+  const keys = Object.keys(options ?? {})
+  return keys.length === 0
+    ? []
+    : notice(ignoredOptionsCondition, unsupported(path, `TLS options are not supported: ${keys.join(', ')}`))
+}

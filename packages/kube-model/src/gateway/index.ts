@@ -30,7 +30,7 @@ export {
   gatewayKinds,
   withoutGatewayKinds,
 } from '../snapshot.ts'
-export { type Condition, type Fault, isFault, isTrue } from './conditions.ts'
+export { type Condition, type Fault, ignoredOptionsCondition, isFault, isTrue } from './conditions.ts'
 export { type ObjectFault, resolutionFaults } from './faults.ts'
 export { parentKey } from './gateways.ts'
 export { anyHostname, coveringHostnames, coversHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'

@@ -4,7 +4,7 @@ import { type FrontendTls, type Gateway, gatewayGroup, type Listener } from '../
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
-import { condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
+import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from './conditions.ts'
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { noValidCa, resolveCaBundles, resolveCertificate, type Scope } from './references.ts'
 import type { ResolvedListener, ResolvedRoute } from './resolution.ts'
@@ -61,6 +61,7 @@ export function resolveListeners(
         condition('ResolvedRefs', badCertificate ?? here(cas?.fault ?? kinds.fault ?? faults[0])),
         ...notice('Conflicted', conflict),
         ...notice('OverlappingTLSConfig', here(overlapOf(listener, listeners))),
+        ...ignoredOptions(`spec.listeners[${at}].tls.options`, listener.tls?.options),
       ],
       routes: [],
     }

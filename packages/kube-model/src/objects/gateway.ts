@@ -60,7 +60,11 @@ export interface Listener {
   readonly port: number
   readonly protocol: string
   readonly hostname?: string
-  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly GatewayReference[] }
+  readonly tls?: {
+    readonly mode?: string
+    readonly certificateRefs?: readonly GatewayReference[]
+    readonly options?: object
+  }
   readonly allowedRoutes?: {
     readonly namespaces?: AllowedNamespaces
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[]
@@ -86,6 +90,7 @@ export interface ReferenceGrant extends KubeObject {
 export interface BackendTlsPolicy extends KubeObject {
   readonly spec?: {
     readonly targetRefs: readonly GatewayReference[]
+    readonly options?: object
     readonly validation: {
       readonly hostname: string
       readonly caCertificateRefs?: readonly GatewayReference[]

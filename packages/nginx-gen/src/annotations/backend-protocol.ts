@@ -111,12 +111,12 @@ export const upstreaming: Family<Upstreaming> = defineFamily({
     if (configMap === undefined) return { ...base, fastcgiParams: [] }
     const { namespace, name } = referenceOf(configMap, context.namespace)
     if (namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-      if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, 'the ConfigMap is in another namespace')
+      if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, `ConfigMap ${name} is in another namespace`)
       return { ...base, fastcgiParams: [] }
     }
     // COMPAT: it is read whatever the protocol (fastcgi/main.go Parse).
     const found = context.snapshot.configMaps.get(name, namespace)
-    if (found === undefined) context.deny(fastcgiParamsConfigMap, 'the ConfigMap does not exist')
+    if (found === undefined) context.deny(fastcgiParamsConfigMap, `ConfigMap ${name} does not exist`)
     const entries = Object.entries(found?.data ?? {})
     const isGood = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
     if (!isGood)

@@ -118,24 +118,24 @@ function withoutKeyword(realm: string): string {
 function passwords(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    context.deny(authSecret, 'the Secret is in another namespace')
+    context.deny(authSecret, `Secret ${name} is in another namespace`)
     return undefined
   }
   const secret = context.snapshot.secrets.get(reference.name, reference.namespace)
   if (secret === undefined) {
-    context.deny(authSecret, 'the Secret does not exist')
+    context.deny(authSecret, `Secret ${name} does not exist`)
     return undefined
   }
   if (type === 'auth-file') {
     const text = decodeBase64(secret.data?.['auth'])
-    if (text === undefined) context.deny(authSecret, 'the Secret has no key "auth"')
+    if (text === undefined) context.deny(authSecret, `Secret ${name} has no key "auth"`)
     return text
   }
   const lines = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
   // A value with a line break would add users (reference: quirks).
   const isGood = lines.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
   if (!isGood) {
-    context.deny(authSecret, 'the Secret holds a user or password that spans lines')
+    context.deny(authSecret, `Secret ${name} holds a user or password that spans lines`)
     return undefined
   }
   return lines

@@ -152,14 +152,14 @@ export const clientCertificates: Family<ClientAuth | undefined> = defineFamily({
 function readAuthority(name: string, context: ResolveContext): { ca: string; crl: string | undefined } | string {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return 'the Secret is in another namespace'
+    return `Secret ${name} is in another namespace`
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return 'the Secret does not exist'
+  if (data === undefined) return `Secret ${name} does not exist`
   const ca = decodeBase64(data['ca.crt'])
-  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return 'the Secret has no ca.crt'
+  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return `Secret ${name} has no ca.crt`
   const crl = decodeBase64(data['ca.crl'])
   if (crl !== undefined && pemBlocks(crl, /CRL$/).length === 0)
-    return 'ca.crl of the Secret is not a valid revocation list'
+    return `ca.crl of Secret ${name} is not a valid revocation list`
   return { ca, crl }
 }

@@ -32,7 +32,7 @@ export const customHeaders: Family<readonly (readonly [name: string, value: stri
     const reference = referenceOf(name, context.namespace)
     const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
     if (data === undefined) {
-      context.deny(customHeadersAnnotation, 'the ConfigMap does not exist')
+      context.deny(customHeadersAnnotation, `ConfigMap ${name} does not exist`)
       return []
     }
     const entries = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))

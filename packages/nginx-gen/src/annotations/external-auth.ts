@@ -259,10 +259,10 @@ function readHeaders(name: string | undefined, context: ResolveContext): readonl
   }
   if (!isQualifiedName(name)) return deny('expected namespace/name')
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return deny('the ConfigMap is in another namespace')
+    return deny(`ConfigMap ${name} is in another namespace`)
   }
   const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return deny('the ConfigMap does not exist')
+  if (data === undefined) return deny(`ConfigMap ${name} does not exist`)
   const entries = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))
   const bad = entries.find(
     ([header, value]) =>

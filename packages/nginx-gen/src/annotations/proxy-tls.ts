@@ -168,19 +168,19 @@ function readFiles(
   if (!isQualifiedName(name)) return 'expected namespace/name'
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return 'the Secret is in another namespace'
+    return `Secret ${name} is in another namespace`
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return 'the Secret does not exist'
+  if (data === undefined) return `Secret ${name} does not exist`
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
   const ca = decodeBase64(data['ca.crt'])
   if (ca !== undefined && pemBlocks(ca, /CERTIFICATE$/).length === 0)
-    return 'ca.crt of the Secret is not a valid certificate'
+    return `ca.crt of Secret ${name} is not a valid certificate`
   if (certificate === undefined || key === undefined) {
-    return ca === undefined ? 'the Secret has neither ca.crt nor tls.crt and tls.key' : { ca, pair: undefined }
+    return ca === undefined ? `Secret ${name} has neither ca.crt nor tls.crt and tls.key` : { ca, pair: undefined }
   }
   if (!(context.options.keyMatches ?? keyMatches)(certificate, key))
-    return 'tls.key of the Secret does not belong to tls.crt'
+    return `tls.key of Secret ${name} does not belong to tls.crt`
   return { ca, pair: `${certificate.trimEnd()}\n${key.trimEnd()}\n` }
 }

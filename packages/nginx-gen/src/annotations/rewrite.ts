@@ -92,7 +92,7 @@ export const rewrite: Family<Rewrite> = defineFamily({
     }
     for (const path of rulePaths(context)) {
       if (!forcesRegex(value, path) || isUsablePattern(path)) continue
-      const message = `expected a path that compiles as an expression, got ${quoteFound(path)}`
+      const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`
       context.refuse(value.usesRegex ? useRegex : rewriteTarget, message)
     }
     return value

@@ -169,7 +169,8 @@ export function isIngressCase(data: Readonly<Record<string, unknown>>): boolean 
   // `config` of a proxy case describes a node; health check cases have `requests` too.
   if (typeof data['config'] === 'object' && data['config'] !== null && 'nodeName' in data['config']) return false
   const own = ['backends', 'requests', 'configMap', 'certificates', 'admission', 'flagErrors']
-  return 'cluster' in data && own.some((key) => key in data)
+  const steps: readonly (StepSpec | null)[] = Array.isArray(data['steps']) ? data['steps'] : []
+  return 'cluster' in data && (own.some((key) => key in data) || steps.some((step) => step?.requests !== undefined))
 }
 
 const requestKeys: CaseKeys = {

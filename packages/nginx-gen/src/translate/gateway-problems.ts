@@ -5,6 +5,7 @@ import {
   anyHostname,
   type Condition,
   type GatewayResolution,
+  ignoredOptionsCondition,
   isTrue,
   type ObjectFault,
   parentKey,
@@ -32,7 +33,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
     }
   return {
     code: 'NGX_GATEWAY',
-    severity: type === shadowedCondition ? 'warning' : 'error',
+    severity: type === shadowedCondition || type === ignoredOptionsCondition ? 'warning' : 'error',
     object,
     path,
     message: `${message} (${reason})`,
@@ -42,6 +43,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
 
 function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
+  if (type === ignoredOptionsCondition) return 'they are ignored'
   if (type === 'PartiallyInvalid') return 'the other rules are served'
   if (reason === 'InvalidRouteKinds') return 'routes of those kinds do not attach'
   if (path.startsWith('spec.listeners')) return 'clients that depend on it cannot use the listener'

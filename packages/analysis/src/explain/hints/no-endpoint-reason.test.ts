@@ -40,6 +40,6 @@ it.each<[string, string, string | undefined]>([
 it('a denied location says what denies it, whatever is behind it', () => {
   const trace = simulateIngress(model, { host: 'b.example.org', path: '/' })
   expect(noEndpointReason(snapshot, model, trace).map(({ what }) => what)).toEqual([
-    'the location is denied: the Secret does not exist',
+    'the location is denied: Secret gone does not exist',
   ])
 })

@@ -41,7 +41,7 @@ spec:
 
 // What a bad value does that ingress-nginx writes into its file unread.
 function there(message: string): string {
-  return message.includes('compiles as an expression')
+  return message.includes('makes every path a regex')
     ? '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'
     : ''
 }

@@ -1,5 +1,6 @@
 // A Gateway, listener or policy that the controller would not accept, or whose references do not resolve.
 
+import { ignoredOptionsCondition } from '@kubewire/kube-model/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
@@ -10,5 +11,6 @@ export const gatewayInvalid: LintRule = {
   summary: 'a Gateway, ListenerSet, listener or BackendTLSPolicy is rejected or has an unresolved reference',
   docs: 'The controller would report the same reason in the status of the object. Listeners need the protocol HTTP or HTTPS, a distinct port and hostname, and for HTTPS a certificate. A Secret in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ listener: 'protocol: HTTPS, port: 443' }),
-  check: (snapshot) => gatewayFindings(snapshot, ({ object }) => !object.kind.endsWith('Route')),
+  check: (snapshot) =>
+    gatewayFindings(snapshot, ({ object, type }) => !object.kind.endsWith('Route') && type !== ignoredOptionsCondition),
 }
