@@ -14,7 +14,10 @@ const site = (seconds: number) =>
   ingress(
     'shop/tea',
     { rules: [{ host: 'tea.example.org', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }] },
-    { 'nginx.ingress.kubernetes.io/proxy-read-timeout': String(seconds) },
+    {
+      'nginx.ingress.kubernetes.io/proxy-read-timeout': String(seconds),
+      'nginx.ingress.kubernetes.io/limit-rps': String(seconds * 10_000),
+    },
   )
 
 describe.skipIf(missing !== undefined).each(['static', 'data'])('reloads under load with --routes=%s', (routes) => {

@@ -109,8 +109,11 @@ export const rateLimit: Family<RateLimit> = defineFamily({
     rateAfter: read(limitRateAfter) ?? (isBuiltIn ? 0 : settings['limit-rate-after']),
   }),
   render: (value, { settings }) => {
-    const zones = renderZones(value, settings['limit-conn-zone-variable'])
-    return [at('limits', ...renderLimits(value)), ...(zones.length > 0 ? [inHttp(...zones)] : [])]
+    const key = settings['limit-conn-zone-variable']
+    // While a limit changes, nginx holds the old and the new settings class, so their zones need different names.
+    const named = { ...value, id: hashText(JSON.stringify([value, key])).slice(0, 16) }
+    const zones = renderZones(named, key)
+    return [at('limits', ...renderLimits(named)), ...(zones.length > 0 ? [inHttp(...zones)] : [])]
   },
 })
 

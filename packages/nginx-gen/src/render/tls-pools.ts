@@ -54,9 +54,9 @@ export function withTlsPool(
     }
   }
   const text = JSON.stringify([scheme, identity])
-  const name = `upstream_balancer_${hashText(text)}`
   // With a variable in it, the identity can differ from one request to the next.
   const keepalive = text.includes('$') ? [] : renderKeepalive(model)
+  const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
   return {
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
     http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],

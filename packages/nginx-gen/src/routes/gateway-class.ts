@@ -108,8 +108,7 @@ function withTransport(
   const { isHttp2, hasAction, retryCodes, tls } = transport
   const { settings } = render.model
   const module = isHttp2 ? 'grpc' : 'proxy'
-  // nginx reuses a connection by its address alone, whatever protocol and TLS identity it has.
-  const upstream = `gateway_${module}${tls === undefined ? '' : `_${hashText(JSON.stringify(tls))}`}`
+  const pool = renderPool(module, tls, render)
   const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
   const mirrors = renderMirrors(transport.mirrorSlots, common.body, render)
   const replacements = [
@@ -123,7 +122,7 @@ function withTransport(
           directive(`${module}_next_upstream_tries`, 0),
         ]),
     ...(tls === undefined ? [] : renderBackendTls(module, tls, render)),
-    directive(`${module}_pass`, `${scheme}://${upstream}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
+    directive(`${module}_pass`, `${scheme}://${pool.name}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
   ]
   const replaced = new Set(replacements.map(({ name }) => name))
   const leftToSnippet = snippetGrpcSettings(settings)
@@ -138,8 +137,19 @@ function withTransport(
       ...replacements,
     ].filter((node) => !('name' in node && leftToSnippet.includes(node.name))),
     server: [...common.server, ...mirrors.server],
-    http: [...common.http, block('upstream', [upstream], [...luaUpstream(), ...renderKeepalive(render.model)])],
+    http: [...common.http, ...mirrors.http, pool.node],
   }
+}
+
+/** nginx reuses a connection by its address alone, so each protocol and TLS identity gets an upstream of its own. */
+function renderPool(
+  module: string,
+  tls: Transport['tls'],
+  { model }: RenderModel,
+): { readonly name: string; readonly node: ConfigNode } {
+  const keepalive = renderKeepalive(model)
+  const name = `gateway_${module}_${hashText(JSON.stringify([tls, keepalive]))}`
+  return { name, node: block('upstream', [name], [...luaUpstream(), ...keepalive]) }
 }
 
 /** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */
@@ -179,31 +189,33 @@ function renderBackendTls(
 function renderMirrors(
   slots: number,
   body: readonly ConfigNode[],
-  { model }: RenderModel,
-): Pick<RenderedSettings, 'body' | 'server'> {
-  if (slots === 0) return { body: [], server: [] }
+  render: RenderModel,
+): Omit<RenderedSettings, 'redirects'> {
+  if (slots === 0) return { body: [], server: [], http: [] }
+  const { model } = render
+  const pool = renderPool('proxy', undefined, render)
   const headers = body.flatMap((node) =>
     node.kind === 'directive' && /^(proxy|grpc)_set_header$/.test(node.name)
       ? { ...node, name: 'proxy_set_header' }
       : [],
   )
-  const path = `/_gateway-mirror-${hashText(JSON.stringify(headers))}/`
-  const location = block(
-    'location',
-    [path],
-    [
-      directive('internal'),
-      ...withoutModsecurity(model.settings, model.options),
-      directive('access_log', 'off'),
-      directive('client_max_body_size', 0),
-      lua('rewrite_by_lua_block', 'kubewire.gateway.mirror()'),
-      ...headers,
-      directive('proxy_http_version', '1.1'),
-      directive('proxy_next_upstream', 'off'),
-      // The next request of the client's connection waits for its mirrors.
-      ...['connect', 'send', 'read'].map((name) => directive(`proxy_${name}_timeout`, '2s')),
-      directive('proxy_pass', 'http://gateway_proxy$gateway_mirror_target'),
-    ],
-  )
-  return { body: Array.from({ length: slots }, (_, at) => directive('mirror', `${path}${at + 1}`)), server: [location] }
+  const children = [
+    directive('internal'),
+    ...withoutModsecurity(model.settings, model.options),
+    directive('access_log', 'off'),
+    directive('client_max_body_size', 0),
+    lua('rewrite_by_lua_block', 'kubewire.gateway.mirror()'),
+    ...headers,
+    directive('proxy_http_version', '1.1'),
+    directive('proxy_next_upstream', 'off'),
+    // The next request of the client's connection waits for its mirrors.
+    ...['connect', 'send', 'read'].map((name) => directive(`proxy_${name}_timeout`, '2s')),
+    directive('proxy_pass', `http://${pool.name}$gateway_mirror_target`),
+  ]
+  const path = `/_gateway-mirror-${hashText(JSON.stringify(children))}/`
+  return {
+    body: Array.from({ length: slots }, (_, at) => directive('mirror', `${path}${at + 1}`)),
+    server: [block('location', [path], children)],
+    http: [pool.node],
+  }
 }

@@ -1,5 +1,6 @@
 // Settings classes that stay in the configuration although the new routes do not use them. Routes are pushed after a reload,
-// so the new workers first serve the old routes and need their classes.
+// so the new workers first serve the old routes and need their classes. Whatever a class defines around itself, such as a zone
+// or an upstream, must therefore be named by its content.
 
 import type { ConfigNode } from '../config/node.ts'
 import type { RenderModel } from '../render/render-model.ts'

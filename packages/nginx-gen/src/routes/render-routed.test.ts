@@ -1,11 +1,12 @@
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
-import { ingress } from '@kubewire/kube-model/testing'
+import { gateway, ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { checkConfig } from '../config/check.ts'
 import { parseConfig } from '../config/parse.ts'
 import { plainTree } from '../config/plain.ts'
 import { printConfig } from '../config/print.ts'
 import type { Model } from '../model/model.ts'
+import { offlineGatewayOptions } from '../options/gateway-options.ts'
 import { configMap } from '../testing/objects.ts'
 import { createTranslator, translateIngresses } from '../translate/translate.ts'
 import { createRoutedRenderer, readFrame, renderRouted } from './render-routed.ts'
@@ -103,6 +104,42 @@ describe('a renderer that goes on', () => {
     expect(printConfig(second.tree).split(`${variable} {`)).toHaveLength(2)
     const third = renderer.render(modelWith(after), {}, second.rendered, second.classes)
     expect(printConfig(third.tree)).not.toContain(variable)
+  })
+
+  it.each([
+    [{ 'limit-rps': '6' }, {}],
+    [{ 'limit-allowlist': '10.0.0.0/8' }, {}],
+    [{ 'auth-keepalive': '6', 'cors-allow-origin': 'https://c.test' }, {}],
+    [{ 'proxy-body-size': '2m' }, {}],
+    [{}, { 'limit-conn-zone-variable': '$host' }],
+    [{}, { 'upstream-keepalive-connections': '7' }],
+    [{}, { 'proxy-body-size': '2m' }],
+  ])('defines nothing twice while %j %j takes effect', (annotations, settings) => {
+    const modelWith = (more, data) =>
+      translateIngresses(
+        snapshotOf([
+          gateway('shop/edge'),
+          configMap('shop/settings', { 'http-snippet': 'proxy_ssl_server_name on;', 'use-http2': 'false', ...data }),
+          host('a.example.org', {
+            'limit-rps': '5',
+            'backend-protocol': 'HTTPS',
+            'auth-url': 'http://auth.test/',
+            'auth-keepalive': '5',
+            'enable-cors': 'true',
+            'cors-allow-origin': 'https://b.test',
+            'mirror-target': 'http://mirror.test/',
+            'custom-http-errors': '404',
+            ...more,
+          }),
+        ]),
+        { ...options, gateway: { ...offlineGatewayOptions, shared: ['*'] } },
+      ).value
+    const renderer = createRoutedRenderer()
+    const first = renderer.render(modelWith({}, {}))
+    const second = renderer.render(modelWith(annotations, settings), {}, first.rendered, first.classes)
+    expect(second.rendered.length).toBeGreaterThan(second.classes.length)
+    const names = printConfig(second.tree).match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
+    expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
   })
 
   it('keeps every class that the running routes use, however many', () => {
