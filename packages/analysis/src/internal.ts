@@ -2,7 +2,7 @@
 
 export { overlayObjects } from './diff/overlay-objects.ts'
 export { askName, explainNameAnswer, type NameAnswer } from './explain/ask-name.ts'
-export { packetOf } from './explain/ask-packet.ts'
+export { nodeAsked, packetOf } from './explain/ask-packet.ts'
 export { explainAnswer, requestOf } from './explain/ask-request.ts'
 export { explainGateway, printMatch, routeHints } from './explain/explain-gateway.ts'
 export { fillCluster } from './explain/fill-cluster.ts'

@@ -209,3 +209,22 @@ describe('what the engine says of its input', () => {
     expect((await broken.ask({ ...url, url: 'http://shop.example.org/tea' })).tone).toBe('good')
   })
 })
+
+test('a connection to a node port is traced on that node', async () => {
+  const more = [
+    node('second', ['192.0.2.12']),
+    service('shop/open', {
+      type: 'NodePort',
+      clusterIP: '10.96.4.6',
+      clusterIPs: ['10.96.4.6'],
+      ports: [{ port: 80, nodePort: 30080, protocol: 'TCP' }],
+    }),
+    endpointSlice('shop/open', ['10.244.1.77']),
+  ]
+  const answer = await createEngine(document({ objects: [...objects, ...more] })).ask({
+    ...connection,
+    from: '198.51.100.1',
+    to: 'node/second:30080',
+  })
+  expect(JSON.stringify(answer)).toContain('10.244.1.77')
+})

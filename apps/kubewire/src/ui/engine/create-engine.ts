@@ -10,6 +10,7 @@ import {
   findController,
   isUnread,
   localAddresses,
+  nodeAsked,
   nodeOf,
   packetOf,
   plainListener,
@@ -68,13 +69,18 @@ export function createEngine(document: ClusterDocument): Engine {
   const rulesets = new Map<string, Ruleset>()
 
   const askConnection = (asked: ConnectionAsked): PathAnswer => {
-    const values = { clusterCidrs: flags['cluster-cidr'], masqueradeAll: flags['masquerade-all'], node: asked.node }
-    const node = nodeOf(snapshot, values)
     const from = resolvePlace(asked.from, input)
     const to = resolvePlace(asked.to, { objects, snapshot: from.snapshot })
-    const packet = packetOf({ ...asked, from: from.text, to: to.text }, to.snapshot, node)
+    const ends = { ...asked, from: from.text, to: to.text }
+    const values = {
+      clusterCidrs: flags['cluster-cidr'],
+      masqueradeAll: flags['masquerade-all'],
+      node: asked.node || nodeAsked(ends, to.snapshot),
+    }
+    const node = nodeOf(snapshot, values)
+    const packet = packetOf(ends, to.snapshot, node)
     const { family } = packet.destination
-    const key = `${family} ${asked.node}`
+    const key = `${family} ${values.node}`
     const ruleset = rulesets.get(key) ?? buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).ruleset
     rulesets.set(key, ruleset)
     const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) })

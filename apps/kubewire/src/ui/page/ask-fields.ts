@@ -46,7 +46,7 @@ export function createConnectionFields(combobox: MakeCombobox, onChange: () => v
   const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', true)
   const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', true)
   const protocol = createSelect('ask-protocol', 'Protocol', ['', 'tcp', 'udp', 'sctp'], onChange)
-  const node = combobox('node', 'Node', 'first node')
+  const node = combobox('node', 'Node', 'automatic')
   const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
   return {
     element: h(
