@@ -52,7 +52,7 @@ export function printCompatPage(area: string, results: CompatResults): string {
     area === 'api' ? '# API server conformance' : resultsHeading,
     '',
     'The numbers count assertions in [test/conformance/cases](../../test/conformance/cases). The daemon runs on real',
-    'sockets, the kernel and nginx in network namespaces. To repeat a run:',
+    'sockets. To repeat a run:',
     '',
     '```sh',
     ...modes.map((mode) => `pnpm conformance ${area} ${commands[mode]}`.trimEnd()),

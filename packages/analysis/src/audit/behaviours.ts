@@ -2,7 +2,7 @@
 // Source: ingress-nginx 1.15 defaults, controller and template; every entry reads the model, not the text of objects.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
+import { backendsByName, catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
 
 /** A behaviour that nobody wrote down. */
 export interface HiddenBehaviour {
@@ -43,10 +43,9 @@ export const hiddenBehaviours: readonly HiddenBehaviour[] = [
   },
   {
     name: 'hosts-shared-by-namespaces',
-    summary: 'several namespaces add paths to one host; the oldest Ingress wins a conflict',
+    summary: 'several namespaces add paths or canaries to one host; the oldest Ingress wins a conflict',
     elsewhere: 'Gateway: allowedRoutes says which namespaces may attach; conflicts go to the oldest route',
-    find: (model) =>
-      onServers(model, (server) => new Set(ingressesOf(server).map(({ namespace }) => namespace)).size > 1),
+    find: (model) => onServers(model, (server) => namespacesOf(server, model).size > 1),
   },
   {
     name: 'body-limit',
@@ -80,6 +79,13 @@ function hasTls(model: Model, host: string): boolean {
 
 function onServers({ servers }: Model, holds: (server: Server) => boolean): ObjectRef[] {
   return servers.filter(holds).flatMap(ingressesOf)
+}
+
+function namespacesOf(server: Server, model: Model): ReadonlySet<string | undefined> {
+  const backends = backendsByName(model)
+  const canaries = server.locations.flatMap(({ route }) => backends.get(route.backend)?.alternatives ?? [])
+  const services = canaries.flatMap((name) => backends.get(name)?.service ?? [])
+  return new Set([...ingressesOf(server), ...services].map(({ namespace }) => namespace))
 }
 
 function ingressesOf({ locations }: Server): ObjectRef[] {

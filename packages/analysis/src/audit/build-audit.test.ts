@@ -42,6 +42,27 @@ test('keys of the ConfigMap are listed, known or not', () => {
   expect(entries.map(({ name }) => name)).not.toContain('body-limit')
 })
 
+test.each([
+  ['configuration-snippet', 'expires 1h;', 'the Ingress is rejected'],
+  ['cors-allow-origin', 'https://a.example, b.example', '"b.example" is not an origin'],
+])('%s: %s is reported with its effect', (name, value, text) => {
+  expect(audit({ 'enable-cors': 'true', [name]: value }).find((entry) => entry.name === name)?.detail).toContain(text)
+})
+
+test.each([
+  ['shop', false],
+  ['other', true],
+])('a canary in namespace %s shares the host: %s', (namespace, isShared) => {
+  const canarySpec = JSON.parse(JSON.stringify(spec).replace('tea', 'next'))
+  const canary = ingress(`${namespace}/next`, canarySpec, {
+    [`${prefix}canary`]: 'true',
+    [`${prefix}canary-weight`]: '100',
+  })
+  expect(
+    audit({}, service(`${namespace}/next`), canary).some(({ name }) => name === 'hosts-shared-by-namespaces'),
+  ).toBe(isShared)
+})
+
 test('what is done unasked is found where it acts', () => {
   const behaviours = (annotations: { readonly [name: string]: string }): string[] =>
     audit(annotations)

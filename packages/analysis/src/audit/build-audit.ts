@@ -32,7 +32,9 @@ export function buildAudit(
 ): readonly AuditEntry[] {
   const { value: model } = translation
   const problems = [...translation.problems, ...predictSnippetFaults(snapshot, translation)]
-  const problemAt = new Map(problems.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
+  // Of several problems of one field, an error decides what happens.
+  const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
+  const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
   const entries = [
     ...annotationEntries(snapshot, problemAt),
     ...settingEntries(snapshot, problemAt, configMap),

@@ -112,6 +112,11 @@ describe('Gateway API offline', () => {
         gatewayObject('HTTPRoute', 'shop/web', { hostname: 'a', parentRefs: 'edge', rules: Array(17).fill({}) }),
       ),
     ).toEqual(['CLI_UNKNOWN_FIELD spec.hostname', 'CLI_OBJECT_SHAPE spec.parentRefs', 'CLI_REFUSED spec.rules'])
+    expect(problemsOf(gateway('Shop/my_edge'))).toEqual(['CLI_REFUSED metadata.name', 'CLI_REFUSED metadata.namespace'])
+    expect(['HttpRoute', 'TCPRoute'].map((kind) => problemsOf({ ...httpRoute('shop/web', []), kind }))).toEqual([
+      ['CLI_REFUSED kind'],
+      [],
+    ])
     expect(
       problemsOf({ ...gatewayObject('Gateway', 'shop/mesh', { servers: [] }), apiVersion: 'networking.istio.io/v1' }),
     ).toEqual([])

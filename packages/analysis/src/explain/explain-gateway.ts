@@ -139,7 +139,7 @@ function branchSteps(
 
 function extensionKeys({ gateway }: Model, key: string): readonly string[] {
   const configMap: ConfigMap | undefined = gateway?.loaded.find((one) => one.kind !== 'Secret' && keyOf(one) === key)
-  return Object.keys(configMap?.data ?? {})
+  return Object.keys(configMap?.data ?? {}).sort()
 }
 
 /** Why routes for the request's host do not get it. */

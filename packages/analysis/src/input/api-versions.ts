@@ -50,7 +50,7 @@ export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean 
   return apiVersion === '' || groupOf(builtIn) === groupOf(apiVersion)
 }
 
-/** Why a current API server does not know this apiVersion and kind. Custom resources are not judged. */
+/** Why a current API server does not know this apiVersion and kind. Custom resources are not judged, except Gateway API's. */
 export function typeFault({
   apiVersion = '',
   kind = '',
@@ -58,6 +58,7 @@ export function typeFault({
   const current = builtInVersions.get(kind) ?? otherVersions.get(kind)
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
+  if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
   // The group of a custom resource has a dot.
   const isBuiltIn = !group.includes('.') || group === groupOf(current ?? 'networking.k8s.io/')
   if (!isBuiltIn) return undefined
@@ -68,10 +69,14 @@ export function typeFault({
       path: 'apiVersion',
       message: `${quoteFound(apiVersion)} ${/alpha|beta/.test(apiVersion) ? 'was removed' : 'does not exist'} for ${kind}: use ${current}`,
     }
-  const meant = [...builtInVersions.keys(), ...otherVersions.keys()].find(
+  return misspeltKind(kind, [...builtInVersions.keys(), ...otherVersions.keys()])
+}
+
+function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeFault> {
+  const meant = kinds.find(
     (known) => known.toLowerCase() === kind.normalize('NFKC').trim().toLowerCase() || isOneEditAway(known, kind),
   )
-  return meant === undefined
+  return meant === undefined || meant === kind
     ? undefined
     : { path: 'kind', message: `there is no kind ${quoteFound(kind)}: use ${meant}` }
 }

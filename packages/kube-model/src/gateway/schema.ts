@@ -127,7 +127,7 @@ const specs: { readonly [K in GatewayKind]: Shape } = {
 
 /** Where an object departs from its CRD. Only a `Malformed` object cannot be resolved. */
 export interface SchemaFault {
-  readonly reason: 'Malformed' | 'TooMany' | 'UnknownField'
+  readonly reason: 'Malformed' | 'InvalidName' | 'TooMany' | 'UnknownField'
   readonly path: string
   readonly message: string
 }
@@ -139,7 +139,7 @@ export function gatewaySchemaFaults(
   kind: GatewayKind,
   object: KubeObject & { readonly spec?: unknown },
 ): readonly SchemaFault[] {
-  const faults = checked.get(object) ?? check(object.spec, specs[kind], 'spec')
+  const faults = checked.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
   checked.set(object, faults)
   return faults
 }
@@ -151,6 +151,18 @@ export function wellFormed<T extends KubeObject>(kind: GatewayKind, objects: Ite
     .map((object) => ({ object, ageMs: creationTimeMs(object) ?? Number.MAX_VALUE, key: keyOf(object) }))
     .sort((a, b) => a.ageMs - b.ageMs || compareText(a.key, b.key))
     .map(({ object }) => object)
+}
+
+function checkNames({ metadata }: KubeObject): readonly SchemaFault[] {
+  return (['name', 'namespace'] as const).flatMap((field) => {
+    const value = metadata?.[field]
+    if (!value || exactHostname.test(value)) return []
+    return {
+      reason: 'InvalidName',
+      path: `metadata.${field}`,
+      message: `expected a lowercase RFC 1123 name, found ${quoteFound(value)}`,
+    }
+  })
 }
 
 function check(value: unknown, shape: Shape, path: string): readonly SchemaFault[] {

@@ -1,6 +1,7 @@
 // enable-cors and cors-*: answers to other origins. Preflights are answered before any other check.
 // Source: ingress-nginx 1.15 annotations/cors and template CORS.
 
+import { quoteFound } from '@kubewire/kube-model'
 import { type Argument, block, type ConfigNode, directive, interpolated, list, literal } from '../config/node.ts'
 import { hashText } from '../encoding/hash.ts'
 import {
@@ -138,8 +139,15 @@ export const cors: Family<Cors | undefined> = defineFamily({
   ],
   resolve: (read, context) => {
     if (!read(enableCors)) return undefined
+    const items = read(corsAllowOrigin)
+    for (const item of items?.filter((one) => !origin.test(one)) ?? [])
+      context.warn(
+        corsAllowOrigin,
+        `${quoteFound(item)} is not an origin such as https://example.org`,
+        'this item is ignored',
+      )
     return {
-      origins: originsOf(read(corsAllowOrigin), context.has(corsAllowOrigin)),
+      origins: originsOf(items, context.has(corsAllowOrigin)),
       methods: read(corsAllowMethods) ?? defaultMethods,
       headers: read(corsAllowHeaders) ?? defaultHeaders,
       credentials: read(corsAllowCredentials) ?? true,

@@ -135,9 +135,10 @@ function whyNot(spec: RequestSpec): string | undefined {
 
 // What the tree alone does not decide.
 function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld): string | undefined {
-  if (trace.server?.children.some((node) => node.name === 'ssl_verify_client')) return 'the TLS handshake decides'
+  if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
+    return 'the TLS handshake needs a running nginx'
   if (trace.steps.some(({ phase, what }) => phase === 'access' && what.startsWith('unknown')))
-    return 'an authentication decides'
+    return 'the result depends on authentication'
   const isLimited = trace.location.some(({ children }) =>
     children.some(({ name }) => /^limit_(?:req|conn)$/.test(name)),
   )
@@ -158,9 +159,9 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld):
   if (trace.outcome.kind !== 'proxy') return undefined
   const { upstream } = trace.outcome
   const backend = model.backends.find((one) => one.name === upstream)
-  if (backend === undefined) return 'the target is no backend'
+  if (backend === undefined) return 'the upstream is not a Service'
   const isTold = Object.keys(spec.headers ?? {}).some((name) => name.toLowerCase() === 'x-echo-status')
-  if (isTold && trace.location.length > 0) return 'the answer of the backend decides'
+  if (isTold && trace.location.length > 0) return 'the result depends on the backend response'
 
   return undefined
 }
