@@ -217,7 +217,7 @@ test('a connection to a node port is traced on that node', async () => {
       type: 'NodePort',
       clusterIP: '10.96.4.6',
       clusterIPs: ['10.96.4.6'],
-      ports: [{ port: 80, nodePort: 30080, protocol: 'TCP' }],
+      ports: [{ name: 'http', port: 80, nodePort: 30080, protocol: 'TCP' }],
     }),
     endpointSlice('shop/open', ['10.244.1.77']),
   ]
