@@ -56,6 +56,28 @@ describe('Gateway API, simulated', () => {
     expect([outcomeWith([]), outcomeWith(['--gateway-class=other'])]).toEqual(['failed', 'passed'])
   })
 
+  it('says why a scenario request fails or cannot be decided', () => {
+    const configMap = {
+      'enable-modsecurity': 'true',
+      'modsecurity-snippet': 'SecRuleEngine On',
+      'ssl-reject-handshake': 'true',
+    }
+    const requests = [
+      { host: 'match.test', expect: { status: 200 } },
+      { host: 'match.test', expect: { status: 403 } },
+      { host: 'broken.test', path: '/empty', expect: { status: 200 } },
+      { host: 'unknown.test', scheme: 'https', expect: { status: 404 } },
+    ]
+    expect(
+      runIngressCase({ suite: '', data: { cluster: gatewayObjects, configMap, requests } }).slice(1),
+    ).toMatchObject([
+      { outcome: 'passed' },
+      { outcome: 'skipped', detail: expect.stringContaining('ModSecurity') },
+      { outcome: 'failed', detail: expect.stringContaining('has no endpoints') },
+      { outcome: 'failed', detail: expect.stringContaining('found no response') },
+    ])
+  })
+
   it('recognizes a scenario that has requests only in its steps', () => {
     expect([{ requests: [] }, {}, null].map((step) => isIngressCase({ cluster: [], steps: [step] }))).toEqual([
       true,

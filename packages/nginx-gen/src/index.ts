@@ -83,9 +83,11 @@ export { literalDollar } from './config/quote.ts'
 
 // Routes as data: the table of the router, and the router's twin
 
+export { imageModsecurity, imageModules } from './options/image-modules.ts'
 export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './routes/match.ts'
 export type { HostEntry, HostRoutes, RouteEntry } from './routes/route.ts'
 export { lookupIn, type RouteTable } from './routes/table.ts'
+export { isInspected } from './simulate/modsecurity.ts'
 
 // The data plane in Lua, and what an update of a running nginx takes
 

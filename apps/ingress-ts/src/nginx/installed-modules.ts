@@ -3,13 +3,10 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { InstalledModules } from '@kubewire/nginx-gen'
+import { type InstalledModules, imageModsecurity } from '@kubewire/nginx-gen'
 
-const ruleFiles = ['/etc/nginx/modsecurity/modsecurity.conf', '/etc/nginx/modsecurity.conf']
-const coreRuleFiles = [
-  '/etc/nginx/owasp-modsecurity-crs/nginx-modsecurity.conf',
-  '/usr/share/modsecurity-crs/owasp-crs.load',
-]
+const ruleFiles = [imageModsecurity.rules, '/etc/nginx/modsecurity.conf']
+const coreRuleFiles = [imageModsecurity.coreRules, '/usr/share/modsecurity-crs/owasp-crs.load']
 
 /** Where an ingress-nginx image keeps MaxMind's databases. */
 export const geoip2Folder = '/etc/ingress-controller/geoip'

@@ -42,6 +42,29 @@ const guarded = (data: object, match = {}) => [
 const changes = (before: AnyObject[], after: AnyObject[]) => diffIngress(before, after).changes
 
 describe('diffIngress with Gateway API', () => {
+  it("compares protections under the ConfigMap's ModSecurity, which routes keep", () => {
+    const waf = configMap('ingress-nginx-controller', {
+      'enable-modsecurity': 'true',
+      'modsecurity-snippet': 'SecRuleEngine On',
+    })
+    const lost = (...before: AnyObject[]) =>
+      changes(before, converted(ruleTo('tea')))
+        .filter(({ verdict }) => verdict === 'lost-protection')
+        .map(({ question }) => question.split(' on ')[0])
+    expect(lost(waf, site({ 'auth-url': 'http://sso.test/' }))).toEqual(['external authentication'])
+    expect(lost(site({ 'enable-modsecurity': 'true' }))).toEqual(['ModSecurity'])
+  })
+
+  it.each([{ 'global-auth-url': 'not a URL' }, { 'location-snippet': 'alias /srv;' }])(
+    'does not pass a conversion that %o keeps from being served',
+    (data) => {
+      const found = changes([site(), configMap('ingress-nginx-controller', data)], converted(ruleTo('tea')))
+      expect(found).toContainEqual(
+        expect.objectContaining({ after: expect.stringContaining('none of its routes is served') }),
+      )
+    },
+  )
+
   it.each<[Record<string, string>, string, string]>([
     [{ 'auth-type': 'basic', 'auth-secret': 'users' }, 'basic authentication', "curl -i 'http://web.test/'"],
     [{ 'auth-url': 'http://sso.test/check' }, 'external authentication', 'curl'],

@@ -4,7 +4,7 @@ import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type GatewayKind, type GatewayRoute, gatewayKindOf, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
+import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { isReadKind } from '../input/api-versions.ts'
 import { listNames } from '../input/describe-skipped.ts'
 import { servedRules, unhandledParents } from '../input/gateway-input.ts'
@@ -49,6 +49,9 @@ export function diffGateways(inputs: readonly [Input, Input], options: IngressOp
     notCompared: [
       ...(isConversion || moved.size > 0 ? limitsOf(sides, inputs, isConversion) : []),
       ...shadowedHosts(sides[1]),
+      ...gatewayFaults(sides[1].model)
+        .filter(({ type }) => type === 'Programmed')
+        .map(({ object, message }) => `the routes of ${printRef(object)}, which are not served: ${message}`),
     ],
   }
 }

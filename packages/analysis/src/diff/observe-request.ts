@@ -12,6 +12,7 @@ import {
 import {
   type Backend,
   backendsByName,
+  isInspected,
   type Model,
   printOutcome,
   renderConfig,
@@ -102,7 +103,8 @@ function viaGateway(side: Side, request: SimulatedRequest): Routed | undefined {
       backend: backendsByName(model).get(trace.variables['proxy_upstream_name'] ?? ''),
       protections: features && protectionsOf(model, features, trace.variables['location_path'] ?? ''),
     })),
-    guards: transportGuards(
+    guards: commonGuards(
+      model,
       port.clientValidation?.isOptional === false,
       branches.map(({ trace }) => trace),
     ),
@@ -140,9 +142,6 @@ function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) =
     const hasOwnLimit = annotations.includes('proxy-body-size') || model.settings['proxy-body-size'] !== '1m'
     const protections = { ...all, hasDefaultBodyLimit: !hasOwnLimit }
     const serving = servingBackends(model, trace.outcome.kind === 'proxy' ? trace.outcome.upstream : undefined, request)
-    const hasWaf =
-      model.settings['enable-modsecurity'] ||
-      ingress?.metadata?.annotations?.[`${model.options.annotationsPrefix}/enable-modsecurity`] === 'true'
     return {
       source: ingress && `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
       isGateway: false,
@@ -153,13 +152,13 @@ function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) =
         protections,
       })),
       guards: [
-        ...transportGuards(
+        ...commonGuards(
+          model,
           server?.clientAuth === undefined
             ? annotations.includes('assumed-auth-tls-secret')
             : server.clientAuth.kind === 'denied' || server.clientAuth.verifyClient === 'on',
           [trace],
         ),
-        ...(hasWaf ? ['ModSecurity'] : []),
         ...(server?.passthrough || annotations.includes('ssl-passthrough') ? ['TLS passthrough'] : []),
         ...annotations.filter((key) => key.endsWith('-snippet')).map((key) => `whatever its ${key} enforces`),
       ],
@@ -174,12 +173,16 @@ function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) =
   }
 }
 
-function transportGuards(verifiesClients: boolean, traces: readonly Trace[]): readonly string[] {
+function commonGuards(model: Model, verifiesClients: boolean, traces: readonly Trace[]): readonly string[] {
   const proxied = traces.filter(({ outcome }) => outcome.kind === 'proxy')
   const isEncrypted =
     proxied.length > 0 &&
     proxied.every(({ outcome }) => outcome.kind === 'proxy' && /^(https|grpcs):/.test(outcome.target))
-  return [...(verifiesClients ? ['client certificate'] : []), ...(isEncrypted ? ['TLS to the backend'] : [])]
+  return [
+    ...(verifiesClients ? ['client certificate'] : []),
+    ...(isEncrypted ? ['TLS to the backend'] : []),
+    ...(traces.some((trace) => isInspected(model, trace)) ? ['ModSecurity'] : []),
+  ]
 }
 
 const knownSettings = new WeakMap<object, Observation['details']>()

@@ -94,6 +94,55 @@ describe('Gateway API offline', () => {
     expect(notes.at(-1)).toContain('2 routes')
   })
 
+  const settings = (data: object) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'ingress', name: 'ingress-nginx-controller' },
+    data,
+  })
+
+  it("assumes the image's modules, and says that ModSecurity is not simulated", () => {
+    const waf = settings({
+      'enable-modsecurity': 'true',
+      'modsecurity-snippet': 'SecRuleEngine On',
+      'enable-brotli': 'true',
+    })
+    expect(explain([waf])).toMatch(/goes to shop\/tea:80.*ModSecurity inspects/s)
+    expect(
+      explainIngress([...base, waf], { url: 'http://web.test/' }).problems.filter(({ code }) =>
+        code.startsWith('NGX_'),
+      ),
+    ).toEqual([])
+    expect(explain([])).not.toContain('ModSecurity')
+  })
+
+  it('rejects the handshake for a host without routes', () => {
+    const objects = [https, settings({ 'ssl-reject-handshake': 'true' })]
+    expect(explain(objects, { url: 'https://other.test/' })).toContain('the TLS handshake is rejected')
+    expect(explain(objects, { url: 'https://web.test/' })).toContain('goes to shop/tea:80')
+  })
+
+  it('passes on what the status says against a listener', () => {
+    const conditions = [{ type: 'Programmed', status: 'False', message: 'taken' }]
+    expect(explain([{ ...gateway('shop/edge'), status: { listeners: [{ name: 'http', conditions }] } }])).toContain(
+      'not programmed: taken',
+    )
+  })
+
+  it.each([
+    [settings({ 'location-snippet': 'location /up { return 200; }' }), /^gateway-invalid edge .*none of its routes/],
+    [gateway('shop/second'), /^gateway-needs-service second Gateway shop\/edge has the same hostname/],
+    [
+      gateway('shop/inner', [{}], { addresses: [{ value: '10.0.0.9' }] }),
+      /^gateway-needs-service inner a Gateway with an address/,
+    ],
+  ])('finds a Gateway that would not be served, case %#', (object, text) => {
+    const { findings } = lint([...base, object], { only: ['gateway-invalid', 'gateway-needs-service'] })
+    expect(findings.map((one) => `${one.rule} ${one.object.name} ${one.message}`)).toEqual([
+      expect.stringMatching(text),
+    ])
+  })
+
   it('lets the caller choose among Gateways', () => {
     const second = [
       gateway('shop/inner'),

@@ -10,6 +10,7 @@ import { explainAnswer, requestOf } from './ask-request.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
+import { runtimeDoubts } from './hints/runtime-doubts.ts'
 import { unservedHost } from './hints/unserved-host.ts'
 import { parsePlace } from './proxy-place.ts'
 import { resolvePlace } from './resolve-place.ts'
@@ -56,6 +57,7 @@ export function explainIngress(
   const steps = [
     ...(explanation.steps ?? []),
     ...noEndpointReason(snapshot, model, trace),
+    ...runtimeDoubts(snapshot, model, trace, traced),
     ...unservedHost(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, traced),
   ]

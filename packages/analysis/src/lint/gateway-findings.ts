@@ -1,8 +1,8 @@
 // What the Gateway API rules share: the conditions that the controller would write, as findings.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type ObjectFault, resolutionFaults } from '@kubewire/kube-model/gateway'
-import { gatewayProblem } from '@kubewire/nginx-gen/gateway'
+import type { ObjectFault } from '@kubewire/kube-model/gateway'
+import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
@@ -12,16 +12,17 @@ export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (fault: ObjectFault) => boolean,
 ): readonly LintFinding[] {
-  const resolution = translationOf(snapshot).value.gateway?.resolution
-  return (resolution === undefined ? [] : resolutionFaults(resolution)).filter(isWanted).map((fault) => {
-    const { object, path, message, fallback } = gatewayProblem(fault)
-    return {
-      object,
-      path,
-      message: `${message}; ${fallback}`,
-      ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
-    }
-  })
+  return gatewayFaults(translationOf(snapshot).value)
+    .filter(isWanted)
+    .map((fault) => {
+      const { object, path, message, fallback } = gatewayProblem(fault)
+      return {
+        object,
+        path,
+        message: `${message}; ${fallback}`,
+        ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
+      }
+    })
 }
 
 /** The message about a missing object, for files that may not be the whole cluster. */

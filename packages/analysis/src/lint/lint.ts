@@ -16,6 +16,7 @@ import { ArgumentError } from '../errors.ts'
 import { isReadKind } from '../input/api-versions.ts'
 import { listNames } from '../input/describe-skipped.ts'
 import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
+import { unhandledParents } from '../input/gateway-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -92,7 +93,9 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
       ? [`Gateways of other controllers and their routes not checked (see --gateway-class): ${listNames(foreign)}`]
       : []),
     ...(parts.length > 1
-      ? [`some objects are defined in several directories, so each of the ${parts.length} was checked on its own`]
+      ? [
+          `some objects are defined in several directories, so each of the ${parts.length} was checked on its own, and "the files" means that directory`,
+        ]
       : []),
     ...(unchecked.length > 0
       ? [`Ingresses of other controllers not checked (see --ingress-class): ${listNames(unchecked)}`]
@@ -122,7 +125,7 @@ function lintPart(
   readonly findings: readonly RuleFinding[]
   readonly unchecked: readonly Ingress[]
   readonly foreignGateways: readonly string[]
-  /** Of the routes that name a handled Gateway. */
+  /** Of the routes, except those of other controllers. */
   readonly routeCount: number
 } {
   // An Ingress without a class is checked too; `ingress-of-nobody` tells that it may not be served.
@@ -140,7 +143,10 @@ function lintPart(
     findings: [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()],
     foreignGateways: foreignGateways(main),
     routeCount:
-      main.translation.value.gateway?.resolution.routes.filter(({ parents }) => parents.length > 0).length ?? 0,
+      main.translation.value.gateway?.resolution.routes.filter(
+        (route) =>
+          route.parents.length > 0 || unhandledParents(main.snapshot, route).every(({ isMissing }) => isMissing),
+      ).length ?? 0,
     unchecked: main.others.filter(
       ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
     ),

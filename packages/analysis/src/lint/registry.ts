@@ -12,6 +12,7 @@ import { externalIpsTaken } from './rules/external-ips-taken.ts'
 import { externalNameLoop } from './rules/external-name-loop.ts'
 import { familyWithoutEndpoints } from './rules/family-without-endpoints.ts'
 import { gatewayInvalid } from './rules/gateway-invalid.ts'
+import { gatewayNeedsService } from './rules/gateway-needs-service.ts'
 import { gatewayOptionsIgnored } from './rules/gateway-options-ignored.ts'
 import { headlessWithoutReady } from './rules/headless-without-ready.ts'
 import { httpsPortAsHttp } from './rules/https-port-as-http.ts'
@@ -52,6 +53,7 @@ export const lintRules: readonly LintRule[] = [
   externalNameLoop,
   familyWithoutEndpoints,
   gatewayInvalid,
+  gatewayNeedsService,
   gatewayOptionsIgnored,
   headlessWithoutReady,
   httpsPortAsHttp,

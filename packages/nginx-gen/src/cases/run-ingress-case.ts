@@ -11,6 +11,7 @@ import { printConfig } from '../config/print.ts'
 import type { Model } from '../model/model.ts'
 import { controllerOptionsOfArgs } from '../options/from-flags.ts'
 import { offlineGatewayOptions } from '../options/gateway-options.ts'
+import { imageModules } from '../options/image-modules.ts'
 import { renderConfig } from '../render/render.ts'
 import { renderRouted } from '../routes/render-routed.ts'
 import { lookupIn } from '../routes/table.ts'
@@ -167,7 +168,8 @@ function optionsOf(data: IngressCase): object {
 }
 
 function renderObjects(objects: readonly KubeObject[], data: IngressCase): Rendered {
-  const { value } = translateIngresses(snapshotOf(objects), optionsOf(data))
+  const snapshot = snapshotOf(objects)
+  const { value } = translateIngresses(snapshot, { modules: imageModules(snapshot), ...optionsOf(data) })
   const tree = renderConfig(value)
   return { text: printConfig(tree), wanted: JSON.stringify(plainTree(tree)), tree, model: value }
 }

@@ -9,6 +9,7 @@ import { printOutcome } from '../simulate/explain.ts'
 import { simulateGateway } from '../simulate/gateway.ts'
 import type { LuaPort } from '../simulate/lua-port.ts'
 import { modelLua } from '../simulate/model-lua.ts'
+import { isInspected } from '../simulate/modsecurity.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateSource } from '../simulate/run.ts'
 import type { SourceNode } from '../simulate/source-tree.ts'
@@ -69,10 +70,15 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
     return {
       probe,
       outcome: 'failed',
-      detail: `${failures.join('\n')}\nsimulated: ${branches.map(({ trace }) => printOutcome(trace.outcome)).join(' or ')}`,
+      detail: `${failures.join('\n')}\nsimulated: ${branches.map(({ trace }) => printResult(trace)).join(' or ')}`,
     }
   if (unevaluated.length === 0) return { probe, outcome: 'passed' }
   return { probe, outcome: 'skipped', detail: `needs a running nginx: ${unevaluated.join(', ')}` }
+}
+
+function printResult({ outcome, steps }: Trace): string {
+  const cause = steps.find(({ what }) => what.endsWith('has no endpoints'))
+  return printOutcome(outcome) + (cause === undefined ? '' : `: ${cause.what} (add its workload or an EndpointSlice)`)
 }
 
 const runtimeKeys: readonly (keyof ExpectSpec)[] = [
@@ -157,6 +163,8 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld):
   if (paths.some(({ route }) => mayHitMatchLimit(route.path, spec.path ?? ''))) return 'a regex cannot be simulated'
   if (trace.outcome.kind === 'other') return `${trace.outcome.by} answers`
   if (trace.outcome.kind !== 'proxy') return undefined
+  if (isInspected(model, trace) && [spec.expect?.status].flat().includes(403))
+    return 'ModSecurity rules need a running nginx'
   const { upstream } = trace.outcome
   const backend = model.backends.find((one) => one.name === upstream)
   if (backend === undefined) return 'the upstream is not a Service'
@@ -174,6 +182,8 @@ function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Simula
     const isRight = typeof wanted === 'string' ? fits(wanted, String(status)) : [wanted].flat().includes(status)
     if (!isRight) complaints.push(`status: expected ${JSON.stringify(wanted)}, found ${status}`)
   }
+  if (wanted && outcome.kind === 'refused')
+    complaints.push(`status: expected ${JSON.stringify(wanted)}, found no response`)
   if (status !== undefined && [expect.notStatus].flat().includes(status))
     complaints.push(`status: must not be ${status}`)
   if (expect.location !== undefined && outcome.kind === 'answer' && !fits(expect.location, outcome.location)) {

@@ -2,11 +2,16 @@
 
 export type { GatewayModel, GatewayPort } from '../model/gateway.ts'
 export { toGatewayOptions } from '../options/from-flags.ts'
-export { defaultGatewayController, type GatewayOptions, offlineGatewayOptions } from '../options/gateway-options.ts'
+export {
+  defaultGatewayController,
+  type GatewayOptions,
+  offlineGatewayOptions,
+  sharesAddress,
+} from '../options/gateway-options.ts'
 export type { MatchEntry } from '../routes/gateway-entry.ts'
 export { whyNoGateways } from '../routes/gateway-snippets.ts'
 export { type GatewayBranch, type GatewayTrace, simulateGateway } from '../simulate/gateway.ts'
-export { gatewayProblem, hasIngressHost } from '../translate/gateway-problems.ts'
+export { gatewayFaults, gatewayProblem, hasIngressHost } from '../translate/gateway-problems.ts'
 export { type Protections, protectionsOf } from './protections.ts'
 export { createRegexAudit, findRejectedObjects } from './rejected.ts'
 export { planRouteChange, type RouteIndex, snapshotOfHostnames } from './route-change.ts'

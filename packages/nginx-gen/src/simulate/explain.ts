@@ -33,7 +33,7 @@ export function explainRequest(trace: Trace): Explanation {
 export function printOutcome(outcome: RequestOutcome): string {
   switch (outcome.kind) {
     case 'refused':
-      return 'refused: nothing listens'
+      return 'refused: nothing listens, or the TLS handshake is rejected'
     case 'answer':
       return outcome.location === undefined
         ? `answers ${outcome.status}`

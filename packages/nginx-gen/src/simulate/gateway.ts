@@ -73,6 +73,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const [best, ...rest] = candidates(model.gateway, table, asked, gateway)
   if (best === undefined) return undefined
   const { port, listener, found } = best
+  const rejectsUnknown = full.scheme === 'https' && model.settings['ssl-reject-handshake']
+  if (meetsIngresses && rejectsUnknown && found.hostnames.length === 0) return undefined
   if (
     meetsIngresses &&
     (found.hostnames.length === 0 || [found.listener, ...found.hostnames].every((name) => name === anyHostname))

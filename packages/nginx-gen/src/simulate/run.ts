@@ -47,6 +47,11 @@ export function simulateSource(
   }
   const { server } = matched
   steps.push({ phase: 'server', node: server, what: `server ${matched.serverName || '""'}`, why: matched.why })
+  const [rejection] = inForce([http, server.children], 'ssl_reject_handshake')
+  if (full.scheme === 'https' && rejection?.args[0] === 'on') {
+    steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
+    return emptyTrace(steps, { kind: 'refused' })
+  }
   steps.push(...unknownPatternSteps(server, full.target.split('?')[0] ?? ''))
   const mergesSlashes = inForce([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
   const target = normalizeTarget(full.target, mergesSlashes)

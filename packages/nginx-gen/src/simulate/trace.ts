@@ -12,7 +12,7 @@ export interface TraceStep {
 
 /** What became of the request. */
 export type RequestOutcome =
-  /** No listener on that port. */
+  /** No listener on that port, or the TLS handshake is rejected. */
   | { readonly kind: 'refused' }
   /** nginx answers itself. */
   | { readonly kind: 'answer'; readonly status: number; readonly location?: string; readonly body?: string }

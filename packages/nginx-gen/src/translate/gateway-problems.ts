@@ -10,6 +10,7 @@ import {
   type ObjectFault,
   parentKey,
   type ResolvedRoute,
+  resolutionFaults,
   servedHostnames,
   shadowedCondition,
 } from '@kubewire/kube-model/gateway'
@@ -18,6 +19,20 @@ import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
 import type { GatewayOptions } from '../options/gateway-options.ts'
+import { whyNoGateways } from '../routes/gateway-snippets.ts'
+
+/** The faults of the resolution, and one for each Gateway that the controller's ConfigMap keeps from working. */
+export function gatewayFaults(model: Model): readonly ObjectFault[] {
+  if (model.gateway === undefined) return []
+  const { resolution, denied } = model.gateway
+  const message = whyNoGateways(model) ?? denied
+  const unserved = resolution.gateways.flatMap(({ ref }): readonly ObjectFault[] =>
+    message === undefined
+      ? []
+      : [{ object: ref, path: 'spec', type: 'Programmed', status: 'False', reason: 'Invalid', message }],
+  )
+  return [...unserved, ...resolutionFaults(resolution)]
+}
 
 /** A condition as a problem. */
 export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Problem {
@@ -44,6 +59,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
 function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
   if (type === ignoredOptionsCondition) return 'they are ignored'
+  if (type === 'Programmed') return 'none of its routes is served'
   if (type === 'PartiallyInvalid') return 'the other rules are served'
   if (reason === 'InvalidRouteKinds') return 'routes of those kinds do not attach'
   if (path.startsWith('spec.listeners')) return 'clients that depend on it cannot use the listener'

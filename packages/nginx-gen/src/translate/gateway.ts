@@ -16,7 +16,6 @@ import {
   gatewayKinds,
   isFault,
   type ResolveOptions,
-  resolutionFaults,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
 import { balancing } from '../annotations/balancing.ts'
@@ -35,7 +34,7 @@ import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { type RouteExtension, readExtension, withRouteDefaults } from './gateway-extensions.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
-import { gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
+import { gatewayFaults, gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
 import { createCertificateStore } from './tls.ts'
@@ -89,26 +88,21 @@ export function withGateways<T extends WithProblems<Model>>(
   memory.gatewayBackends = backends
   if (!deepEqual(memory.gatewayFeatures, features)) memory.gatewayFeatures = features
   const resolution = withShadowedHosts(resolved, ports, model)
-  return {
-    ...translation,
-    problems: [
-      ...translation.problems,
-      ...resolutionFaults(resolution).map((fault) => gatewayProblem(fault, options.gateway)),
-    ],
-    value: {
-      ...model,
-      gateway: {
-        resolution,
-        ports,
-        features: memory.gatewayFeatures,
-        denied: reader({}).denied,
-        loaded: [...resources.loaded],
-      },
-      backends: sortedUnion(model.backends, backends.values(), ({ name }) => name),
-      files: sortedUnion(model.files, resources.files, ({ name }) => name),
-      tls: { ...model.tls, certificates: sortedUnion(model.tls.certificates, resources.certificates, ({ id }) => id) },
+  const value: Model = {
+    ...model,
+    gateway: {
+      resolution,
+      ports,
+      features: memory.gatewayFeatures,
+      denied: reader({}).denied,
+      loaded: [...resources.loaded],
     },
+    backends: sortedUnion(model.backends, backends.values(), ({ name }) => name),
+    files: sortedUnion(model.files, resources.files, ({ name }) => name),
+    tls: { ...model.tls, certificates: sortedUnion(model.tls.certificates, resources.certificates, ({ id }) => id) },
   }
+  const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
+  return { ...translation, value, problems: [...translation.problems, ...problems] }
 }
 
 function resolveOptions(context: ReadContext, gatewayOptions: GatewayOptions): ResolveOptions {

@@ -1,0 +1,53 @@
+// Where a running controller may answer differently from the simulation.
+
+import { type Explanation, refOf } from '@kubewire/kube-model'
+import type { Condition, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { isInspected, type Model, type Trace } from '@kubewire/nginx-gen'
+import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
+
+interface ListenerOwner {
+  readonly metadata?: object
+  readonly status?: {
+    readonly listeners?: readonly { readonly name: string; readonly conditions?: readonly Condition[] }[]
+  }
+}
+
+/** One step for each doubt. */
+export function runtimeDoubts(
+  snapshot: GatewaySnapshot,
+  model: Model,
+  trace: Trace,
+  traced: GatewayTrace | undefined,
+): readonly Explanation[] {
+  return [
+    ...(isInspected(model, trace)
+      ? [{ where: 'unknown', what: 'ModSecurity inspects the request; its rules are not simulated' }]
+      : []),
+    ...(traced === undefined ? untestedSnippet(snapshot, trace) : unprogrammedListener(snapshot, traced)),
+  ]
+}
+
+function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
+  const ingress = ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])
+  if (!ingress || !Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))) return []
+  const what = 'if nginx rejects a value in its snippet, the Ingress is quarantined; its Events would say so'
+  return [{ where: 'unknown', what, origin: [refOf(ingress, 'Ingress')] }]
+}
+
+function unprogrammedListener(
+  { gateways, listenerSets }: GatewaySnapshot,
+  { listener: { ref, object } }: GatewayTrace,
+): readonly Explanation[] {
+  const owner: ListenerOwner | undefined = (ref.kind === 'Gateway' ? gateways : listenerSets)?.get(
+    ref.name,
+    ref.namespace,
+  )
+  const { conditions = [] } = owner?.status?.listeners?.find(({ name }) => name === object.name) ?? {}
+  return conditions
+    .filter(({ type, status }) => type === 'Programmed' && status === 'False')
+    .map(({ message }) => ({
+      where: 'status',
+      what: `the cluster reports this listener as not programmed: ${message}`,
+      origin: [ref],
+    }))
+}

@@ -1,0 +1,49 @@
+// A Gateway that does not work on the address of the Ingresses, where a default installation puts it.
+
+import { keyOf, printRef, snapshotOf } from '@kubewire/kube-model'
+import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'
+import { translateIngresses } from '@kubewire/nginx-gen'
+import { gatewayFaults, sharesAddress } from '@kubewire/nginx-gen/gateway'
+import { exampleRoute } from '../gateway-findings.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+import { translationOf } from '../translation-of.ts'
+
+const advice = 'this matters unless gatewayAPI.serviceType gives the Gateway its own Service'
+
+/** The rule. */
+export const gatewayNeedsService: LintRule = {
+  id: 'gateway-needs-service',
+  severity: 'note',
+  summary: 'a Gateway or listener cannot be served on the address that it shares with Ingresses by default',
+  docs: 'The shared address has ports 80 and 443, needs distinct hostnames across all Gateways, and has no client certificate validation, `spec.addresses` or infrastructure annotations. Set the Helm value `gatewayAPI.serviceType` to give each Gateway a Service.',
+  example: exampleRoute({ listener: 'protocol: HTTP, port: 8080' }),
+  check: (snapshot) => {
+    const { value: model } = translationOf(snapshot)
+    const { gateway: options } = model.options
+    if (model.gateway === undefined || options === undefined) return []
+    const gateways = model.gateway.resolution.gateways.map(({ object }) => object)
+    const shared = gateways.filter((one) => sharesAddress({ controllerName: options.controllerName }, one))
+    const { httpRoutes: _http, grpcRoutes: _grpc, ...rest }: GatewaySnapshot = snapshot
+    const withoutRoutes = { ...rest, ingresses: snapshotOf([]).ingresses }
+    const onShared = translateIngresses(withoutRoutes, {
+      ...model.options,
+      gateway: { ...options, shared: shared.map(keyOf) },
+    })
+    const nameOf = ({ object, path, reason }: ObjectFault): string => `${printRef(object)} ${path} ${reason}`
+    const known = new Set(gatewayFaults(model).map(nameOf))
+    return [
+      ...gateways
+        .filter((one) => !shared.includes(one))
+        .map((one) =>
+          finding(
+            one,
+            'spec',
+            `a Gateway with an address or infrastructure annotations is not served on the shared address; ${advice}`,
+          ),
+        ),
+      ...gatewayFaults(onShared.value)
+        .filter((fault) => !known.has(nameOf(fault)))
+        .map(({ object, path = '', message }) => ({ object, path, message: `${message}; ${advice}` })),
+    ]
+  },
+}
