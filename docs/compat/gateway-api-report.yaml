@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-25T07:34:07Z"
+date: "2026-12-25T11:18:22Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.0
 implementation:
