@@ -1,5 +1,7 @@
 // What a DNS query costs the server. Read the ratios. Load stays on loopback and stops by itself.
-//   pnpm bench:dns [rounds=5] [limit=170] [rows=REGEX]               kubeadm's Corefile, beside CoreDNS
+//   pnpm bench:dns [node=PATH] [limit=170] [rows=REGEX]              fixed rates and four Corefiles, beside CoreDNS
+//   pnpm bench:dns chart [node=PATH]                                 both under the CoreDNS chart's 128Mi and 100m
+//   pnpm bench:dns stock [rounds=5] [limit=170] [rows=REGEX]         saturation with kubeadm's Corefile, beside CoreDNS
 //   pnpm bench:dns soak [minutes=10] [limit=170]                     the same loads and overloads under the memory limit
 //   pnpm bench:dns MODE... [ahead] [services=10000] [seconds=2]      single aspects, beside an echo, Knot and Unbound
 
@@ -8,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startDaemon } from '../test/harness/daemon.ts'
 import { measureCodec } from './dns/codec.ts'
+import { compareRates, compareUnderLimits } from './dns/fixed-rates.ts'
 import { modes } from './dns/modes.ts'
 import { printRows } from './dns/print-rows.ts'
 import { runMode } from './dns/run-mode.ts'
@@ -16,9 +19,13 @@ import { stockServices } from './dns/stock-loads.ts'
 
 const words = process.argv.slice(2).filter((word) => word !== '--')
 const chosen = words.filter((word) => !word.includes('=') && word !== 'ahead')
-const unknown = chosen.filter((word) => !['stock', 'soak', 'codec'].includes(word) && !Object.hasOwn(modes, word))
+const unknown = chosen.filter(
+  (word) => !['rates', 'chart', 'stock', 'soak', 'codec'].includes(word) && !Object.hasOwn(modes, word),
+)
 if (unknown.length > 0) {
-  console.error(`expected stock, soak, codec, ${Object.keys(modes).join(', ')}; got ${unknown.join(', ')}`)
+  console.error(
+    `expected rates, chart, stock, soak, codec, ${Object.keys(modes).join(', ')}; got ${unknown.join(', ')}`,
+  )
   process.exit(2)
 }
 const setting = (key: string): string | undefined =>
@@ -28,7 +35,19 @@ const services = number('services', 10_000)
 const effort = { rounds: number('rounds', 5), seconds: number('seconds', 2) }
 
 const limitMiB = number('limit', 170)
-if (chosen.length === 0 || chosen.includes('stock')) {
+const node = setting('node') ?? process.execPath
+if (chosen.length === 0 || chosen.includes('rates')) {
+  const size = number('services', 5000)
+  await withCluster(size, (scene, command) =>
+    compareRates({ ...scene, services: size, node, limitMiB }, new RegExp(setting('rows') ?? ''), command),
+  )
+}
+if (chosen.includes('chart')) {
+  await withCluster(1000, (scene) =>
+    compareUnderLimits({ ...scene, services: 1000, node, limitMiB: 128, millicores: 100 }),
+  )
+}
+if (chosen.includes('stock')) {
   await withCluster(stockServices, (scene) =>
     compareStock({ ...scene, limitMiB }, effort.rounds, new RegExp(setting('rows') ?? '')),
   )
@@ -50,14 +69,15 @@ function printCodec(): void {
 
 async function printModes(wanted: readonly (typeof modes)[string][]): Promise<void> {
   console.log(`${services} Services, ${services * 5} endpoints, ${effort.rounds} rounds of ${effort.seconds} s\n`)
-  await withCluster(services, async (scene, churn) => {
+  await withCluster(services, async (scene, command) => {
+    const churn = (perSecond: number): void => command(`churn ${perSecond}`)
     for (const mode of wanted) console.log(printRows(mode, await runMode(mode, { ...scene, services }, effort, churn)))
   })
 }
 
 async function withCluster(
   size: number,
-  use: (scene: { dir: string; kubeconfig: string }, churn: (perSecond: number) => void) => Promise<void>,
+  use: (scene: { dir: string; kubeconfig: string }, command: (line: string) => void) => Promise<void>,
 ): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), 'kw-bench-'))
   const kubeconfig = join(dir, 'kubeconfig')
@@ -68,7 +88,7 @@ async function withCluster(
     readyLimitMs: 60_000,
   })
   try {
-    await use({ dir, kubeconfig }, (perSecond) => cluster.write(`churn ${perSecond}\n`))
+    await use({ dir, kubeconfig }, (line) => cluster.write(`${line}\n`))
   } finally {
     await cluster.stop('SIGKILL')
     rmSync(dir, { recursive: true, force: true })

@@ -1,5 +1,5 @@
 // The API server of the DNS benchmarks as a process of its own: `cluster-process.js KUBECONFIG SERVICES`. Prints `ready`,
-// then takes lines `churn PER_SECOND`; 0 stops.
+// then takes lines `churn PER_SECOND` (0 stops) and `relist`, which ends the watches of both DNS servers with 410 Gone.
 
 import { writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -8,7 +8,13 @@ import { clusterOf, sliceAt } from './objects.ts'
 
 const [kubeconfig = '', count = '10000'] = process.argv.slice(2)
 const services = Number(count)
-const server = await createMiniApiServer({ isPlainHttp: true, runsEndpointSlices: false, historySize: 10_000 })
+const userAgents = new Set<string>()
+const server = await createMiniApiServer({
+  isPlainHttp: true,
+  runsEndpointSlices: false,
+  historySize: 10_000,
+  onRequest: ({ userAgent }) => void userAgents.add(userAgent),
+})
 for (const object of clusterOf(services)) server.apply(object)
 writeFileSync(kubeconfig, server.kubeconfig())
 console.log('ready')
@@ -16,7 +22,14 @@ console.log('ready')
 let timer: NodeJS.Timeout | undefined
 let changes = 0
 for await (const line of createInterface({ input: process.stdin })) {
-  const [, perSecond = '0'] = line.split(' ')
+  const [command, perSecond = '0'] = line.split(' ')
+  if (command === 'relist') {
+    for (const userAgent of userAgents) {
+      for (const resource of ['services', 'endpointslices'])
+        server.faults.inject({ kind: 'gone', verb: 'watch', resource, userAgent })
+    }
+    server.dropConnections()
+  }
   clearInterval(timer)
   if (perSecond !== '0') timer = setInterval(() => changeSome(Number(perSecond) / 100), 10)
 }

@@ -10,6 +10,15 @@ export function cpuSeconds(pid: number): number {
   return treeOf(pid).reduce((sum, one) => one.slice(11, 15).reduce((all, ticks) => all + Number(ticks) / 100, sum), 0)
 }
 
+/** CPU time of all threads of one process, finer than the ticks of /proc/PID/stat. */
+export function threadMicroseconds(pid: number): number {
+  const tasks = `/proc/${pid}/task`
+  return readdirSync(tasks).reduce(
+    (sum, id) => sum + Number.parseInt(readFileSync(`${tasks}/${id}/schedstat`, 'utf8'), 10) / 1000,
+    0,
+  )
+}
+
 /** Memory in use, in MiB: the private part of each process of the tree, and what they share once. */
 export function residentMiB(pid: number): number {
   const rollups = treeOf(pid).map(([id]) => readFileSync(`/proc/${id}/smaps_rollup`, 'utf8'))

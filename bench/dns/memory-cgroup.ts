@@ -1,4 +1,4 @@
-// An enforced memory limit for one program: a child of the cgroup that this process is in.
+// Enforced memory and CPU limits for one program: children of the cgroups that this process is in.
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,20 +10,34 @@ export interface MemoryCgroup {
   remove(): void
 }
 
-/** Needs root and, with cgroup v2, the memory controller enabled for children. */
-export function createMemoryCgroup(name: string, limitMiB: number): MemoryCgroup {
+/** Needs root and, with cgroup v2, the controllers enabled for children. */
+export function createMemoryCgroup(name: string, limitMiB: number, millicores?: number): MemoryCgroup {
   const own = readFileSync('/proc/self/cgroup', 'utf8')
-  const v1 = /^\d+:memory:(.*)/m.exec(own)?.[1]
-  const dir = join('/sys/fs/cgroup', v1 === undefined ? (/^0::(.*)/m.exec(own)?.[1] ?? '') : `memory${v1}`, name)
-  try {
-    mkdirSync(dir)
-    writeFileSync(join(dir, v1 === undefined ? 'memory.max' : 'memory.limit_in_bytes'), String(limitMiB * 2 ** 20))
-  } catch (cause) {
-    if (existsSync(dir)) rmdirSync(dir)
-    throw new Error(`cannot set a memory limit in ${dir}; pass limit=0 to run without one`, { cause })
+  const dirs = new Set<string>()
+  const remove = (): void => {
+    for (const dir of dirs) if (existsSync(dir)) rmdirSync(dir)
   }
+  const limit = (controller: string, v1File: string, value: number): void => {
+    const v1 = new RegExp(`^\\d+:(?:.*,)?${controller}(?:,.*)?:(.*)`, 'm').exec(own)?.[1]
+    const dir = join(
+      '/sys/fs/cgroup',
+      v1 === undefined ? (/^0::(.*)/m.exec(own)?.[1] ?? '') : `${controller}${v1}`,
+      name,
+    )
+    try {
+      if (!dirs.has(dir)) mkdirSync(dir)
+      dirs.add(dir)
+      writeFileSync(join(dir, v1 === undefined ? `${controller}.max` : v1File), String(value))
+    } catch (cause) {
+      remove()
+      throw new Error(`cannot set a ${controller} limit in ${dir}; pass limit=0 to run without one`, { cause })
+    }
+  }
+  limit('memory', 'memory.limit_in_bytes', limitMiB * 2 ** 20)
+  // Microseconds of each period, which is 100 ms by default.
+  if (millicores !== undefined) limit('cpu', 'cpu.cfs_quota_us', millicores * 100)
   return {
-    prefix: ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(dir, 'cgroup.procs')],
-    remove: () => rmdirSync(dir),
+    prefix: [...dirs].flatMap((dir) => ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(dir, 'cgroup.procs')]),
+    remove,
   }
 }

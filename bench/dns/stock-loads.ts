@@ -74,14 +74,13 @@ export const stockLoads: readonly StockLoad[] = [
     queries: 20_000,
   },
   { name: 'Pod-like mix', lookup: podLookup, rcodes: 'NOERROR|NXDOMAIN', goal: 3 },
-  { name: 'slow upstream', lookup: (i) => `s${i}.example.test A`, queries: 3000, flags: '-Q 2000 -q 900', goal: 1.5 },
+  { name: 'slow upstream', lookup: (i) => `s${i}.example.test A`, queries: 3000, flags: '-Q 2000 -q 900' },
   {
     name: 'dead upstream',
     lookup: (i) => `d${i}.example.test A`,
     queries: 6000,
     flags: '-Q 2000 -q 4000 -t 6',
     rcodes: 'SERVFAIL|REFUSED',
-    goal: 1.5,
   },
   { name: 'hot with log', lookup: hot, directive: 'log', goal: 2 },
   {

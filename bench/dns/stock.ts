@@ -1,6 +1,6 @@
 // kubeadm's Corefile under its memory limit: CPU time and memory beside CoreDNS, and a soak test of the same loads.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '../../test/dns/daemon-world.ts'
 import { startMockUpstream } from '../../test/dns/mock-upstream.ts'
@@ -9,6 +9,7 @@ import { originalBinary } from '../../test/harness/api-server.ts'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
 import { median } from '../proxy/median.ts'
+import { threadMicroseconds } from './cpu.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { overloads, type StockLoad, stockLoads, stockUpstream } from './stock-loads.ts'
 
@@ -148,7 +149,7 @@ async function runLoad(
   { name, flags = '', rcodes = 'NOERROR' }: StockLoad,
   file: string,
 ): Promise<{ microseconds: number; sent: number; bad: number }> {
-  const before = cpuMicroseconds(program.pid)
+  const before = threadMicroseconds(program.pid)
   const args = ['-d', file, ...`-s 127.0.0.1 -p ${port} -l 20 -c 8 -q 100 -t 2 -n 1 ${flags}`.trim().split(' ')]
   const text = await mustRun({ program: 'dnsperf', args, timeoutMs: 60_000 })
   if (!program.isRunning())
@@ -157,19 +158,10 @@ async function runLoad(
     [...text.matchAll(new RegExp(`(?:${label}) +(\\d+)`, 'g'))].reduce((sum, [, count]) => sum + Number(count), 0)
   const sent = total('Queries sent:')
   return {
-    microseconds: (cpuMicroseconds(program.pid) - before) / total('Queries completed:'),
+    microseconds: (threadMicroseconds(program.pid) - before) / total('Queries completed:'),
     sent,
     bad: sent - total(rcodes),
   }
-}
-
-/** Of all threads. A round is too short for the ticks of /proc/PID/stat. */
-function cpuMicroseconds(pid: number): number {
-  const tasks = `/proc/${pid}/task`
-  return readdirSync(tasks).reduce(
-    (sum, id) => sum + Number.parseInt(readFileSync(`${tasks}/${id}/schedstat`, 'utf8'), 10) / 1000,
-    0,
-  )
 }
 
 function peakMiB({ program }: Server): number {
