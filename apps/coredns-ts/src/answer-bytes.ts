@@ -10,8 +10,10 @@ import {
   type HotAnswers,
   type Listener,
   type Query,
+  type Reply,
   rcode,
 } from '@kubewire/dns-core'
+import type { InFlight } from './in-flight.ts'
 import type { CountRequest } from './metrics/count-requests.ts'
 
 /** Answers the queries of one listener, until the next reload. */
@@ -20,66 +22,115 @@ export interface Answering {
   readonly hot: HotAnswers
   readonly count: CountRequest
   readonly boundary: ErrorBoundary
+  readonly inFlight: InFlight
 }
 
-/**
- * Answers one message; an exception on the way costs a SERVFAIL. `send` is called for each message of the reply, at once
- * when no plugin waits, and must copy what it keeps; `done` follows. `bytes` are not used after the call returns.
- */
-export function answerBytes(
-  answering: Answering,
-  bytes: Uint8Array,
-  arrival: Arrival,
-  send: (reply: Uint8Array) => void,
-  done?: () => void,
-): void {
+/** Where the reply to one query goes. */
+export interface ReplyTarget {
+  /** Called for each message of the reply, at once when no plugin waits. It must copy what it keeps. */
+  send(reply: Uint8Array): void
+  /** Awaited between the messages of a zone transfer; false when the client has gone. */
+  whenWritable?(): Promise<boolean>
+  done?(): void
+}
+
+/** Answers one message; an exception on the way costs a SERVFAIL. `bytes` are not used after the call returns. */
+export function answerBytes(answering: Answering, bytes: Uint8Array, arrival: Arrival, target: ReplyTarget): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
-    if (decoded.kind === 'refuse') send(decoded.bytes)
-    done?.()
+    if (decoded.kind === 'refuse') target.send(decoded.bytes)
+    target.done?.()
     return
   }
-  const { query } = decoded
-  const startMs = performance.now()
-  const fail = (cause: unknown): void => {
-    answering.boundary.report(`query ${query.name}`, cause)
-    send(borrowEncodedReply(query, serverFailure))
-    done?.()
-  }
-  const finish = (answer: Answer): void => {
-    try {
-      answering.hot.learn(query, answer)
-      countAnswer(answering.count, query, answer, sendAnswer(query, answer, send), (performance.now() - startMs) / 1000)
-    } catch (cause) {
-      fail(cause)
-      return
-    }
-    done?.()
-  }
+  const request: Request = { answering, query: decoded.query, target, startMs: performance.now() }
+  answering.inFlight.queries++
+  let answer: Answer | Promise<Answer>
   try {
-    const answer = answering.listener.answer(query, undefined, true)
-    if (answer instanceof Promise) answer.then(finish, fail)
-    else finish(answer)
+    answer = answering.listener.answer(request.query, undefined, true)
   } catch (cause) {
-    fail(cause)
+    fail(request, cause)
+    return
   }
+  if (answer instanceof Promise) {
+    answer.then(
+      (value) => finish(request, value),
+      (cause) => fail(request, cause),
+    )
+  } else finish(request, answer)
+}
+
+interface Request {
+  readonly answering: Answering
+  readonly query: Query
+  readonly target: ReplyTarget
+  readonly startMs: number
 }
 
 const serverFailure = { ...emptyReply, rcode: rcode.SERVFAIL }
 
-/** Returns the bytes sent. */
-function sendAnswer(query: Query, answer: Answer, send: (reply: Uint8Array) => void): number {
-  if (answer.kind === 'none') return 0
-  let sentBytes = 0
-  for (const reply of answer.kind === 'reply' ? [answer.reply] : answer.replies) {
-    const message = borrowEncodedReply(query, reply)
-    sentBytes += message.length
-    send(message)
+function finish(request: Request, answer: Answer): void {
+  if (answer.kind === 'stream') {
+    sendTransfer(request, answer).then(
+      () => end(request),
+      (cause) => fail(request, cause),
+    )
+    return
   }
-  return sentBytes
+  try {
+    const sentBytes = answer.kind === 'reply' ? send(request, answer.reply) : 0
+    request.answering.hot.learn(request.query, answer)
+    countAnswer(request, answer, sentBytes)
+  } catch (cause) {
+    fail(request, cause)
+    return
+  }
+  end(request)
 }
 
-function countAnswer(count: CountRequest, query: Query, answer: Answer, sentBytes: number, seconds: number): void {
+function fail(request: Request, cause: unknown): void {
+  request.answering.boundary.report(`query ${request.query.name}`, cause)
+  try {
+    send(request, serverFailure)
+  } finally {
+    end(request)
+  }
+}
+
+function end({ answering, target }: Request): void {
+  answering.inFlight.queries--
+  target.done?.()
+}
+
+/** Returns the bytes sent. */
+function send({ query, target }: Request, reply: Reply): number {
+  const message = borrowEncodedReply(query, reply)
+  target.send(message)
+  return message.length
+}
+
+/** Encodes each message when the client has read the one before. */
+async function sendTransfer(request: Request, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
+  const { inFlight } = request.answering
+  const { replies, facts } = answer
+  const records = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
+  if (records > 0 && !inFlight.startTransfer(records)) {
+    countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, send(request, serverFailure))
+    return
+  }
+  try {
+    let sentBytes = 0
+    for (const reply of replies) {
+      if (sentBytes > 0 && (await request.target.whenWritable?.()) === false) break
+      sentBytes += send(request, reply)
+    }
+    countAnswer(request, answer, sentBytes)
+  } finally {
+    inFlight.endTransfer(records)
+  }
+}
+
+function countAnswer({ answering: { count }, query, startMs }: Request, answer: Answer, sentBytes: number): void {
+  const seconds = (performance.now() - startMs) / 1000
   // COMPAT: a failure is counted before its reply is made, but for refusals that reach no block (CoreDNS plugin/metrics).
   const isUnwritten = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
   const code = answer.kind === 'reply' ? answer.reply.rcode : 0

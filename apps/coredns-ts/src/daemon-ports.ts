@@ -7,6 +7,7 @@ import type { ClusterAccess, Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
 import type { Cluster } from '@kubewire/informer'
+import { monotonicMs } from './clock.ts'
 import type { DaemonLog } from './daemon-log.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
@@ -38,7 +39,7 @@ export function daemonPorts(options: PortsOptions): Ports {
   const { log, metrics, upstreams, isDebugging, schedule, cacheBytes } = options
   const count = createRequestCounter(metrics)
   return {
-    nowMs: Date.now,
+    nowMs: monotonicMs,
     random: Math.random,
     log: (level, message) => {
       if (level !== 'debug' || isDebugging) log[level === 'warning' ? 'warn' : level](message)
@@ -72,7 +73,7 @@ export function daemonPorts(options: PortsOptions): Ports {
 
 /** Once a second until answered, at most 30 s (CoreDNS plugin/loop setup.go). */
 function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<Ports['probeLoop']>): () => void {
-  const deadlineMs = Date.now() + 30_000
+  const deadlineMs = monotonicMs() + 30_000
   const address = options.addressOf(loop?.block)
   let timer: NodeJS.Timeout | undefined
   let isStopped = false
@@ -84,7 +85,7 @@ function probeSelf(options: PortsOptions, ...[name, answered, loop]: Parameters<
     const result = await options.uncounted.exchange(target, queryOf(name, rrType.HINFO), exchange)
     if (isStopped) return
     if (result.kind === 'reply') answered()
-    else if (Date.now() < deadlineMs) timer = setTimeout(() => void probe(), 1000)
+    else if (monotonicMs() < deadlineMs) timer = setTimeout(() => void probe(), 1000)
   }
   void probe()
   return () => {

@@ -1,8 +1,8 @@
 // What one listening socket serves. Node cannot listen on an address and on the wildcard of the same port, so where a
 // Corefile has both, the wildcard's endpoint serves both and chooses by the address that the client contacted.
 
-import type { Socket } from 'node:net'
 import type { Answering } from './answer-bytes.ts'
+import type { StreamSocket } from './sockets/stream-socket.ts'
 import type { ConnectionBounds } from './streams/listen-bounded.ts'
 
 /** A listener of the Corefile, ready to serve. */
@@ -11,7 +11,7 @@ export interface Site {
   readonly bounds: ConnectionBounds
   /** Changes with the scheme or with the clients that TLS admits; open connections are then closed. */
   readonly admission: string
-  accept(socket: Socket): void
+  accept(socket: StreamSocket): void
 }
 
 /** An address and port with its sites. */

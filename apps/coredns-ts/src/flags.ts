@@ -16,6 +16,11 @@ const table = {
     help: 'UDP implementation: dgram (Node.js sockets), batched (faster, needs the koffi package), or auto (batched if available)',
   },
   workers: { kind: 'int', default: 1, help: 'Number of server processes; each has its own cache and API watches' },
+  extension: {
+    kind: 'string',
+    default: '',
+    help: 'ES module that defines additional plugins; reloaded with the Corefile',
+  },
   'log-format': { kind: 'string', default: 'text', help: 'Log format (text or json)' },
 } as const satisfies FlagTable
 
@@ -34,6 +39,8 @@ export interface CorednsFlags {
   /** Not checked yet. */
   readonly udpBackend: string
   readonly workers: number
+  /** Empty without one. */
+  readonly extension: string
 }
 
 /** Reads a command line; `parsed` holds problems and further arguments. */
@@ -50,6 +57,7 @@ export function readFlags(argv: readonly string[]): { flags: CorednsFlags; parse
     isJsonLog: values['log-format'] === 'json',
     udpBackend: values['udp-backend'],
     workers: values.workers,
+    extension: values.extension,
   }
   return { flags, parsed }
 }

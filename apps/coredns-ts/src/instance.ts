@@ -4,7 +4,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
 import {
   type ClusterAccess,
@@ -19,9 +18,12 @@ import {
 } from '@kubewire/dns-core'
 import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'
 import type { Cluster } from '@kubewire/informer'
+import { monotonicMs } from './clock.ts'
 import { type CorefileText, processSurroundings } from './corefile-files.ts'
 import type { DaemonLog } from './daemon-log.ts'
 import { daemonPorts } from './daemon-ports.ts'
+import { type Extension, loadExtension } from './extension-file.ts'
+import { interfaceAddresses } from './machine-addresses.ts'
 import type { MetricStore } from './metrics/metric-store.ts'
 import { resolveHosts } from './upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamOptions } from './upstream/upstream.ts'
@@ -33,6 +35,7 @@ export interface Instance {
   readonly plans: readonly ServerPlan[]
   /** SHA-512 of the parsed configuration, comments and layout left out. */
   readonly hash: string
+  readonly extension: Extension
   /** Resolves when the clusters are synchronised or the start-up time is over. */
   waitForClusters(): Promise<void>
   /** The sockets now serve this configuration, so `loop` can send its probes. */
@@ -45,17 +48,20 @@ export interface InstanceOptions extends UpstreamOptions {
   readonly log: DaemonLog
   readonly metrics: MetricStore
   readonly defaultPort: number
+  readonly extension: string
   fatal(message: string): void
 }
 
 /** Reads and starts a configuration, sockets left out. Throws with the problems, one a line. */
 export async function startInstance(corefile: CorefileText, options: InstanceOptions): Promise<Instance> {
   const { log, metrics, defaultPort, limits } = options
-  const { value: plans, problems } = planCorefile(corefile, defaultPort)
+  const extension = await loadExtension(options.extension)
+  const { value: plans, problems } = planCorefile(corefile, defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
   if (errors.length > 0) throw new Error(errors.map(printCorefileProblem).join('\n'))
-  const clusters = await connectClusters(plans, metrics)
   const upstreams = createUpstreamClient(options, metrics)
+  for (const config of forwardConfigs(plans)) upstreams.loadTls(config)
+  const clusters = await connectClusters(plans, metrics)
   const uncounted = createUpstreamClient(options)
   const caches = plans.filter(({ facts }) => facts.directives.includes('cache')).length
   let onListening = (): void => {}
@@ -88,7 +94,15 @@ export async function startInstance(corefile: CorefileText, options: InstanceOpt
     await close()
     throw new Error(startErrors.join('\n'))
   }
-  return { server, plans, hash: hashPlans(plans), waitForClusters: () => waitForSync(server, log), onListening, close }
+  return {
+    server,
+    plans,
+    hash: hashPlans(plans),
+    extension,
+    waitForClusters: () => waitForSync(server, log),
+    onListening,
+    close,
+  }
 }
 
 /** Configurations of a plugin in all blocks. */
@@ -111,7 +125,9 @@ function startErrorsOf({ blocks }: DnsServer): string[] {
 /** A certificate of a block that cannot be read. */
 function missingFile({ definition, config }: ServerPlan['plugins'][number]): string[] {
   if (definition.name !== 'tls') return []
-  const { cert, key } = config as TlsConfig
+  const { cert, key, ca } = config as TlsConfig
+  if (ca !== undefined && !existsSync(ca))
+    return [`plugin/tls: error reading ${ca}: open ${ca}: no such file or directory`]
   const missing = [cert, key].find((file) => !existsSync(file))
   return missing === undefined
     ? []
@@ -119,7 +135,7 @@ function missingFile({ definition, config }: ServerPlan['plugins'][number]): str
 }
 
 function isAddress(text: string): boolean {
-  return isIP(text.replace(/%.*$/, '')) !== 0 || networkInterfaces()[text] !== undefined
+  return isIP(text.replace(/%.*$/, '')) !== 0 || interfaceAddresses(text) !== undefined
 }
 
 function notAnAddress(text: string): string {
@@ -127,8 +143,18 @@ function notAnAddress(text: string): string {
 }
 
 /** Plans of a Corefile in this process's surroundings. */
-export function planCorefile({ text, fileName }: CorefileText, defaultPort: number): ReturnType<typeof serverPlans> {
-  return serverPlans(text, { fileName, root: '', defaultPort, surroundings: processSurroundings })
+export function planCorefile(
+  { text, fileName }: CorefileText,
+  defaultPort: number,
+  extension?: Extension,
+): ReturnType<typeof serverPlans> {
+  return serverPlans(text, {
+    fileName,
+    root: '',
+    defaultPort,
+    surroundings: processSurroundings,
+    plugins: extension?.plugins,
+  })
 }
 
 /** SHA-512 over keys and configurations of all blocks. */
@@ -177,9 +203,9 @@ function kubernetesConfigs(plans: readonly ServerPlan[]): KubernetesConfig[] {
 async function waitForSync(server: DnsServer, log: Log): Promise<void> {
   for (const { plugin } of server.blocks.flatMap((block) => block.plugins)) {
     if (!isKubernetes(plugin)) continue
-    const deadlineMs = Date.now() + plugin.config.watch.startupTimeoutMs
+    const deadlineMs = monotonicMs() + plugin.config.watch.startupTimeoutMs
     for (let rounds = 1; !plugin.index.hasSynced(); rounds++) {
-      if (Date.now() >= deadlineMs) {
+      if (monotonicMs() >= deadlineMs) {
         log.warn('plugin/kubernetes: starting server with unsynced Kubernetes API')
         break
       }

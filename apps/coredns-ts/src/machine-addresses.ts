@@ -1,12 +1,47 @@
 // The addresses of this network namespace.
 
 import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { ipOf } from '@kubewire/kube-model'
+import { type Libc, linux, loadLibc, openSocket } from './sockets/libc.ts'
+import { decodeSocketAddress } from './sockets/socket-address.ts'
 
-/** Addresses of an interface that is up, link-local ones with their scope. */
+/** Addresses of an interface, link-local ones with their scope; `undefined` when it has none or does not exist. */
 export function interfaceAddresses(name: string): readonly string[] | undefined {
-  return networkInterfaces()[name]?.map(({ address, scopeid }) => (scopeid ? `${address}%${name}` : address))
+  if (isIP(name) !== 0) return undefined
+  const up = networkInterfaces()[name]?.map(({ address, scopeid }) => (scopeid ? `${address}%${name}` : address))
+  if (up !== undefined) return up
+  // Node does not list an interface that is down, such as the dummy interface of a node-local cache.
+  const ipv6 = kernelTable('if_inet6')
+    .split('\n')
+    .filter((line) => line.endsWith(` ${name}`) && !line.startsWith('fe80'))
+    .map((line) => ipOf(6, BigInt(`0x${line.slice(0, 32)}`)).text)
+  const down = [...ipv4AddressesOf(name), ...ipv6]
+  return down.length === 0 ? undefined : down
+}
+
+/** `struct ifreq`: a name of 16 bytes, then a socket address (netdevice(7), 64-bit). */
+const requestBytes = 40
+
+function ipv4AddressesOf(name: string): string[] {
+  let libc: Libc
+  try {
+    libc = loadLibc()
+  } catch {
+    return []
+  }
+  const fd = openSocket(libc, 4, linux.SOCK_DGRAM)
+  // Without a buffer, the kernel reports the size that it needs.
+  const list = new BigUint64Array(2)
+  libc.ioctl(fd, linux.SIOCGIFCONF, list)
+  const memory = new ArrayBuffer(Number(list[0]) + requestBytes)
+  list[1] = libc.addressOf(memory)
+  const count = libc.ioctl(fd, linux.SIOCGIFCONF, list) < 0 ? 0 : Number(list[0]) / requestBytes
+  libc.close(fd)
+  return Array.from({ length: count }, (_, i) => Buffer.from(memory, i * requestBytes, requestBytes))
+    .filter((entry) => entry.toString('latin1', 0, 16).split(/[\0:]/)[0] === name)
+    .map((entry) => decodeSocketAddress(entry, 16).address)
 }
 
 /** All addresses except link-local IPv6 ones. Those of interfaces that are down, which Node does not list, come last. */

@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { printFlags } from '@kubewire/daemon-kit'
 import { pluginRegistry } from '@kubewire/dns-core'
 import { createDaemonLog, type DaemonLog } from './daemon-log.ts'
+import { loadExtension } from './extension-file.ts'
 import { type CorednsFlags, flagTable, readFlags } from './flags.ts'
 import { type Serving, serve } from './serve.ts'
 import { versionText } from './version.ts'
@@ -26,7 +27,7 @@ async function main(argv: readonly string[]): Promise<void> {
     return
   }
   if (flags.listsPlugins) {
-    process.stdout.write(`Server types:\n  dns\n\nOther plugins:\n${pluginNames()}`)
+    process.stdout.write(`Server types:\n  dns\n\nOther plugins:\n${await pluginNames(flags.extension)}`)
     return
   }
   if (flags.workers < 1) fail(`invalid value "${flags.workers}" for flag -workers: expected 1 or more`)
@@ -105,8 +106,9 @@ async function workAsOne(number: number, flags: CorednsFlags, log: DaemonLog): P
   group.reportServing(running.startText)
 }
 
-function pluginNames(): string {
-  const names = pluginRegistry.map(({ name }) => `  dns.${name}\n`)
+async function pluginNames(file: string): Promise<string> {
+  const { plugins } = await loadExtension(file).catch((error: Error) => fail(error.message))
+  const names = [...pluginRegistry, ...plugins].map(({ name }) => `  dns.${name}\n`)
   return names.sort().join('')
 }
 

@@ -1,6 +1,5 @@
 // Sockets of a server, kept over reloads: a listener that stays only gets its new chains.
 
-import type { Socket } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
 import {
   type DnsServer,
@@ -14,8 +13,10 @@ import {
 } from '@kubewire/dns-core'
 import type { Answering } from './answer-bytes.ts'
 import { type Endpoint, endpointsOf, type OpenEndpoint, type Site } from './endpoint.ts'
+import type { InFlight } from './in-flight.ts'
 import type { CountRequest } from './metrics/count-requests.ts'
 import type { MetricStore } from './metrics/metric-store.ts'
+import type { StreamSocket } from './sockets/stream-socket.ts'
 import { boundsOf, listenBounded, plainAddress } from './streams/listen-bounded.ts'
 import { acceptHttps } from './streams/listen-https.ts'
 import { acceptTcp, type StreamOptions } from './streams/listen-tcp.ts'
@@ -37,6 +38,7 @@ interface Shared {
   readonly log: Log
   readonly boundary: ErrorBoundary
   readonly limits: MemoryLimits
+  readonly inFlight: InFlight
 }
 
 /** Connections of an HTTPS listener (CoreDNS core/dnsserver/server_https.go). */
@@ -70,10 +72,10 @@ export function createOpenListeners(shared: Shared): OpenListeners {
   return {
     async switchTo({ listeners }) {
       const hotOptions = { maxBytes: shared.limits.hotBytes / listeners.length, onlyRepeated: true, callsLogger: true }
-      const { count, boundary } = shared
+      const { count, boundary, inFlight } = shared
       const wanted = endpointsOf(
         listeners.map((listener) =>
-          siteOf({ listener, hot: new HotAnswers(hotOptions), count, boundary }, answeringAt, shared),
+          siteOf({ listener, hot: new HotAnswers(hotOptions), count, boundary, inFlight }, answeringAt, shared),
         ),
       )
       try {
@@ -108,27 +110,32 @@ function siteOf(answering: Answering, answeringAt: StreamOptions['answeringAt'],
   const fitting = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')
     return { answering, admission, bounds: boundsOf(fitting), accept: acceptTcp(options) }
-  const { maxConnections = defaultHttpsConnections } = configOf<HttpsConfig>(listener, 'https') ?? {}
+  const { maxConnections = defaultHttpsConnections, maxStreams = 0 } = configOf<HttpsConfig>(listener, 'https') ?? {}
   const countStatus = (status: number): void =>
     metrics.add('coredns_dns_https_responses_total', [nameOf(listener), String(status)])
   return {
     answering,
     admission,
     bounds: boundsOf(maxConnections === 0 ? fitting : maxConnections),
-    accept: acceptHttps(options, countStatus),
+    accept: acceptHttps(options, maxStreams, countStatus),
   }
 }
 
-async function listenStreams(first: Endpoint, { metrics, log, boundary }: Shared): Promise<OpenEndpoint> {
+async function listenStreams(first: Endpoint, { metrics, log, boundary, ways }: Shared): Promise<OpenEndpoint> {
   let endpoint = first
   const name = (): string => nameOf(endpoint.siteAt('').answering.listener)
-  const siteFor = (socket: Socket, of: Endpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
-  const accept = boundary.guard(name(), (socket: Socket) => siteFor(socket, endpoint).accept(socket))
-  const server = await listenBounded(first, first.siteAt('').bounds, accept, {
-    onRefused: (reason) => metrics.add('kubewire_connections_refused_total', [name(), reason]),
-    onError: (error) =>
-      log.error(`Listener ${name()} failed to accept a connection and keeps listening: ${error.message}`),
-  })
+  const siteFor = (socket: StreamSocket, of: Endpoint): Site => of.siteAt(plainAddress(socket.localAddress ?? ''))
+  const accept = boundary.guard(name(), (socket: StreamSocket) => siteFor(socket, endpoint).accept(socket))
+  const server = await listenBounded(
+    { ...first, listenStreams: ways.backend.listenStreams },
+    first.siteAt('').bounds,
+    accept,
+    {
+      onRefused: (reason) => metrics.add('kubewire_connections_refused_total', [name(), reason]),
+      onError: (error) =>
+        log.error(`Listener ${name()} failed to accept a connection and keeps listening: ${error.message}`),
+    },
+  )
   return {
     update(next) {
       for (const socket of server.connections) {

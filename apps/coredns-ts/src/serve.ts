@@ -2,8 +2,10 @@
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { createErrorBoundary, divideMemory, type HealthConfig, metricDefinitions } from '@kubewire/dns-core'
+import { monotonicMs } from './clock.ts'
 import { type CorefileText, readCorefile } from './corefile-files.ts'
 import type { DaemonLog } from './daemon-log.ts'
+import { InFlight } from './in-flight.ts'
 import { configsOf, type Instance, startInstance } from './instance.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
 import { createHttpServers, type HttpState } from './metrics/http-servers.ts'
@@ -23,6 +25,8 @@ export interface ServeOptions {
   readonly conf: string
   readonly defaultPort: number
   readonly isQuiet: boolean
+  /** The file of `-extension`, or empty. */
+  readonly extension: string
   /** `auto`, `dgram` or `batched`. */
   readonly udpBackend: string
   /** The other processes that serve with this one. */
@@ -42,20 +46,20 @@ export interface Serving {
    * what `cause` it was read for, by default the signal.
    */
   reload(cause?: string): Promise<boolean>
-  /** Sleeps for the longest lameduck while still serving, then closes everything. */
+  /** Sleeps for the longest lameduck while still serving, answers the queries in flight, then closes everything. */
   shutDown(): Promise<void>
 }
 
 /** Starts serving. Rejects with a message for standard error when the start fails. */
 export async function serve(options: ServeOptions): Promise<Serving> {
-  const { log, defaultPort, group } = options
+  const { log, defaultPort, group, extension } = options
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
   const corefile = readCorefile(options.conf, defaultPort)
   const limits = divideMemory(memoryLimitBytes(options.workers))
   const boundary = createErrorBoundary({
     metrics,
-    nowMs: Date.now,
+    nowMs: monotonicMs,
     log: (_level, message) => log.error(message),
   })
   const schedule = (delayMs: number, callback: () => void): (() => void) => {
@@ -64,7 +68,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   }
   const runTimer = boundary.guard('timer', (callback: () => void) => callback())
   const udpBackend = (): UdpBackend => backend
-  const shared = { log, metrics, defaultPort, limits, boundary, schedule, udpBackend, fatal: options.fatal }
+  const shared = { log, metrics, defaultPort, extension, limits, boundary, schedule, udpBackend, fatal: options.fatal }
   // rate() misses the first increase of a series that does not start at 0.
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
   log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
@@ -79,8 +83,9 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
   limitHeapGrowth()
-  const ways = { backend, isSpread: group !== undefined, checksPorts: group === undefined || group.isFirst }
-  const listeners = createOpenListeners({ ...shared, ways, count: createRequestCounter(metrics) })
+  const ways = { backend, checksPorts: group === undefined || group.isFirst }
+  const inFlight = new InFlight(limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
+  const listeners = createOpenListeners({ ...shared, ways, inFlight, count: createRequestCounter(metrics) })
   const http = createHttpServers(state, log, metrics)
   const corefileWatch = createCorefileWatch(options, () => void reload(changed))
   const enter = async (next: Instance): Promise<void> => {
@@ -152,12 +157,16 @@ export async function serve(options: ServeOptions): Promise<Serving> {
         log.info(`plugin/health: Going into lameduck mode for ${lameduckMs / 1000}s`)
         await new Promise((resolve) => setTimeout(resolve, lameduckMs))
       }
+      await inFlight.drain(drainMs)
       await listeners.close()
       await http.close()
       await instance.close()
     },
   }
 }
+
+/** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
+const drainMs = 5000
 
 /** What a changed Corefile that cannot be served is reported as. */
 const changed = 'plugin/reload: Corefile changed but reload failed'

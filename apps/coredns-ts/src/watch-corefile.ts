@@ -4,6 +4,7 @@
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
 import { readCorefile } from './corefile-files.ts'
+import { type Extension, extensionHash } from './extension-file.ts'
 import { configsOf, hashPlans, type Instance, planCorefile } from './instance.ts'
 import type { Group } from './workers/join-group.ts'
 
@@ -11,6 +12,8 @@ import type { Group } from './workers/join-group.ts'
 export interface CorefileWatchOptions {
   readonly conf: string
   readonly defaultPort: number
+  /** The file of `-extension`; a change of it counts as one of the Corefile. */
+  readonly extension?: string
   /** The other processes that serve with this one; the first looks for all. */
   readonly group?: Group
   readonly log: Log
@@ -27,17 +30,18 @@ export interface CorefileWatch {
 
 /** A watch that calls back when the Corefile changed; in a group it tells the group instead. */
 export function createCorefileWatch(
-  { conf, defaultPort, group, log }: CorefileWatchOptions,
+  { conf, defaultPort, extension = '', group, log }: CorefileWatchOptions,
   changed: () => void,
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
   let everyMs: number | undefined
   let seen = ''
+  let loaded: Extension | undefined
   const look = (): void => {
     let hash = seen
     try {
-      const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort)
-      hash = problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)
+      const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
+      hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + extensionHash(extension)
     } catch {
       return
     }
@@ -53,11 +57,12 @@ export function createCorefileWatch(
   }
   return {
     enter(instance) {
-      seen = instance.hash
+      loaded = instance.extension
+      seen = instance.hash + (loaded?.hash ?? '')
       const [config] = configsOf<ReloadConfig>(instance, 'reload')
       // INTERVAL plus a random part of JITTER, drawn at each load (CoreDNS plugin/reload).
       everyMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
-      if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${seen}`)
+      if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.hash}`)
       goOn()
     },
     stop,

@@ -1,18 +1,33 @@
-// Questions and answers as values
-
 export { type MetricDefinition, metricDefinitions, monitoredTypes } from './chain/metric-definitions.ts'
-export type { ExchangeOptions, ExchangeResult, MetricsPort, Ports, ServerFacts, Upstream } from './chain/plugin.ts'
+export type {
+  ConfigureInput,
+  ExchangeOptions,
+  ExchangeResult,
+  MetricsPort,
+  PluginDefinition,
+  Ports,
+  ServerFacts,
+  Upstream,
+} from './chain/plugin.ts'
+export {
+  definePlugin,
+  type PluginContext,
+  type PluginHandler,
+  type PluginPorts,
+  type PluginSpec,
+} from './extension/define-plugin.ts'
+export { createPlugins, type PluginKit, pluginKit } from './extension/plugin-kit.ts'
 export { HotAnswers, type HotArrival, type HotOptions } from './hot/hot-answers.ts'
 export type { HotGroup } from './hot/hot-entry.ts'
-// The cluster
 export type { ClusterAccess, WatchedKind, WatchRequest, WatchScope } from './kube/cluster-view.ts'
 export { type ProgrammingLatency, programmingLatency } from './kube/programming-latency.ts'
 export type { ZoneIndex } from './kube/zone-index.ts'
 export { createZoneIndex } from './kube/zone-index.ts'
 export { listZone } from './kube/zone-listing.ts'
 export { defaultZoneOptions, type ZoneOptions } from './kube/zone-options.ts'
-export { ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
+export { type BudgetShare, ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
 export { foldName, isUnder, type Name } from './message/name.ts'
+export type { Outcome } from './message/outcome.ts'
 export type { PeerAddress, Query, Transport } from './message/query.ts'
 export { queryOf } from './message/query.ts'
 export type { DnsRecord, RecordData } from './message/record.ts'
@@ -39,11 +54,10 @@ export { createDnsServer } from './server/dns-server.ts'
 export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
 export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
 export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
-// The world, as plugins see it
 export { applyObject, isWatched, type PlainWorld, plainPorts, watchedObjects } from './server/plain-ports.ts'
+export { type DnsResponse, type QueryDnsOptions, queryDns } from './server/query-dns.ts'
 export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
 export { readResponse } from './upstream/exchange-result.ts'
-// Bytes
 export { decodeMessage, type Message } from './wire/decode-message.ts'
 export { type Arrival, type DecodedQuery, decodeQuery } from './wire/decode-query.ts'
 export { encodeQuery } from './wire/encode-query.ts'

@@ -145,5 +145,6 @@ function notReady(server: DnsServer, wasReady: Set<string>, monitor: ReadyConfig
 function splitAddress(text: string): { readonly address: string; readonly port: number } {
   const colon = text.lastIndexOf(':')
   const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
-  return { address: host, port: Number(text.slice(colon + 1)) }
+  // As in Go, this wildcard means both families too.
+  return { address: host === '0.0.0.0' ? '' : host, port: Number(text.slice(colon + 1)) }
 }

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { type BoundedServer, listenBounded, type RefusalReason } from './listen-bounded.ts'
+import { type BoundedServer, boundsOf, listenBounded, type RefusalReason } from './listen-bounded.ts'
 
 describe('a bounded server', () => {
   const sockets: Socket[] = []
@@ -39,6 +39,10 @@ describe('a bounded server', () => {
     const seen = [await dial('127.0.0.2'), await dial('127.0.0.2'), await dial('127.0.0.2'), await dial('127.0.0.3')]
     expect(seen).toEqual(['127.0.0.2', '127.0.0.2', 'closed', '127.0.0.3'])
     expect(refused).toEqual(['client'])
+  })
+
+  it('lets one address use half of a limit, or all of a small one', () => {
+    expect([1, 2, 4, 8, 200].map((limit) => boundsOf(limit).maxPerClient)).toEqual([1, 2, 4, 4, 100])
   })
 
   it('closes what is over the bound of the listener', async () => {

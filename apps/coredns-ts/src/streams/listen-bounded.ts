@@ -2,7 +2,11 @@
 // address, so that a client that only opens connections leaves room for the others. What a connection carries and how
 // long it may be idle is its listener's.
 
-import { createServer, type Server, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import type { PeerAddress } from '@kubewire/dns-core'
+import { hasReusePort } from '../sockets/reuse-port.ts'
+import { backlog, type ListenStreams, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
 
 /** How many connections there may be at a time. */
 export interface ConnectionBounds {
@@ -25,16 +29,22 @@ export interface ListenerEvents {
 /** A listening socket. */
 export interface BoundedServer {
   readonly port: number
-  readonly connections: ReadonlySet<Socket>
+  readonly connections: ReadonlySet<StreamSocket>
   /** Applies to connections accepted from now on. */
   setBounds(bounds: ConnectionBounds): void
   /** Stops listening and ends every connection. */
   close(): Promise<void>
 }
 
-/** One address takes at most half, so that it cannot keep all others out. */
+/** Where to listen; an empty address means all of both families. */
+export interface ListenAddress extends PeerAddress {
+  /** Takes the place of `node:net`. */
+  readonly listenStreams?: ListenStreams | undefined
+}
+
+/** One address takes at most half, so that it cannot keep all others out, but a small limit is not divided. */
 export function boundsOf(maxConnections: number): ConnectionBounds {
-  return { maxConnections, maxPerClient: Math.ceil(maxConnections / 2) }
+  return { maxConnections, maxPerClient: Math.max(Math.min(maxConnections, 4), Math.ceil(maxConnections / 2)) }
 }
 
 /**
@@ -42,22 +52,22 @@ export function boundsOf(maxConnections: number): ConnectionBounds {
  * Rejects with Node's error when the address cannot be bound.
  */
 export async function listenBounded(
-  where: { readonly address: string; readonly port: number },
+  where: ListenAddress,
   bounds: ConnectionBounds,
-  serve: (socket: Socket, clientAddress: string) => void,
+  serve: (socket: StreamSocket, clientAddress: string) => void,
   events: ListenerEvents = {},
   create: typeof createServer = createServer,
 ): Promise<BoundedServer> {
-  const connections = new Set<Socket>()
-  let { maxPerClient } = bounds
+  const connections = new Set<StreamSocket>()
+  let { maxConnections, maxPerClient } = bounds
   const perClient = new Map<string, number>()
-  const server = create({ noDelay: true }, (socket) => {
+  const onConnection = (socket: StreamSocket): void => {
     // Without an address it was closed by the client before it was taken.
     if (socket.remoteAddress === undefined) return void socket.destroy()
     const client = plainAddress(socket.remoteAddress)
     const held = perClient.get(client) ?? 0
-    if (held >= maxPerClient) {
-      events.onRefused?.('client')
+    if (connections.size >= maxConnections || held >= maxPerClient) {
+      events.onRefused?.(connections.size >= maxConnections ? 'listener' : 'client')
       return void socket.destroy()
     }
     perClient.set(client, held + 1)
@@ -70,48 +80,43 @@ export async function listenBounded(
     })
     socket.on('error', () => socket.destroy())
     serve(socket, client)
+  }
+  const listen = (address: string): Promise<StreamListener> =>
+    (where.listenStreams ?? listenWithNode(create))(
+      { address, port: where.port },
+      { onConnection, onError: (error) => events.onError?.(error) },
+    )
+  const listener = await listen(where.address || '::').catch((error: { readonly code?: string }) => {
+    if (where.address !== '' || (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL')) throw error
+    return listen('0.0.0.0')
   })
-  server.maxConnections = bounds.maxConnections
-  server.on('drop', () => events.onRefused?.('listener'))
-  await bind(server, where.address, where.port)
-  server.on('error', (error) => events.onError?.(error))
-  const bound = server.address()
   return {
-    port: bound !== null && typeof bound === 'object' ? bound.port : where.port,
+    port: listener.port,
     connections,
     setBounds(next) {
       maxPerClient = next.maxPerClient
-      server.maxConnections = next.maxConnections
+      maxConnections = next.maxConnections
     },
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve())
-        for (const socket of connections) socket.destroy()
-      }),
+    async close() {
+      listener.close()
+      for (const socket of connections) socket.destroy()
+    },
   }
 }
 
 /** An address without scope, IPv4 as IPv4. */
 export function plainAddress(address: string): string {
+  if (!address.includes(':')) return address
   const scope = address.indexOf('%')
   return (scope < 0 ? address : address.slice(0, scope)).replace(/^::ffff:(?=[0-9.]+$)/, '')
 }
 
-/** Listens on both families where there are two. */
-async function bind(server: Server, address: string, port: number): Promise<void> {
-  const listen = (host: string): Promise<void> =>
-    new Promise((resolve, reject) => {
-      server.once('error', reject)
-      server.listen({ host, port, backlog: 1024 }, () => {
-        server.removeListener('error', reject)
-        resolve()
-      })
-    })
-  try {
-    await listen(address === '' ? '::' : address)
-  } catch (error) {
-    const code = (error as { readonly code?: string }).code
-    if (address !== '' || (code !== 'EAFNOSUPPORT' && code !== 'EADDRNOTAVAIL')) throw error
-    await listen('0.0.0.0')
+function listenWithNode(create: typeof createServer): ListenStreams {
+  return async ({ address, port }, { onConnection, onError }) => {
+    const server = create({ noDelay: true }, onConnection)
+    const options = { host: address, port, backlog, reusePort: hasReusePort }
+    await once(server.listen(options), 'listening')
+    server.on('error', onError)
+    return { port: (server.address() as AddressInfo).port, close: () => void server.close() }
   }
 }

@@ -8,10 +8,11 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { decodeMessage } from '@kubewire/dns-core'
 import { answerBytes } from '../answer-bytes.ts'
+import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import type { StreamOptions } from './listen-tcp.ts'
 import { maxAgeSeconds } from './max-age.ts'
-import { admitsClient, serverTlsOptions } from './server-tls.ts'
+import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 
 const contentType = 'application/dns-message'
 const maxMessageBytes = 65_535
@@ -19,8 +20,8 @@ const maxMessageBytes = 65_535
 /** Without a finished question or reply a connection ends after this (CoreDNS core/dnsserver, idle timeout). */
 const defaultIdleMs = 10_000
 
-/** Questions of one connection at a time. */
-const maxStreams = 256
+/** Queries of one connection at a time (CoreDNS core/dnsserver/server_https.go). */
+const defaultMaxStreams = 250
 
 type Request = IncomingMessage | Http2ServerRequest
 
@@ -28,11 +29,15 @@ type Request = IncomingMessage | Http2ServerRequest
 type Response = ServerResponse | Http2ServerResponse
 
 /** Serves connections with HTTPS, or with HTTP when there is no certificate. */
-export function acceptHttps(options: StreamOptions, countStatus: (status: number) => void): (socket: Socket) => void {
+export function acceptHttps(
+  options: StreamOptions,
+  maxStreams: number,
+  countStatus: (status: number) => void,
+): (socket: StreamSocket) => void {
   const idleMs = options.timeouts.idleMs ?? defaultIdleMs
   // By client address and port. Only whole questions and replies restart the time, so that a slow sender holds nothing.
   const idleTimers = new Map<string, NodeJS.Timeout>()
-  const server = serverOf(options, idleMs, (request, response) => {
+  const server = serverOf(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
     const { socket } = request
     const touch = (): void => void idleTimers.get(peerKey(socket))?.refresh()
     response.on('finish', touch)
@@ -46,7 +51,7 @@ export function acceptHttps(options: StreamOptions, countStatus: (status: number
       clearTimeout(timer)
       idleTimers.delete(key)
     })
-    server.emit('connection', socket)
+    server.emit('connection', nodeSocketOf(socket))
   }
 }
 
@@ -54,11 +59,13 @@ export function acceptHttps(options: StreamOptions, countStatus: (status: number
 function serverOf(
   { tls }: StreamOptions,
   idleMs: number,
+  maxStreams: number,
   onRequest: (request: Request, response: Response) => void,
 ): EventEmitter {
   if (tls === undefined) return createServer(onRequest)
   const options = { ...serverTlsOptions(tls, idleMs), allowHTTP1: true, settings: { maxConcurrentStreams: maxStreams } }
   const server = createSecureServer(options, onRequest)
+  logKeys(tls, server)
   server.prependListener('secureConnection', (socket: TLSSocket) => {
     if (!admitsClient(tls, socket)) socket.destroy()
   })
@@ -66,7 +73,7 @@ function serverOf(
 }
 
 function peerKey({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
-  return `${remoteAddress} ${remotePort}`
+  return `${plainAddress(remoteAddress ?? '')} ${remotePort}`
 }
 
 async function answerRequest(
@@ -101,8 +108,7 @@ async function answerRequest(
       options.answeringAt(local) ?? options.answering,
       message,
       { transport: 'https', client, local },
-      keepFirst,
-      resolve,
+      { send: keepFirst, done: resolve },
     )
   })
   if (reply === undefined) return refuse(500, 'No response')

@@ -1,13 +1,13 @@
 // DNS over TCP and TLS (RFC 7766, RFC 7858): length-prefixed messages, pipelining, limits of time and backlog.
 
-import type { Socket } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
-import { type Answering, answerBytes } from '../answer-bytes.ts'
+import { type Answering, answerBytes, type ReplyTarget } from '../answer-bytes.ts'
 import { answerHot, logHot } from '../answer-hot.ts'
 import { type Way, wayOf } from '../metrics/count-requests.ts'
+import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
-import { admitsClient, serverTlsOptions } from './server-tls.ts'
+import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 
 /** Limits of a connection (CoreDNS core/dnsserver: read 3 s, write 5 s, idle 10 s). */
 const defaultTimeouts = { readMs: 3000, idleMs: 10_000 }
@@ -42,7 +42,7 @@ export interface StreamOptions {
 }
 
 /** Serves connections with plain DNS or, given a certificate, DNS over TLS. */
-export function acceptTcp(options: StreamOptions): (socket: Socket) => void {
+export function acceptTcp(options: StreamOptions): (socket: StreamSocket) => void {
   const { tls, timeouts } = options
   if (tls === undefined) return (socket) => new ClientConnection(socket, 'tcp', options).serve()
   const tlsOptions = { ...serverTlsOptions(tls, timeouts.idleMs ?? defaultTimeouts.idleMs), ALPNProtocols: ['dot'] }
@@ -50,17 +50,19 @@ export function acceptTcp(options: StreamOptions): (socket: Socket) => void {
     if (admitsClient(tls, socket)) new ClientConnection(socket, 'tls', options).serve()
     else socket.destroy()
   })
+  logKeys(tls, server)
   server.on('tlsClientError', (_error, socket) => socket.destroy())
-  return (socket) => void server.emit('connection', socket)
+  return (socket) => void server.emit('connection', nodeSocketOf(socket))
 }
 
-class ClientConnection {
-  private readonly socket: Socket
+class ClientConnection implements ReplyTarget {
+  private readonly socket: StreamSocket
   private readonly options: StreamOptions
   private readonly arrival: Arrival
   private readonly way: Way
   /** Answers what can be answered now. */
   private readonly advance: () => void
+  private readonly waitingWriters: (() => void)[] = []
   private input: Buffer = nothing
   private queriesLeft: number
   private pending = 0
@@ -69,7 +71,7 @@ class ClientConnection {
   private isGathering = false
   private readTimer: NodeJS.Timeout | undefined
 
-  constructor(socket: Socket, transport: 'tcp' | 'tls', options: StreamOptions) {
+  constructor(socket: StreamSocket, transport: 'tcp' | 'tls', options: StreamOptions) {
     const client = { address: plainAddress(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0 }
     const local = { address: plainAddress(socket.localAddress ?? ''), port: socket.localPort ?? 0 }
     this.socket = socket
@@ -90,9 +92,14 @@ class ClientConnection {
     // A client that has closed its sending side still gets its replies.
     socket.allowHalfOpen = true
     socket.setTimeout(idleMs)
-    socket.on('timeout', () => (this.pending > 0 ? socket.setTimeout(idleMs) : socket.destroy()))
+    socket.on('timeout', () =>
+      this.pending > 0 && socket.writableLength === 0 ? socket.setTimeout(idleMs) : socket.destroy(),
+    )
     socket.on('error', () => socket.destroy())
-    socket.on('drain', this.advance)
+    socket.on('drain', () => {
+      this.wakeWriters()
+      this.advance()
+    })
     socket.on('end', this.advance)
     socket.on('data', (chunk: Buffer) => {
       if (this.queriesLeft === 0) return
@@ -103,7 +110,34 @@ class ClientConnection {
       clearTimeout(this.readTimer)
       this.input = nothing
       this.reserve(0)
+      this.wakeWriters()
     })
+    socket.resume()
+  }
+
+  send(message: Uint8Array): void {
+    this.gather(message, message.length)
+  }
+
+  done(): void {
+    this.pending--
+    this.advance()
+  }
+
+  whenWritable(): Promise<boolean> {
+    const { socket } = this
+    return new Promise((resolve) => {
+      const look = (): void => {
+        if (socket.writableLength > maxBacklogBytes && !socket.destroyed) this.waitingWriters.push(look)
+        else resolve(socket.writable)
+      }
+      // Other clients get a turn between the messages of a transfer.
+      setImmediate(look)
+    })
+  }
+
+  private wakeWriters(): void {
+    for (const look of this.waitingWriters.splice(0)) look()
   }
 
   private answerInput(): void {
@@ -170,11 +204,7 @@ class ClientConnection {
       return true
     }
     this.pending++
-    const send = (message: Uint8Array): void => this.gather(message, message.length)
-    answerBytes(answering, this.input.subarray(at, at + length), this.arrival, send, () => {
-      this.pending--
-      this.advance()
-    })
+    answerBytes(answering, this.input.subarray(at, at + length), this.arrival, this)
     return false
   }
 

@@ -1,6 +1,7 @@
 // The tls plugin's settings as Node takes them, and the half of `client_auth` that Node leaves to its user.
 
-import { readFileSync } from 'node:fs'
+import type { EventEmitter } from 'node:events'
+import { appendFileSync, readFileSync } from 'node:fs'
 import type { TLSSocket, TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@kubewire/dns-core'
 
@@ -10,10 +11,23 @@ export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): Tl
     cert: readFileSync(tls.cert),
     key: readFileSync(tls.key),
     ...(tls.ca === undefined ? {} : { ca: readFileSync(tls.ca) }),
+    allowPartialTrustChain: true,
     handshakeTimeout: handshakeTimeoutMs,
     requestCert: tls.clientAuth !== undefined,
     rejectUnauthorized: tls.clientAuth === 'require_and_verify',
   }
+}
+
+/** Appends the secrets of a server's sessions to the file of `keylog`. Throws when it cannot be written. */
+export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
+  if (keyLog === undefined) return
+  const append = (text: string | Buffer): void => appendFileSync(keyLog, text, { mode: 0o600 })
+  try {
+    append('')
+  } catch (cause) {
+    throw new Error(`plugin/tls: unable to write TLS Key Log to ${JSON.stringify(keyLog)}: ${cause}`, { cause })
+  }
+  server.on('keylog', append)
 }
 
 /** Whether a client's certificate is as `client_auth` wants it; the handshake refused the rest. */

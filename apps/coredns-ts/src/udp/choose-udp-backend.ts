@@ -1,8 +1,8 @@
 // Which UDP back end serves, by `--udp-backend` and by what is there.
 
+import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
 import { dgramBackend } from './dgram-backend.ts'
-import { loadLibc } from './libc.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
 /**

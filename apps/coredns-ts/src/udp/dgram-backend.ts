@@ -2,7 +2,8 @@
 
 import { createSocket } from 'node:dgram'
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import { bindDatagramSocket, copyOf, receiveBufferBytes } from './datagram-socket.ts'
+import { copyOf } from '../sockets/copy-of.ts'
+import { bindDatagramSocket } from './datagram-socket.ts'
 import { reportIcmpErrors } from './report-icmp-errors.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
@@ -10,16 +11,8 @@ import type { UdpBackend } from './udp-backend.ts'
 export const dgramBackend: UdpBackend = {
   name: 'dgram',
   dial,
-  open({ address, port, family, isShared, isSpread }, receiver) {
-    const options = {
-      reuseAddr: isShared,
-      recvBufferSize: receiveBufferBytes,
-      ...(isSpread ? { reusePort: true } : {}),
-    }
-    return bindDatagramSocket(family, options, { port, address }, receiver, (message, remote, socket) =>
-      socket.answerOne(message, remote),
-    )
-  },
+  knowsLocalAddress: false,
+  open: bindDatagramSocket,
 }
 
 function dial(

@@ -1,21 +1,20 @@
-// UDP sockets of a listener. One socket for each address of the machine beside the wildcard, so that replies leave from
-// the address that was asked: Node cannot choose the source address of a datagram otherwise.
+// UDP sockets of a listener. Replies must leave from the address that was asked. Where the backend cannot choose the source
+// address of a datagram, as `dgram` cannot, each address of the machine gets a socket beside the wildcard.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import type { Arrival, PeerAddress } from '@kubewire/dns-core'
+import type { Arrival } from '@kubewire/dns-core'
 import { answerBytes } from '../answer-bytes.ts'
 import { answerHot, logHot } from '../answer-hot.ts'
 import type { Endpoint, OpenEndpoint } from '../endpoint.ts'
 import { machineAddresses } from '../machine-addresses.ts'
 import { wayOf } from '../metrics/count-requests.ts'
-import type { DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
+import { hasReusePort } from '../sockets/reuse-port.ts'
+import type { DatagramEnds, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
 
 /** How datagrams come, and from whom. */
 export interface ListeningWays {
   readonly backend: UdpBackend
-  /** Other processes have the same ports. */
-  readonly isSpread: boolean
   /** Whether this process sees to it that no stranger has a port. */
   readonly checksPorts: boolean
 }
@@ -24,23 +23,23 @@ const scanIntervalMs = 1000
 /** A node with kube-proxy in IPVS mode has an address for every Service. */
 const maxMachineAddresses = 256
 
-/** Opens the sockets of an endpoint. On the wildcard address it follows the machine's addresses as they change. */
-export async function listenUdp(
-  { backend, isSpread, checksPorts }: ListeningWays,
-  first: Endpoint,
-): Promise<OpenEndpoint> {
+/** Opens the sockets of an endpoint. */
+export async function listenUdp({ backend, checksPorts }: ListeningWays, first: Endpoint): Promise<OpenEndpoint> {
   let endpoint = first
   const { port } = first
   const isShared = first.address === ''
   const sockets = new Map<string, DatagramSocket>()
   const wildcards = machineAddresses().some((address) => address.includes(':')) ? ['0.0.0.0', '::'] : ['0.0.0.0']
+  const isScanning = isShared && !backend.knowsLocalAddress
   const required = (): string[] =>
-    [...endpoint.sites.keys()].flatMap((address) => (address === '' ? wildcards : address))
+    isShared && !isScanning
+      ? wildcards
+      : [...endpoint.sites.keys()].flatMap((address) => (address === '' ? wildcards : address))
   const open = async (address: string): Promise<void> => {
     if (sockets.has(address)) return
     const family = address.includes(':') ? 6 : 4
-    const receiver = receiverOf(() => endpoint, address, wildcards.at(-1) ?? '')
-    sockets.set(address, await backend.open({ address, port, family, isShared, isSpread }, receiver))
+    const receiver = receiverOf(() => endpoint, family, wildcards.at(-1) ?? '')
+    sockets.set(address, await backend.open({ address, port, family, isShared }, receiver))
   }
   const closeExcept = async (kept: readonly string[]): Promise<void> => {
     for (const [address, socket] of sockets)
@@ -51,7 +50,7 @@ export async function listenUdp(
   const scan = async (): Promise<void> => {
     const before = process.cpuUsage()
     try {
-      const wanted = [...required(), ...machineAddresses().slice(0, maxMachineAddresses)]
+      const wanted = [...required(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
       // An address that cannot be bound yet is served by the wildcard and tried again.
       for (const address of wanted) await open(address).catch(() => {})
       await closeExcept(wanted)
@@ -64,14 +63,16 @@ export async function listenUdp(
       scanning = scan()
     }, delayMs)
   }
-  if (isShared && checksPorts) await checkFree(port)
+  if (isScanning && checksPorts && !hasReusePort) await checkFree(port)
   try {
     for (const address of required()) await open(address)
   } catch (error) {
     await closeExcept([])
     throw error
   }
-  if (isShared) await scan()
+  if (isScanning) await scan()
+  // An IPv6 address may be added later. This fails only where the kernel has no IPv6.
+  else if (isShared) await open('::').catch(() => {})
   return {
     update(next) {
       endpoint = next
@@ -84,25 +85,35 @@ export async function listenUdp(
   }
 }
 
-function receiverOf(current: () => Endpoint, address: string, wildcard: string): DatagramReceiver {
-  const way = wayOf('udp', address.includes(':') ? 6 : 4)
-  const arrivalOf = (client: PeerAddress): Arrival => {
-    const { sites, port } = current()
+function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
+  const way = wayOf('udp', family)
+  /** The bound address of the site that a datagram is for. */
+  const boundOf = (ends: DatagramEnds): string => {
+    const { address, sites } = current()
+    if (sites.size === 1) return address
+    const local = ends.localAddress()
+    return [...sites.keys()].find((bound) => withoutScope(bound) === withoutScope(local)) ?? ''
+  }
+  const arrivalOf = (ends: DatagramEnds, bound: string): Arrival => {
+    const { address, port } = ends.client()
     // COMPAT: to a query over UDP the server's address is the one it listens on, also where that is all of them.
-    const local = { address: sites.has(address) ? address : wildcard, port }
-    return { transport: 'udp', client: { address: withoutScope(client.address), port: client.port }, local }
+    const local = { address: bound === '' ? wildcard : bound, port: current().port }
+    return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
-    answerNow(message, length, out, isFollowing, sender) {
-      const { answering } = current().siteAt(address)
+    answerNow(message, length, out, isFollowing, ends) {
+      const bound = boundOf(ends)
+      const { answering } = current().siteAt(bound)
       const written = answerHot(answering, message, length, way, out, isFollowing)
       if (written > 0 && answering.hot.logger !== undefined)
-        logHot(answering, message.subarray(0, length), arrivalOf(sender()))
+        logHot(answering, message.subarray(0, length), arrivalOf(ends, bound))
       return written
     },
-    answer: (message, client, reply) =>
-      answerBytes(current().siteAt(address).answering, message, arrivalOf(client), reply),
-    onError: (cause) => current().siteAt(address).answering.boundary.report(`udp ${address}`, cause),
+    answer(message, ends, target) {
+      const bound = boundOf(ends)
+      answerBytes(current().siteAt(bound).answering, message, arrivalOf(ends, bound), target)
+    },
+    onError: (cause) => current().siteAt('').answering.boundary.report(`udp port ${current().port}`, cause),
   }
 }
 

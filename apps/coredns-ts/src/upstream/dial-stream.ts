@@ -1,21 +1,20 @@
 // Sockets to upstreams over TCP and TLS.
 
 import { connect as connectTcp } from 'node:net'
-import { connect as connectTls } from 'node:tls'
 import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
-import { tlsOptions } from './exchange-https.ts'
+import type { UpstreamTls } from './upstream-tls.ts'
 
-/** A TCP or TLS connection with length-prefixed messages. Throws when a certificate cannot be read. */
+/** A TCP or TLS connection with length-prefixed messages. */
 export function dialStream(
+  tls: UpstreamTls,
   upstream: Upstream,
   options: ExchangeOptions,
   { onMessage, onError }: UpstreamEvents,
 ): UpstreamSocket {
-  const target = { host: upstream.address, port: upstream.port }
   const socket =
     upstream.transport === 'tls'
-      ? connectTls({ ...target, ...tlsOptions(upstream, options), ALPNProtocols: ['dot'] })
-      : connectTcp({ ...target, localAddress: options.sourceAddress })
+      ? tls.connect(upstream, options, ['dot'])
+      : connectTcp({ host: upstream.address, port: upstream.port, localAddress: options.sourceAddress })
   let local: ReturnType<UpstreamSocket['localAddress']>
   let rest: Buffer | undefined
   socket.setNoDelay()

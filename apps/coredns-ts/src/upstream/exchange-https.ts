@@ -1,10 +1,9 @@
 // Exchanges with upstreams over HTTPS (RFC 8484): one HTTP/2 connection for many queries, HTTP/1.1 where the upstream
 // speaks nothing newer.
 
-import { readFileSync } from 'node:fs'
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
-import { connect as connectTls, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import {
   type ExchangeOptions,
   type ExchangeResult,
@@ -13,6 +12,7 @@ import {
   readResponse,
   type Upstream,
 } from '@kubewire/dns-core'
+import type { UpstreamTls } from './upstream-tls.ts'
 
 /** Connections to upstreams; `close` ends them. */
 export interface HttpsExchange {
@@ -24,8 +24,16 @@ const contentType = 'application/dns-message'
 const path = '/dns-query'
 
 /** No connections yet. */
-export function createHttpsExchange(maxSockets: number): HttpsExchange {
-  const agent = new Agent({ keepAlive: true, maxSockets, timeout: 5000 })
+export function createHttpsExchange(maxSockets: number, tls: UpstreamTls): HttpsExchange {
+  // An agent tells neither TLS contexts nor their sessions apart, so each upstream has its own.
+  const agents = new Map<Upstream, Agent>()
+  const agentOf = (upstream: Upstream, options: ExchangeOptions): Agent => {
+    const agent =
+      agents.get(upstream) ??
+      new Agent({ ...tls.optionsOf(upstream, options), keepAlive: true, maxSockets, timeout: 5000 })
+    agents.set(upstream, agent)
+    return agent
+  }
   const sessions = new Map<Upstream, Promise<ClientHttp2Session | undefined>>()
   return {
     async exchange(upstream, query, options) {
@@ -34,7 +42,7 @@ export function createHttpsExchange(maxSockets: number): HttpsExchange {
         if (sessions.get(upstream) === opened) sessions.delete(upstream)
       }
       if (opened === undefined) {
-        opened = openSession(upstream, options, forget)
+        opened = openSession(tls, upstream, options, forget)
         sessions.set(upstream, opened)
       }
       try {
@@ -43,7 +51,7 @@ export function createHttpsExchange(maxSockets: number): HttpsExchange {
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
         const reply =
           session === undefined
-            ? await askHttp1(agent, upstream, body, options)
+            ? await askHttp1(agentOf(upstream, options), upstream, body, options)
             : await askHttp2(session, authorityOf(upstream), body, options)
         return readResponse(reply, false, options.acceptsEncoded)
       } catch (cause) {
@@ -60,12 +68,13 @@ export function createHttpsExchange(maxSockets: number): HttpsExchange {
 
 /** A session; `undefined` where the upstream did not choose HTTP/2. */
 async function openSession(
+  tls: UpstreamTls,
   upstream: Upstream,
   options: ExchangeOptions,
   forget: () => void,
 ): Promise<ClientHttp2Session | undefined> {
   try {
-    const socket = await openTls(upstream, options)
+    const socket = await openTls(tls, upstream, options)
     if (socket.alpnProtocol !== 'h2') {
       socket.destroy()
       return undefined
@@ -83,14 +92,9 @@ async function openSession(
   }
 }
 
-function openTls(upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
+function openTls(tls: UpstreamTls, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
-    const socket = connectTls({
-      host: upstream.address,
-      port: upstream.port,
-      ...tlsOptions(upstream, options),
-      ALPNProtocols: ['h2', 'http/1.1'],
-    })
+    const socket = tls.connect(upstream, options, ['h2', 'http/1.1'])
     const timer = setTimeout(() => socket.destroy(new TimeoutError()), options.timeoutMs)
     socket.once('secureConnect', () => {
       clearTimeout(timer)
@@ -148,7 +152,7 @@ function askHttp1(agent: Agent, upstream: Upstream, body: Buffer, options: Excha
     const request = httpsRequest({
       host: upstream.address,
       port: upstream.port,
-      ...tlsOptions(upstream, options),
+      ...(upstream.serverName === undefined ? {} : { servername: upstream.serverName }),
       method: isGet ? 'GET' : 'POST',
       path: isGet ? `${path}?dns=${body.toString('base64url')}` : path,
       headers: { accept: contentType, ...(isGet ? {} : { 'content-type': contentType }) },
@@ -187,18 +191,4 @@ function failure(cause: unknown): ExchangeResult {
 function authorityOf({ address, port, serverName }: Upstream): string {
   const host = serverName ?? (address.includes(':') ? `[${address}]` : address)
   return port === 443 ? host : `${host}:${port}`
-}
-
-/** Options of TLS towards an upstream, shared by DNS over TLS and over HTTPS. */
-export function tlsOptions(
-  { serverName }: Upstream,
-  { tls = {}, sourceAddress }: ExchangeOptions,
-): { servername?: string; cert?: Buffer; key?: Buffer; ca?: Buffer; localAddress?: string } {
-  return {
-    ...(serverName === undefined ? {} : { servername: serverName }),
-    ...(tls.cert === undefined ? {} : { cert: readFileSync(tls.cert) }),
-    ...(tls.key === undefined ? {} : { key: readFileSync(tls.key) }),
-    ...(tls.ca === undefined ? {} : { ca: readFileSync(tls.ca) }),
-    ...(sourceAddress === undefined ? {} : { localAddress: sourceAddress }),
-  }
 }

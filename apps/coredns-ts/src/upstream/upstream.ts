@@ -5,18 +5,23 @@ import {
   ConnectionPool,
   type ErrorBoundary,
   type ExchangeOptions,
+  type ForwardConfig,
   type MemoryLimits,
   type MetricsPort,
   type Ports,
   type Upstream,
 } from '@kubewire/dns-core'
 import { joinHostPort } from '@kubewire/kube-model'
+import { monotonicMs } from '../clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
 import { dialStream } from './dial-stream.ts'
 import { createHttpsExchange } from './exchange-https.ts'
+import { UpstreamTls } from './upstream-tls.ts'
 
 /** Sends queries to upstreams. After `close`, queries in flight finish and no connection is kept. */
 export interface UpstreamClient extends Pick<Ports, 'exchange'> {
+  /** Reads the certificates of a directive ahead of its first query. Throws when they cannot be used. */
+  loadTls(config: ForwardConfig): void
   close(): void
 }
 
@@ -33,14 +38,22 @@ const maxUdpSockets = 14_000
 /** A client with pools of its own. Upstreams are told apart by identity, since each directive has its own TLS settings. */
 export function createUpstreamClient(shared: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
   const pools = { udp: new Map<Upstream, ConnectionPool>(), tcp: new Map<Upstream, ConnectionPool>() }
-  const https = createHttpsExchange(shared.limits.upstreamConnections)
+  const tls = new UpstreamTls()
+  const https = createHttpsExchange(shared.limits.upstreamConnections, tls)
   return {
+    loadTls({ tls: files, to }) {
+      try {
+        if (files !== undefined || to.some((text) => /^(?:tls|https):/.test(text))) tls.contextOf(files)
+      } catch (cause) {
+        throw new Error(`plugin/forward: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+      }
+    },
     exchange(upstream, query, options) {
       if (upstream.transport === 'https') return https.exchange(upstream, query, options)
       const network = upstream.transport === 'dns' && !options.useTcp ? 'udp' : 'tcp'
       let pool = pools[network].get(upstream)
       if (pool === undefined) {
-        pool = createPool(upstream, network, options, shared, metrics)
+        pool = createPool(upstream, network, options, shared, tls, metrics)
         pools[network].set(upstream, pool)
       }
       return pool.exchange(query, options.timeoutMs, options.acceptsEncoded)
@@ -57,6 +70,7 @@ function createPool(
   network: 'udp' | 'tcp',
   options: ExchangeOptions,
   { boundary, limits, schedule, udpBackend }: UpstreamOptions,
+  tls: UpstreamTls,
   metrics: MetricsPort | undefined,
 ): ConnectionPool {
   const remote = joinHostPort(upstream.address, upstream.port)
@@ -68,7 +82,7 @@ function createPool(
       remote,
       schedule,
       maxConnections: network === 'udp' ? maxUdpSockets : limits.upstreamConnections,
-      nowMs: Date.now,
+      nowMs: monotonicMs,
       randomId: () => randomInt(65_536),
       countUse: (isReused) =>
         metrics?.add(
@@ -79,7 +93,7 @@ function createPool(
         const events = { onMessage: boundary.guard(where, onMessage), onError: boundary.guard(where, onError) }
         return network === 'udp'
           ? udpBackend().dial(upstream, options.sourceAddress, events)
-          : dialStream(upstream, options, events)
+          : dialStream(tls, upstream, options, events)
       },
     },
     options,

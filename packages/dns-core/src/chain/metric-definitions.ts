@@ -17,8 +17,8 @@ const cache = ['server', 'zones', 'view'] as const
 const typed = ['server', 'type', 'zones', 'view'] as const
 const rendered = ['server', 'zone', 'view', 'class', 'type', 'section', 'template'] as const
 
-/** Every metric, by plugin. */
 // biome-ignore format: a table
+/** The name, kind, labels and buckets of every metric. */
 export const metricDefinitions: readonly MetricDefinition[] = [
   gauge('coredns_build_info', ['version', 'revision', 'goversion'], 'Version of this program.'),
   counter('coredns_panics_total', [], 'Unexpected exceptions that the server recovered from.'),

@@ -26,7 +26,7 @@ export interface PropertySpec extends Arity {
   readonly readsOn?: boolean
 }
 
-/** What `configure` reads. Problems are collected; the value is then never used. */
+/** What a plugin's `configure` receives. If it reports a problem, its result is not used. */
 export interface ConfigureInput {
   /** All directives of this name in the block, in file order, already checked against the schema. */
   readonly directives: readonly Directive[]
@@ -37,9 +37,11 @@ export interface ConfigureInput {
   failPlain(text: string): void
 }
 
-/** A plugin's declaration. `C` is its configuration, made by `configure` and handed to `create`. */
+/** A plugin's directive, configuration parser and constructor. Make one with `definePlugin`. */
 export interface PluginDefinition<C> {
   readonly name: string
+  /** For a plugin that is not built in: the plugin that it runs before. */
+  readonly before?: string
   readonly summary: string
   /** Arguments as documentation shows them: `[ZONES...]`. */
   readonly syntax: string
@@ -65,7 +67,7 @@ export interface Plugin {
   handle?(query: Query, context: Context): Eventually<Outcome>
   /** Why a server must not start with this plugin; read once after `create`. */
   readonly startError?: string | undefined
-  /** Whether the `ready` endpoint may say yes; absent means always. */
+  /** Whether the plugin is ready, for the `ready` endpoint. Without this it always is. */
   isReady?(): boolean
   /** The search path of a client for `autopath @NAME`; empty when the client is unknown. */
   searchPath?(query: Query): readonly Name[]
@@ -92,6 +94,10 @@ export interface Plugin {
   ignores?(query: Query): boolean
   /** Whether A and AAAA queries for all names at or below a folded name are handled the same way. Absent means no. */
   treatsAlike?(suffix: Name): boolean
+  /** Registers a listener to call whenever `ignores` or `treatsAlike` may give other results than before. */
+  onChange?(listener: () => void): void
+  /** For a plugin that does nothing but lower the UDP size that clients advertise: that size. */
+  readonly maxUdpBytes?: number
   /** For a plugin that only logs: what to call each time this reply is repeated without running the chain. */
   loggerFor?(query: Query, reply: Reply): QueryLogger | undefined
   close?(): void
@@ -101,20 +107,21 @@ export interface Plugin {
 export type QueryLogger = (query: Query) => void
 
 /** The plugins that a pre-encoded response skips, taken together. */
-export type SkippedPlugins = Required<Pick<Plugin, 'ignores' | 'treatsAlike' | 'loggerFor'>>
+export type SkippedPlugins = Required<Pick<Plugin, 'ignores' | 'treatsAlike' | 'loggerFor'>> &
+  Pick<Plugin, 'onChange' | 'maxUdpBytes'>
 
 /** Metadata of one query: label → value, made on demand. */
 export type MetadataLabels = Map<string, () => string>
 
 /** What surrounds one call of a plugin. */
 export interface Context {
-  /** Asks the plugins behind this one. Never returns the outcome `next`. */
+  /** Calls the later plugins and returns their result, which is never `next`. */
   next(query: Query): Eventually<Outcome>
-  /** Whether a plugin behind this one answers questions. */
+  /** Whether a later plugin handles queries. */
   readonly hasNext: boolean
   /** Whether the caller, and every plugin that will see the reply, handles `Reply.encoded`. */
   readonly acceptsEncoded?: boolean
-  /** Asks the whole server again, from the choice of the block on; `undefined` when nobody replied. */
+  /** Resolves a query through the whole server, starting with the choice of the block; `undefined` if it is dropped. */
   lookup(query: Query): Eventually<Reply | undefined>
   readonly server: ServerFacts
   readonly metadata: MetadataLabels
@@ -127,12 +134,16 @@ export interface Context {
     repeat?: Repeat
     rewritten?: Query
     error?: string
+    /** Alias targets that were read for the reply, also those that do not exist and so do not appear in it. */
+    aliases?: readonly Name[]
+    /** Whether the cache decides how long the reply is used. */
+    isCacheable?: boolean
     /** What `forward` received; the cache stores these bytes if no plugin changed the reply. */
     received?: { readonly reply: Reply; readonly bytes?: Uint8Array }
   }
 }
 
-/** Leave to give a reply again without asking any plugin. */
+/** Permission to send a cached response again without calling any plugin. */
 export interface Repeat {
   /**
    * The TTL of all records now, in seconds; counts as a hit. `undefined` when the plugins must be asked again, this time and
@@ -143,7 +154,7 @@ export interface Repeat {
   onEnd?(listener: (repeat: Repeat) => void): void
 }
 
-/** The listener and zone that labels of metrics name. */
+/** The listener, zone and view that handle a query. Metrics use them as labels. */
 export interface ServerFacts {
   /** `dns://:53` */
   readonly server: string
@@ -156,6 +167,8 @@ export interface ServerFacts {
     readonly index: ZoneIndex
     readonly options: ZoneOptions
     readonly isShuffled: boolean
+    /** The clock by which pre-encoded responses expire. */
+    readonly nowMs?: () => number
     /** Zones of the plugin for which it is so. */
     readonly zones: readonly Name[]
     readonly skipped?: SkippedPlugins
@@ -164,7 +177,7 @@ export interface ServerFacts {
   readonly cached?: { readonly isShuffled: boolean; readonly skipped?: SkippedPlugins }
 }
 
-/** A reply of an upstream, or why there is none. */
+/** An upstream's response, or the error that prevented one. */
 export type ExchangeResult =
   | {
       readonly kind: 'reply'
@@ -182,7 +195,7 @@ export interface Upstream {
   readonly serverName?: string
 }
 
-/** How one exchange with an upstream is to be done; times in milliseconds. */
+/** How to send one query to an upstream. Times are in milliseconds. */
 export interface ExchangeOptions {
   readonly useTcp: boolean
   /** Whether the records may stay in wire format, in `Reply.encoded`. */
@@ -197,18 +210,18 @@ export interface ExchangeOptions {
   readonly method?: 'GET' | 'POST'
 }
 
-/** Numbers that plugins report; names and labels stand in `metrics.ts`. */
+/** Where plugins record metrics. `metricDefinitions` lists the names and their labels. */
 export interface MetricsPort {
   add(name: string, labels: readonly string[], amount?: number): void
-  /** One series to add to, for those who count often. */
+  /** Returns a counter that can be kept and incremented without another lookup. */
   counter(name: string, labels: readonly string[]): { value: number }
   set(name: string, labels: readonly string[], value: number): void
   observe(name: string, labels: readonly string[], value: number): void
 }
 
-/** Everything a plugin may use from the world. */
+/** All I/O that plugins use: the clock, timers, files, logs, metrics, upstreams and the API server. */
 export interface Ports {
-  /** Milliseconds since the epoch. */
+  /** Milliseconds since the epoch, from a clock that never steps: TTLs and timeouts are measured with it. */
   nowMs(): number
   /** 0 ≤ x < 1 */
   random(): number
@@ -236,14 +249,14 @@ export interface Ports {
   hostAddresses(host: string): readonly string[]
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /**
-   * Sends a HINFO question for this name to the server itself, once a second until it is answered or 30 s are over.
+   * Sends a HINFO query for this name to the server itself, once a second until it is answered or 30 s are over.
    * The returned function stops it. `probe` names the server block to query and is told before each attempt.
    */
   probeLoop(name: Name, answered: () => void, probe?: { readonly block: BlockFacts; onAttempt(): void }): () => void
   /** Addresses of the server's interfaces without loopback. */
   localAddresses(): readonly string[]
   hostName(): string
-  /** Told about every question that the server asked itself, for those who count questions. */
+  /** Called after each internal lookup, so that it can be counted in metrics. */
   askedItself?(
     query: Query,
     facts: ServerFacts,

@@ -3,7 +3,7 @@
 import type { Problem } from '@kubewire/kube-model'
 import type { DirectiveToken } from './directive.ts'
 
-/** A problem found while reading the structure of the file. */
+/** Creates a problem about the syntax or structure of a Corefile. */
 export function corefileProblem(text: string, at: DirectiveToken, code = 'DNS_COREFILE_SYNTAX'): Problem {
   return {
     code,
@@ -16,7 +16,7 @@ export function corefileProblem(text: string, at: DirectiveToken, code = 'DNS_CO
   }
 }
 
-/** A problem that a plugin found in its directives; without `at` it has no place. */
+/** Creates a problem about a plugin's directive. `at` gives it a file and line. */
 export function pluginProblem(plugin: string, text: string, at?: DirectiveToken): Problem {
   return {
     code: 'DNS_PLUGIN_CONFIG',
@@ -43,7 +43,9 @@ function shown(text: string): string {
 /** COMPAT: plugins that name themselves in a problem, as whoever asks them does too. */
 const saidTwice: ReadonlySet<string> = new Set(['bufsize'])
 
-/** `plugin/cache: Corefile:4 - Error during parsing: unknown property 'x'`, as CoreDNS prints it. */
+/**
+ * Prints a problem as CoreDNS does, such as `plugin/cache: Corefile:4 - Error during parsing: unknown property 'x'`.
+ */
 export function printCorefileProblem(problem: Problem): string {
   const { object, position, message } = problem
   const name = object.kind === 'plugin' ? `plugin/${object.name}: ` : ''

@@ -20,23 +20,23 @@ export interface Directive {
   readonly end: DirectiveToken
 }
 
-/** Keys and directives as they stand in the file. */
+/** A server block as written: its addresses and directives. */
 export interface CorefileBlock {
   readonly keys: readonly DirectiveToken[]
   readonly directives: readonly Directive[]
 }
 
-/** One key of a block, taken apart. */
+/** One address of a server block: its scheme, zone and port. */
 export interface BlockKey {
   readonly scheme: Scheme
   readonly zone: Name
   readonly port: number
 }
 
-/** Transports a block can ask for. */
+/** The transports that the address of a server block can name. */
 export type Scheme = 'dns' | 'tls' | 'https' | 'https3' | 'quic' | 'grpc'
 
-/** What plugins know about the block they are in. */
+/** The zones, addresses and directive names of the server block that a plugin is in. */
 export interface BlockFacts {
   readonly zones: readonly Name[]
   readonly keys: readonly BlockKey[]

@@ -4,7 +4,7 @@ import type { Problem } from '@kubewire/kube-model'
 import { corefileProblem } from './corefile-problem.ts'
 import { lexCorefile, type Token } from './lex.ts'
 
-/** What the file system must offer to imports; paths are resolved by the caller's rules. */
+/** Reads the files that `import` directives name. */
 export interface ImportFiles {
   /** Files that match a path or glob relative to the importing file, in order, with their texts. */
   read(pattern: string, importingFile: string): readonly { readonly file: string; readonly text: string }[]

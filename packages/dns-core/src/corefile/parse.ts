@@ -7,19 +7,19 @@ import type { CorefileBlock, Directive, DirectiveToken } from './directive.ts'
 import { expandImports, type ImportFiles } from './expand-imports.ts'
 import { expandEnvironment, lexCorefile, type Token } from './lex.ts'
 
-/** A Corefile taken apart. */
+/** A parsed Corefile: its server blocks and syntax problems. */
 export interface Corefile {
   readonly blocks: readonly CorefileBlock[]
   readonly problems: readonly Problem[]
 }
 
-/** What a Corefile may refer to. */
+/** The environment variables and files that a Corefile can refer to. */
 export interface CorefileSurroundings {
   readonly environment: (name: string) => string | undefined
   readonly files: ImportFiles
 }
 
-/** A Corefile that refers to nothing. */
+/** Surroundings without environment variables or files to import. */
 export const noSurroundings: CorefileSurroundings = { environment: () => undefined, files: { read: () => [] } }
 
 /**

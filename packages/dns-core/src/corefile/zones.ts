@@ -14,7 +14,7 @@ const schemePorts: { readonly [scheme in Scheme]: number } = {
   grpc: 443,
 }
 
-/** The zones of one zone text, folded and absolute; `undefined` when it is none. */
+/** Parses a zone or CIDR into absolute zone names in lower case. Returns `undefined` if it is invalid. */
 export function parseZones(text: string): readonly Name[] | undefined {
   const host = stripScheme(text)
   const parsed = splitPort(host.rest)

@@ -12,7 +12,8 @@ import { hashOfQuestion } from './hot-question.ts'
 import type { HotTable } from './hot-table.ts'
 
 /** How an entry is to be made. */
-export interface HotForm extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'serials'> {
+export interface HotForm
+  extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'cluster' | 'maxUdpBytes'> {
   readonly isShuffled: boolean
 }
 
@@ -21,7 +22,7 @@ export interface HotForm extends Pick<HotEntry, 'group' | 'subject' | 'coversSub
  * stays as it would be sent, and so does one for a subtree, since the length of its question varies.
  */
 export function createHotEntry(query: Query, reply: Reply, form: HotForm, table: HotTable): HotEntry {
-  const { group, subject, coversSubtree, logger, isShuffled, serials } = form
+  const { group, subject, coversSubtree, logger, isShuffled, cluster, maxUdpBytes } = form
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // As over a stream: whole, without an OPT record.
@@ -51,7 +52,10 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
     variant: isCached ? variantOf(query) : -1,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
     turn: 0,
-    serials: reply.answer.length === 0 ? serials : undefined,
+    maxUdpBytes,
+    cluster,
+    expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * leastTtlSeconds(reply)),
+    serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     repeat,
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
     patched: -1,
@@ -73,6 +77,10 @@ export function isTurnable({ answer }: Reply): boolean {
 }
 
 const noOffsets: readonly number[] = []
+
+function leastTtlSeconds({ answer, authority }: Reply): number {
+  return (answer.length > 0 ? answer : authority).reduce((least, { ttlSeconds }) => Math.min(least, ttlSeconds), 3600)
+}
 
 /** Flags and counts of a reply as they go out: what comes from the question is left clear. */
 function writeHead(bytes: Uint8Array, memory: Uint8Array, at: number): void {

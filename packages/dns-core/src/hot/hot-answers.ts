@@ -1,29 +1,30 @@
-// Ready-made answers by the bytes of their question. What the kubernetes plugin said is copied until an object changes that
-// it was made from, what the cache said as long as the cache allows. Where other plugins change what is said, nothing is
-// kept (`ServerFacts.hot`, `ServerFacts.cached`).
+// Pre-encoded responses by the bytes of their question. One from the kubernetes plugin is copied until an object changes that
+// it was made from, and for its TTL at most; one from the cache as long as the cache allows. Where other plugins change
+// responses, nothing is kept (`ServerFacts.hot`, `ServerFacts.cached`).
 
-import type { QueryLogger, Repeat, ServerFacts } from '../chain/plugin.ts'
-import { reverseNameOf } from '../corefile/zones.ts'
+import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
+import type { QueryLogger, Repeat, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
+import { subjectsOf } from '../kube/subjects.ts'
 import type { ChangedNames, ZoneIndex } from '../kube/zone-index.ts'
 import { foldName, labelsOf } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
-import { rcode, rrType } from '../message/record-types.ts'
+import { rcode } from '../message/record-types.ts'
 import type { Answer } from '../server/dns-server.ts'
 import { fragmentBytes } from '../wire/writer.ts'
 import { createHotEntry, isTurnable } from './create-hot-entry.ts'
 import { type HotEntry, type HotGroup, isSameQuestion, writeHotEntry } from './hot-entry.ts'
 import { type HotQuestion, hashOfQuestion, readHotQuestion } from './hot-question.ts'
 import { HotTable } from './hot-table.ts'
-import { absentAncestorOf, isClusterReply, isPlainReply, subjectOf } from './may-repeat.ts'
+import { isClusterReply, isPlainReply, watchedSubjectOf } from './may-repeat.ts'
 import { SeenNames } from './seen-names.ts'
 
-/** How a message came: it decides on the largest answer. */
+/** The transport and IP family of a query, which limit the size of its response. */
 export interface HotArrival {
   readonly isDatagram: boolean
   readonly family: 4 | 6
 }
 
-/** What `HotAnswers` keeps. */
+/** Settings of `HotAnswers`. */
 export interface HotOptions {
   /** Beyond this all responses are dropped and learned again. Default 32 MiB. */
   readonly maxBytes?: number
@@ -38,9 +39,12 @@ type Replied = Answer & { readonly kind: 'reply' }
 /** Estimated memory of a group with its counters. */
 const groupBytes = 1024
 
-/** The ready answers of one listener. */
+/**
+ * The pre-encoded responses of one listener. Call `answer` for each message; if it returns 0, run the plugins and pass
+ * the result to `learn`.
+ */
 export class HotAnswers {
-  /** The kind of the last answer, and whether it was asked for with DO: for whoever counts. */
+  /** The metric labels of the last response. `isDnssecOk` is the DO bit of its query. */
   answered: HotGroup = {
     facts: undefined as unknown as ServerFacts,
     rcode: 0,
@@ -63,7 +67,7 @@ export class HotAnswers {
   private readonly options: HotOptions
   private readonly seen: SeenNames | undefined
   private readonly groups = new Map<ServerFacts, Map<string, HotGroup>>()
-  private readonly followed = new Set<ZoneIndex>()
+  private readonly followed = new Set<ZoneIndex | SkippedPlugins>()
   private table = new HotTable()
   private groupCount = 0
   /** The label counts of entries that cover a subtree. */
@@ -82,13 +86,14 @@ export class HotAnswers {
 
   /**
    * Writes the answer to the first `length` bytes into `out`; its length. 0 when there is none yet, or when it has no room
-   * in `out` or at the asker.
+   * in `out` or for the client.
    */
   answer(bytes: Uint8Array, length: number, { isDatagram, family }: HotArrival, out: Uint8Array): number {
     const { asked } = this
     if (!readHotQuestion(bytes, length, asked)) return 0
     const entry = this.find(bytes, asked.hash, 12) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
+    asked.udpSize = Math.min(asked.udpSize, entry.maxUdpBytes)
     let limit = isDatagram ? Math.max(512, asked.udpSize) : 65_535
     // What stands in full would be compressed before it is cut into fragments.
     if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
@@ -103,9 +108,11 @@ export class HotAnswers {
 
   /** Keeps an answer when it may be repeated. */
   learn(query: Query, answer: Answer): void {
-    if (answer.kind !== 'reply' || !isPlainReply(query, answer.reply)) return
+    if (answer.kind !== 'reply') return
+    const { hot, cached } = answer.facts
+    if (!isPlainReply(query, answer.reply, (hot ?? cached)?.skipped?.maxUdpBytes)) return
     if (answer.repeat !== undefined) this.learnCached(query, answer)
-    else if (answer.plugin === 'kubernetes') this.learnCluster(query, answer)
+    else if (answer.plugin === 'kubernetes' && answer.hasOtherInputs !== true) this.learnCluster(query, answer)
   }
 
   /** Forgets everything, as at a reload. */
@@ -118,7 +125,7 @@ export class HotAnswers {
 
   private find(bytes: Uint8Array, hash: number, start: number): HotEntry | undefined {
     for (let entry = this.table.first(hash); entry !== undefined; entry = entry.next) {
-      if ((start === 12 || entry.coversSubtree) && isSameQuestion(entry, bytes, this.asked, start)) return entry
+      if (entry.coversSubtree === start > 12 && isSameQuestion(entry, bytes, this.asked, start)) return entry
     }
     return undefined
   }
@@ -141,16 +148,13 @@ export class HotAnswers {
     const name = foldName(query.name)
     // Names in data of other types are spelled as asked: they are learned from questions in lower case.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
-    const isAbsentAddress = reply.rcode === rcode.NXDOMAIN && (query.type === rrType.A || query.type === rrType.AAAA)
-    const ancestor = isAbsentAddress && name === query.name ? absentAncestorOf(name, source) : undefined
-    // A name that is its own highest absent ancestor is kept alone, so that it is found in any letter case.
-    const coversSubtree = ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) === true
-    const owner = coversSubtree ? ancestor : name
+    const mayCover = reply.rcode === rcode.NXDOMAIN && name === query.name
+    const ancestor = mayCover ? coveringAncestorOf(name, query.type, source) : undefined
+    const owner = ancestor ?? name
     if (this.seen?.repeats(owner, query.type) === false) return
-    const subject = subjectOf(owner, source)
+    const subject = watchedSubjectOf(owner, source)
     if (subject === undefined) return
-    this.follow(source.index)
-    this.keep(coversSubtree ? { ...query, name: owner } : query, answer, subject, coversSubtree)
+    this.keep(ancestor === undefined ? query : { ...query, name: owner }, answer, subject, ancestor !== undefined)
   }
 
   private learnCached(query: Query, answer: Replied): void {
@@ -172,8 +176,10 @@ export class HotAnswers {
     if (this.sizeBytes >= (this.options.maxBytes ?? 2 ** 25)) this.clear()
     const group = this.groupOf(answer, query.type)
     const isShuffled = source.isShuffled && isTurnable(reply)
-    const serials = isCluster ? facts.hot?.index.serials : undefined
-    const form = { group, subject, coversSubtree, logger, isShuffled, serials }
+    const cluster = isCluster ? facts.hot : undefined
+    const maxUdpBytes = source.skipped?.maxUdpBytes ?? 65_535
+    const form = { group, subject, coversSubtree, logger, isShuffled, cluster, maxUdpBytes }
+    this.follow(cluster?.index, source.skipped)
     this.table.add(createHotEntry(query, reply, form, this.table))
     if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]
   }
@@ -190,17 +196,19 @@ export class HotAnswers {
     return group
   }
 
-  private follow(index: ZoneIndex): void {
-    if (this.followed.has(index)) return
-    this.followed.add(index)
-    index.onChange((changed) => this.drop(changed))
+  private follow(index: ZoneIndex | undefined, skipped: SkippedPlugins | undefined): void {
+    if (index !== undefined && !this.followed.has(index)) {
+      this.followed.add(index)
+      index.onChange((changed) => this.drop(changed))
+    }
+    if (skipped !== undefined && !this.followed.has(skipped)) {
+      this.followed.add(skipped)
+      skipped.onChange?.(() => this.clear())
+    }
   }
 
-  private drop({ service, addresses, isEverything }: ChangedNames): void {
-    if (isEverything) this.clear()
-    const subjects = service === undefined ? [] : [service]
-    for (const subject of [...subjects, ...addresses.flatMap((address) => reverseNameOf(address) ?? [])]) {
-      this.table.deleteSubject(subject)
-    }
+  private drop(changed: ChangedNames): void {
+    if (changed.isEverything) this.clear()
+    else for (const subject of subjectsOf(changed)) this.table.deleteSubject(subject)
   }
 }

@@ -7,7 +7,7 @@ import { readUint16 } from '../wire/reader.ts'
 import { writeUint16, writeUint32 } from '../wire/write-record.ts'
 import { foldedByte, type HotQuestion } from './hot-question.ts'
 
-/** What all answers have in common that are counted alike. */
+/** The metric labels that a set of pre-encoded responses share. */
 export interface HotGroup {
   readonly facts: ServerFacts
   readonly rcode: number
@@ -23,7 +23,7 @@ export interface HotEntry {
   readonly group: HotGroup
   /** What it was made from: `NAMESPACE/SERVICE`, a name, or a cache entry. */
   readonly subject: string | Repeat
-  /** An NXDOMAIN that also holds for every name below its own (RFC 8020). */
+  /** An NXDOMAIN for every name below its own (RFC 8020). */
   readonly coversSubtree: boolean
   readonly logger: QueryLogger | undefined
   /** Another answer with the same hash. */
@@ -40,6 +40,11 @@ export interface HotEntry {
   /** The addresses that may be turned around. */
   readonly rotation: Rotation | undefined
   turn: number
+  /** The `bufsize` plugin's limit on the size that a client advertises. */
+  readonly maxUdpBytes: number
+  /** For a response of the kubernetes plugin: its source, and when its TTL ends by the source's clock. */
+  readonly cluster: ServerFacts['hot']
+  readonly expiresMs: number
   /** Who knows the serial of the cluster in the SOA at the end of the tail. */
   readonly serials: { readonly internal: number } | undefined
   /** Leave of the cache, and where in the tail it wants its TTL. */
@@ -120,7 +125,8 @@ export function writeHotEntry(
 
 /** Brings serial and TTLs up to date; false when the answer may not be given any more. */
 function renew(entry: HotEntry): boolean {
-  const { serials, repeat, memory, at, questionLength } = entry
+  const { cluster, serials, repeat, memory, at, questionLength } = entry
+  if (cluster !== undefined && (cluster.nowMs?.() ?? 0) >= entry.expiresMs) return false
   const tailAt = at + questionLength + headBytes
   if (serials !== undefined && serials.internal !== entry.patched) {
     entry.patched = serials.internal

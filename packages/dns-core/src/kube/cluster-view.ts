@@ -7,7 +7,7 @@ export interface WatchScope {
   readonly fieldSelector: string
 }
 
-/** How to reach the API server, as the Corefile says. Empty: the service account of the pod. */
+/** How the Corefile says to reach the API server. Without settings, the Pod's service account is used. */
 export interface ClusterAccess {
   readonly kubeconfig?: { readonly file: string; readonly context?: string }
   readonly endpoint?: string
@@ -17,7 +17,7 @@ export interface ClusterAccess {
   readonly maxInflight: number
 }
 
-/** The kinds an index holds. `ImportedSlice` is an EndpointSlice of another cluster. */
+/** The kinds of objects that a `ZoneIndex` holds. `ImportedSlice` is an EndpointSlice of another cluster. */
 export type WatchedKind = 'Service' | 'EndpointSlice' | 'Namespace' | 'Pod' | 'ServiceImport' | 'ImportedSlice'
 
 /** Which kinds to watch and how. A kind that is absent is not watched. */

@@ -41,6 +41,8 @@ export interface ZoneLookup {
   readonly askedZone: Name
   /** Asks the whole server for a name outside the zone. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
+  /** Called with each alias target that the lookup reads, whether it exists or not. */
+  readonly onAlias?: (target: Name) => void
 }
 
 const nodata: LookupResult = { kind: 'nodata' }
@@ -164,6 +166,7 @@ function followAlias(at: ZoneLookup, query: Query, host: string, previous: reado
   if (isUnder(foldName(query.name), foldName(target))) return notFollowed
   if (previous.length > maxChain) return notFollowed
   if (previous.some((r) => r.data.kind === 'name' && foldName(r.data.target) === foldName(target))) return notFollowed
+  at.onAlias?.(target)
   if (isUnder(at.zone, foldName(target))) return followInside(at, query, record, target, previous)
   return whenReady(at.lookup(askingFor(query, target)), (reply): Followed => {
     if (reply === undefined) return notFollowed

@@ -14,7 +14,10 @@ export interface ProgrammingLatency {
 /** When the endpoints controller saw what made it write a slice, RFC 3339. */
 const triggerAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
-/** The latency of a slice that was just put into the index; `undefined` without its service or a time to start from. */
+/**
+ * How long an EndpointSlice change took to reach the index. Returns `undefined` if its Service or its trigger time is
+ * unknown.
+ */
 export function programmingLatency(index: ZoneIndex, slice: KubeObject, nowMs: number): ProgrammingLatency | undefined {
   const { namespace = '', labels = {}, annotations = {} } = slice.metadata ?? {}
   const startMs = Date.parse(annotations[triggerAnnotation] ?? '')

@@ -30,7 +30,7 @@ export interface ChangedNames {
   readonly isEverything: boolean
 }
 
-/** The cluster as names see it. */
+/** The cluster's Services, endpoints, Pods and Namespaces, indexed for DNS lookups. */
 export interface ZoneIndex {
   apply(change: ClusterChange, nowMs: number): void
   /** All first lists are in. */
@@ -63,7 +63,7 @@ interface Stores {
   readonly keepsZones: boolean
 }
 
-/** An index without objects, not synchronised. `keepsZones` where zonal names are on. */
+/** Creates an empty index that is not synced yet. Set `keepsZones` if zonal names are enabled. */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
   const sliceGroups = (slice: ClusterSlice): string[] => [
     `${slice.namespace}/${slice.service}`,

@@ -6,7 +6,7 @@ import type { ZoneIndex } from './zone-index.ts'
 /** What pods get names. */
 export type PodMode = 'disabled' | 'insecure' | 'verified'
 
-/** Options of one kubernetes plugin; see the plugin for their meaning. */
+/** The settings of a `kubernetes` directive that affect answers. */
 export interface ZoneOptions {
   /** Folded, in the order of the Corefile. */
   readonly zones: readonly Name[]

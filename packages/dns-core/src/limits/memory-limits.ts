@@ -1,11 +1,24 @@
 // Divides a memory limit among everything that traffic can make grow. The rest is left to the runtime, the cluster's
 // objects and garbage that is not collected yet.
 
+/** A part of a `ByteBudget` that other holders cannot use up. @beta */
+export interface BudgetShare {
+  /** Reserves bytes; false, with nothing reserved, when they do not fit. */
+  take(bytes: number): boolean
+  release(bytes: number): void
+  /** Gives up the guarantee. Bytes that are still held can be released later. */
+  close(): void
+}
+
 /** A number of bytes shared by many holders. @beta */
 export class ByteBudget {
+  private readonly total: number
   private free: number
+  private readonly shares = new Set<{ readonly weight: number; used: number }>()
+  private weights = 0
 
   constructor(bytes: number) {
+    this.total = bytes
     this.free = bytes
   }
 
@@ -19,9 +32,33 @@ export class ByteBudget {
   release(bytes: number): void {
     this.free += bytes
   }
+
+  /** Opens a share. Half of the budget is guaranteed to the shares by weight; the first to need the other half gets it. */
+  share(weight: number): BudgetShare {
+    const own = { weight, used: 0 }
+    this.shares.add(own)
+    this.weights += weight
+    const unused = (share: typeof own): number =>
+      Math.max(0, (this.total * share.weight) / (2 * this.weights) - share.used)
+    const owedToOthers = (): number => [...this.shares].reduce((sum, one) => sum + (one === own ? 0 : unused(one)), 0)
+    return {
+      take: (bytes) => {
+        if ((bytes > unused(own) && bytes > this.free - owedToOthers()) || !this.take(bytes)) return false
+        own.used += bytes
+        return true
+      },
+      release: (bytes) => {
+        own.used -= bytes
+        this.release(bytes)
+      },
+      close: () => {
+        if (this.shares.delete(own)) this.weights -= weight
+      },
+    }
+  }
 }
 
-/** The shares of one process. @beta */
+/** How much memory, and how many connections, each part of a server may use. @beta */
 export interface MemoryLimits {
   /** All `cache` plugins together. */
   readonly cacheBytes: number
@@ -39,7 +76,7 @@ export interface MemoryLimits {
   readonly upstreamConnections: number
 }
 
-/** Divides a limit; without one, the shares are those of 4 GiB. @beta */
+/** Divides a process's memory limit among caches, waiting queries and connections. The default is 4 GiB. @beta */
 export function divideMemory(limitBytes: number = 2 ** 32): MemoryLimits {
   return {
     cacheBytes: limitBytes / 10,

@@ -31,7 +31,7 @@ export function labelsOf(name: Name): string[] {
   return labels
 }
 
-/** Whether `name` equals `zone` or lies below it; both folded and absolute. */
+/** Whether `name` equals `zone` or is below it. Both must be in lower case and end with a dot. */
 export function isUnder(zone: Name, name: Name): boolean {
   if (zone === '.') return true
   if (!name.endsWith(zone)) return false

@@ -4,9 +4,9 @@
 import type { Reply } from './reply.ts'
 
 /**
- * `reply`: this is the answer. `next`: not mine, ask the next plugin. `fail`: no reply was made; the server sends an
- * empty one with this code, `unreached` are the servers elsewhere that were to answer it. `drop`: nothing is sent.
- * `stream`: a transfer of several messages.
+ * What a plugin does with a query. `reply` sends a response and `next` calls the next plugin. `fail` sends an empty
+ * response with an error code; `unreached` lists the upstreams that did not answer. `drop` sends nothing, and `stream`
+ * sends the messages of a zone transfer.
  */
 export type Outcome =
   | { readonly kind: 'reply'; readonly reply: Reply }

@@ -2,7 +2,7 @@
 
 import { type Name, nameBytes } from './name.ts'
 
-/** How a question came in. */
+/** The protocol over which a query arrived. */
 export type Transport = 'udp' | 'tcp' | 'tls' | 'https'
 
 /** An EDNS option (RFC 6891 §6.1.2). */
@@ -19,13 +19,13 @@ export interface Edns {
   readonly options: readonly EdnsOption[]
 }
 
-/** Address and port of one side; IPv6 without brackets or zone. */
+/** An IP address and port. An IPv6 address has no brackets or zone. */
 export interface PeerAddress {
   readonly address: string
   readonly port: number
 }
 
-/** One question as the chain sees it. */
+/** A DNS query, with the client and transport that it came from. */
 export interface Query {
   readonly id: number
   readonly opcode: number
@@ -41,13 +41,13 @@ export interface Query {
   readonly local: PeerAddress
   /** Bytes of the message without compression and without what follows its last record, for logs and metrics. */
   readonly sizeBytes: number
-  /** The serial of an IXFR question (RFC 1995 §3). */
+  /** The serial of an IXFR query (RFC 1995 §3). */
   readonly ixfrSerial?: number
-  /** Of an internal question: how many aliases led to it that may run in a circle. */
+  /** For an internal lookup: how many aliases led to it. It detects alias loops. */
   readonly aliasSteps?: number
 }
 
-/** A question with defaults for everything but name and type: a UDP client on the documentation network. */
+/** Builds a query for a name that ends with a dot. By default it comes over UDP from 192.0.2.1. */
 export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Query {
   return {
     id: 0,
@@ -94,4 +94,10 @@ export function questionBytes({ name, edns }: Pick<Query, 'name' | 'edns'>): num
 export function replyLimit(query: Query): number {
   if (query.transport !== 'udp') return 65535
   return Math.max(512, query.edns?.udpSize ?? 512)
+}
+
+/** The query with its advertised UDP size lowered to `bytes`; the same value if it is not larger. */
+export function withMaxUdpSize(query: Query, bytes: number): Query {
+  const { edns } = query
+  return edns === undefined || edns.udpSize <= bytes ? query : { ...query, edns: { ...edns, udpSize: bytes } }
 }

@@ -20,7 +20,7 @@ const typeNames: ReadonlyMap<number, string> = new Map([
 ])
 
 // biome-ignore format: a table reads better packed
-/** Record type numbers that code refers to. */
+/** Common record types by name, such as `rrType.AAAA`. */
 export const rrType = {
   A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, HINFO: 13, MX: 15, TXT: 16, AAAA: 28, LOC: 29, SRV: 33, NAPTR: 35, DNAME: 39,
   OPT: 41, DS: 43, RRSIG: 46, NSEC: 47, NSEC3: 50, NSEC3PARAM: 51,
@@ -28,7 +28,7 @@ export const rrType = {
 } as const
 
 // biome-ignore format: a table reads better packed
-/** Response codes that code refers to (RFC 1035 §4.1.1, RFC 6891 for BADVERS). */
+/** Common response codes by name, such as `rcode.NXDOMAIN`. */
 export const rcode = {
   NOERROR: 0, FORMERR: 1, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5, YXDOMAIN: 6, YXRRSET: 7, NXRRSET: 8,
   NOTAUTH: 9, NOTZONE: 10, BADVERS: 16, BADKEY: 17, BADTIME: 18, BADMODE: 19, BADNAME: 20, BADALG: 21, BADTRUNC: 22,

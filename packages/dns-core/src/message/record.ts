@@ -3,7 +3,7 @@
 import type { Name } from './name.ts'
 import { rrClass, rrType } from './record-types.ts'
 
-/** What a record says, by type. Texts of TXT, HINFO and NAPTR hold one character per byte (latin1). */
+/** The data of a record. Strings of TXT, HINFO and NAPTR records hold one character per byte (latin1). */
 export type RecordData =
   | { readonly kind: 'address'; readonly address: string }
   | { readonly kind: 'name'; readonly target: Name }

@@ -5,7 +5,7 @@ import type { EdnsOption } from './query.ts'
 import type { DnsRecord } from './record.ts'
 import { rcode } from './record-types.ts'
 
-/** One reply. ID, question, RD and CD come from the query it answers, when it is written. */
+/** A DNS response. Its ID, question, RD and CD are copied from the query when it is encoded. */
 export interface Reply {
   readonly rcode: number
   readonly authoritative: boolean
@@ -20,13 +20,13 @@ export interface Reply {
   readonly authority: readonly DnsRecord[]
   /** Without the OPT record. */
   readonly additional: readonly DnsRecord[]
-  /** Options of the reply's own OPT record, from a plugin or an upstream; askers without EDNS get it, too. */
+  /** Options of the reply's own OPT record, from a plugin or an upstream; clients without EDNS get them too. */
   readonly ednsOptions?: readonly EdnsOption[]
-  /** Whether the reply's own OPT record says DO, whatever the asker said. COMPAT: those of plugins do. */
+  /** Whether the reply's own OPT record says DO, whatever the client sent. COMPAT: those of plugins do. */
   readonly saysDnssecOk?: boolean
-  /** What the reply's own OPT record advertises to askers without EDNS. */
+  /** What the reply's own OPT record advertises to clients without EDNS. */
   readonly ednsSize?: number
-  /** Options of the question that come back where the reply has no OPT record of its own; `rewrite` sets them. */
+  /** Options of the query that are echoed when the reply has no OPT record of its own; `rewrite` sets them. */
   readonly repeatedOptions?: readonly EdnsOption[]
   /** A lower size to advertise and to keep than the query's; the `bufsize` plugin sets it. */
   readonly udpSize?: number

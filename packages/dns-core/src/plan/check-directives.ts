@@ -6,7 +6,7 @@ import type { AnyPluginDefinition, Arity } from '../chain/plugin.ts'
 import { pluginProblem } from '../corefile/corefile-problem.ts'
 import type { Directive, DirectiveToken } from '../corefile/directive.ts'
 
-/** Checks the directives of one plugin in one block; empty when all is well. */
+/** Checks a plugin's directives against its arguments and properties, and returns the problems. */
 export function checkDirectives(definition: AnyPluginDefinition, directives: readonly Directive[]): Problem[] {
   const { name, args, properties, isOnce, checksItself, unknownProperty } = definition
   if (isOnce && directives.length > 1) {

@@ -6,8 +6,9 @@ import { corefileProblem, pluginProblem } from '../corefile/corefile-problem.ts'
 import type { BlockFacts, BlockKey, CorefileBlock, Directive } from '../corefile/directive.ts'
 import { type Corefile, type CorefileSurroundings, parseCorefile } from '../corefile/parse.ts'
 import { parseBlockKey } from '../corefile/zones.ts'
-import { pluginRegistry, unsupportedPlugins } from '../plugins/registry.ts'
+import { unsupportedPlugins } from '../plugins/registry.ts'
 import { checkDirectives, hintText } from './check-directives.ts'
+import { orderPlugins } from './order-plugins.ts'
 
 /** One plugin of a block with its configuration. */
 export interface PlannedPlugin {
@@ -15,7 +16,7 @@ export interface PlannedPlugin {
   readonly config: unknown
 }
 
-/** One server block, ready to be made into a chain. */
+/** A checked server block, ready for `createDnsServer`. */
 export interface ServerPlan {
   readonly facts: BlockFacts
   /** In running order. */
@@ -26,38 +27,48 @@ export interface ServerPlan {
   readonly source: readonly unknown[]
 }
 
-/** Plans and problems; with problems of severity `error` the configuration must not be used. */
+/** The plans of a Corefile and its problems. Do not use the plans if a problem has the severity `error`. */
 export interface ServerPlans {
   readonly value: readonly ServerPlan[]
   readonly problems: readonly Problem[]
 }
 
-/** What a plan needs to know beside the text. */
+/** The settings for reading a Corefile with `serverPlans`. */
 export interface PlanOptions {
   readonly fileName: string
   /** Directory that relative paths start in. */
   readonly root: string
   /** Port of keys without one (`-dns.port`), default 53. */
   readonly defaultPort: number
+  /** Environment variables and imported files; `noSurroundings` has none. */
   readonly surroundings: CorefileSurroundings
+  /** Your own plugins, made with `definePlugin`. */
+  readonly plugins?: readonly AnyPluginDefinition[] | undefined
 }
 
 /**
  * Reads a Corefile into plans. Problems carry the codes `DNS_COREFILE_SYNTAX`, `DNS_UNKNOWN_DIRECTIVE`,
  * `DNS_BLOCK_KEY` and `DNS_PLUGIN_CONFIG`; blocks without problems are planned all the same.
  *
+ * @throws Error when one of `options.plugins` has a name that is taken, or runs before an unknown plugin
  * @see CoreDNS core/dnsserver/register.go for keys, each plugin's setup.go for messages
  */
 export function serverPlans(text: string, options: PlanOptions): ServerPlans {
   const corefile: Corefile = parseCorefile(text, options.fileName, options.surroundings)
   const problems: Problem[] = [...corefile.problems]
   if (problems.length > 0) return { value: [], problems }
-  const value = corefile.blocks.map((block) => planBlock(block, options, problems))
+  const registry = orderPlugins(options.plugins ?? [])
+  const value = corefile.blocks.map((block) => planBlock(block, options, registry, problems))
   problems.push(...overlapProblems(value))
   return { value, problems }
 }
 
-function planBlock(block: CorefileBlock, options: PlanOptions, problems: Problem[]): ServerPlan {
+function planBlock(
+  block: CorefileBlock,
+  options: PlanOptions,
+  registry: readonly AnyPluginDefinition[],
+  problems: Problem[],
+): ServerPlan {
   const keys = block.keys.flatMap((token): BlockKey[] => {
     const parsed = parseBlockKey(token.text, options.defaultPort)
     if ('error' in parsed) {
@@ -78,8 +89,8 @@ function planBlock(block: CorefileBlock, options: PlanOptions, problems: Problem
     root: root ?? options.root,
     defaultPort: options.defaultPort,
   }
-  problems.push(...block.directives.flatMap(unknownDirective))
-  const plugins = pluginRegistry.flatMap((definition): PlannedPlugin[] => {
+  problems.push(...block.directives.flatMap((directive) => unknownDirective(directive, registry)))
+  const plugins = registry.flatMap((definition): PlannedPlugin[] => {
     const directives = block.directives.filter((d) => d.name.text === definition.name)
     if (directives.length === 0) return []
     return [{ definition, config: configure(definition, directives, facts, problems) }]
@@ -106,8 +117,8 @@ function configure(
   })
 }
 
-function unknownDirective({ name }: Directive): Problem[] {
-  const known = pluginRegistry.map((definition) => definition.name)
+function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
+  const known = registry.map((definition) => definition.name)
   if (known.includes(name.text)) return []
   const text = unsupportedPlugins.includes(name.text)
     ? `plugin '${name.text}' is known but not supported`

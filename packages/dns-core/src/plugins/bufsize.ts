@@ -2,6 +2,7 @@
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { editReply, whenReady } from '../message/outcome.ts'
+import { withMaxUdpSize } from '../message/query.ts'
 import { integerProblem } from './shared/zone-arguments.ts'
 
 export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugin({
@@ -19,12 +20,17 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
   },
   create: ({ bytes }) => ({
     handle(query, context) {
-      if (query.edns === undefined || query.edns.udpSize <= bytes) return context.next(query)
-      const lowered = { ...query, edns: { ...query.edns, udpSize: bytes } }
+      const lowered = withMaxUdpSize(query, bytes)
+      if (lowered === query) return context.next(query)
       return whenReady(context.next(lowered), (outcome) => {
         if (outcome.kind === 'fail') return { ...outcome, udpSize: bytes }
         return editReply(outcome, (reply) => ({ ...reply, udpSize: bytes }))
       })
     },
+    isWrapper: true,
+    acceptsEncoded: true,
+    maxUdpBytes: bytes,
+    ignores: () => true,
+    treatsAlike: () => true,
   }),
 })

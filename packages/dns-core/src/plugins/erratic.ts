@@ -46,6 +46,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     let count = 0
     const isTurn = (number: number, every: number): boolean => every > 0 && number % every === 0
     return {
+      searchPath: () => ['a.example.org.', 'b.example.org.', ''],
       handle(query): Eventually<Outcome> {
         const number = count++
         if (isTurn(number, config.dropEvery)) return drop

@@ -1,11 +1,16 @@
 // How many connections an https:// listener takes (CoreDNS plugin/https).
 
-import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
+import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { integerProblem } from './shared/zone-arguments.ts'
 
-/** Settings of the https plugin; no number: the listener's default, 0: no bound of its own. */
+/**
+ * Settings of the https plugin. An absent limit means the default; a `maxConnections` of 0 leaves only the memory
+ * limit.
+ */
 export interface HttpsConfig {
   readonly maxConnections?: number
+  /** Concurrent HTTP/2 streams of one connection; absent or 0 means 250. */
+  readonly maxStreams?: number
 }
 
 export const https: PluginDefinition<HttpsConfig> = definePlugin({
@@ -20,20 +25,33 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
       syntax: 'N',
       summary: 'Maximum concurrent connections, default 200; 0 leaves only the limit derived from memory.',
     },
+    max_streams: {
+      min: 1,
+      max: 1,
+      syntax: 'N',
+      summary: 'Maximum concurrent HTTP/2 streams per connection, default 250.',
+    },
   },
   configure(input) {
-    const [line, again] = input.directives[0]?.block ?? []
-    const word = line?.args[0]
-    if (word === undefined) return {}
-    const maxConnections = integerProblem(word.text, 'Atoi')
-    if (typeof maxConnections === 'string') {
-      input.fail(`invalid max_connections value '${word.text}': ${maxConnections}`, word)
-    } else if (maxConnections < 0) {
-      input.fail(`max_connections must be a non-negative integer: ${maxConnections}`, word)
-    } else if (again !== undefined) {
-      input.fail('max_connections already defined for this server block', again.args[0] ?? again.name)
-    } else return { maxConnections }
-    return {}
+    const maxConnections = limitOf(input, 'max_connections')
+    const maxStreams = limitOf(input, 'max_streams', 2 ** 32 - 1)
+    return {
+      ...(maxConnections === undefined ? {} : { maxConnections }),
+      ...(maxStreams === undefined ? {} : { maxStreams }),
+    }
   },
   create: () => ({ isTransparent: true }),
 })
+
+function limitOf(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
+  const [line, again] = (input.directives[0]?.block ?? []).filter((one) => one.name.text === name)
+  const word = line?.args[0]
+  if (word === undefined) return undefined
+  const limit = integerProblem(word.text, 'Atoi')
+  if (typeof limit === 'string') input.fail(`invalid ${name} value '${word.text}': ${limit}`, word)
+  else if (limit < 0) input.fail(`${name} must be a non-negative integer: ${limit}`, word)
+  else if (limit > max) input.fail(`${name} must not exceed ${max}: ${limit}`, word)
+  else if (again !== undefined) input.fail(`${name} already defined for this server block`, again.args[0] ?? again.name)
+  else return limit
+  return undefined
+}

@@ -37,7 +37,7 @@ import { transfer } from './transfer.ts'
 import { view } from './view.ts'
 import { whoami } from './whoami.ts'
 
-/** Every plugin we have, first asked first. */
+/** The built-in plugins, in the order in which they run. */
 export const pluginRegistry: readonly AnyPluginDefinition[] = [
   entry(root),
   entry(metadata), // first, so that every later plugin can read labels
@@ -83,7 +83,7 @@ export const pluginRegistry: readonly AnyPluginDefinition[] = [
 ]
 
 // biome-ignore format: a list of words
-/** Plugins of the original that we know and do not have; a Corefile that uses one is refused by name. */
+/** The CoreDNS plugins that are not implemented. A Corefile that uses one is rejected. */
 export const unsupportedPlugins: readonly string[] = [
   'geoip', 'proxyproto', 'quic', 'grpc_server', 'https3', 'trace', 'shed', 'dnstap',
   'siit', 'tsig', 'dynupdate', 'dnssec', 'route53', 'azure', 'clouddns', 'secondary', 'etcd',

@@ -18,6 +18,8 @@ export interface TlsConfig {
   readonly ca?: string
   /** Which certificates clients must show (Go crypto/tls, ClientAuthType); absent: none. */
   readonly clientAuth?: ClientAuth
+  /** File to which TLS session secrets are appended, for debugging. */
+  readonly keyLog?: string
 }
 
 /** Asked for; any; one that `ca` signed, where there is one; one that `ca` signed. */
@@ -74,7 +76,10 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   summary: 'Certificate for tls:// and https:// blocks.',
   syntax: 'CERT KEY [CA]',
   args: { min: 2, max: 3 },
-  properties: { client_auth: { min: 1, max: 1, syntax: 'MODE', summary: 'Whether clients need certificates.' } },
+  properties: {
+    client_auth: { min: 1, max: 1, syntax: 'MODE', summary: 'Whether clients need certificates.' },
+    keylog: { min: 1, max: 1, syntax: 'FILE', summary: 'Appends TLS session secrets to a file, for debugging only.' },
+  },
   isOnce: true,
   configure(input) {
     const mode = input.directives[0]?.block?.find((line) => line.name.text === 'client_auth')
@@ -84,9 +89,19 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
       input.fail(`unknown authentication type '${word.text}'`, word)
     }
     const [cert = '', key = '', ca] = input.directives[0]?.args.map((arg) => atRoot(input, arg.text)) ?? []
-    return { cert, key, ...(ca === undefined ? {} : { ca }), ...(clientAuth === undefined ? {} : { clientAuth }) }
+    const keyLog = input.directives[0]?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]
+    return {
+      ...(keyLog === undefined ? {} : { keyLog: atRoot(input, keyLog.text) }),
+      cert,
+      key,
+      ...(ca === undefined ? {} : { ca }),
+      ...(clientAuth === undefined ? {} : { clientAuth }),
+    }
   },
-  create: () => ({ isTransparent: true }),
+  create({ keyLog }, ports) {
+    if (keyLog !== undefined) ports.log('warning', `plugin/tls: Writing TLS Key Log to ${JSON.stringify(keyLog)}`)
+    return { isTransparent: true }
+  },
 })
 
 export const root: PluginDefinition<{ readonly path: string }> = definePlugin({

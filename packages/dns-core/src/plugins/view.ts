@@ -32,7 +32,8 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
     })
     return { name: input.directives[0]?.args[0]?.text ?? '', conditions }
   },
-  create: ({ conditions }) => ({
+  create: ({ name, conditions }) => ({
+    metadata: (_query, labels) => void labels.set('view/name', () => name),
     admits: (query, labels) => {
       const scope = { values: {}, functions: queryFunctions(query, labels) }
       return conditions.every((condition) => holds(condition, scope))

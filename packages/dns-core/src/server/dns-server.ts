@@ -23,7 +23,7 @@ import { createErrorBoundary, type ErrorBoundary } from './error-boundary.ts'
 import { cacheSourceOf, clusterSourceOf } from './hot-sources.ts'
 import { groupByAddress, type ListenerGroup } from './listener-groups.ts'
 
-/** What is to be sent: one reply, several, or none. */
+/** What the server sends for a query: one response, the messages of a zone transfer, or nothing. */
 export type Answer =
   | {
       readonly kind: 'reply'
@@ -31,11 +31,13 @@ export type Answer =
       readonly facts: ServerFacts
       readonly plugin: string
       readonly repeat?: Repeat
+      /** Whether the reply depends on more than the cluster's objects for the query's own name: an alias, or the cache. */
+      readonly hasOtherInputs?: boolean
     }
   | { readonly kind: 'stream'; readonly replies: readonly Reply[]; readonly facts: ServerFacts }
   | { readonly kind: 'none'; readonly facts: ServerFacts }
 
-/** One block with its plugins. */
+/** A server block with its running plugins. */
 export interface RunningBlock {
   readonly plan: ServerPlan
   /** Name of the view plugin's view, or empty. */
@@ -43,17 +45,17 @@ export interface RunningBlock {
   readonly plugins: readonly NamedPlugin[]
 }
 
-/** A server: every block of a Corefile, grouped by where it listens. */
+/** The running server blocks of a Corefile, grouped into listeners. It opens no sockets. */
 export interface DnsServer {
   readonly blocks: readonly RunningBlock[]
   /** Listeners, one for each scheme, port and set of bind addresses. */
   readonly listeners: readonly Listener[]
-  /** Whether every plugin that reports readiness is ready; names of those that are not. */
+  /** The names of the plugins that are not ready. */
   notReady(): readonly string[]
   close(): void
 }
 
-/** The blocks that share one address and port. */
+/** The server blocks that share an address and port. Call `answer` to query them. */
 export interface Listener {
   readonly scheme: BlockKey['scheme']
   readonly port: number
@@ -78,7 +80,10 @@ interface ZoneBlock {
 /** How deep questions of the server to itself may go. COMPAT: the original goes on until its memory is used up. */
 const maxDepth = 64
 
-/** Starts the plugins of all plans and joins them into listeners. */
+/**
+ * Starts the plugins of the plans from `serverPlans`. Use `plainPorts` to serve manifests offline, and call `close`
+ * when done.
+ */
 export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): DnsServer {
   const blocks = plans.map((plan) => startBlock(plan, ports))
   const repeated = new Set(blocks.flatMap(repeatedCodes))
@@ -104,7 +109,7 @@ function startBlock(plan: ServerPlan, ports: Ports): RunningBlock {
   return { plan, view: viewOf(plan), plugins }
 }
 
-function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string): ZoneBlock[] {
+function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, ports: Ports): ZoneBlock[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
   // Where the block depends on the client, no response can be repeated for all clients.
@@ -117,7 +122,7 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string):
       zone,
       view,
       isMeasured: plugins.some(({ name }) => name === 'prometheus'),
-      ...(hasViews ? {} : { ...clusterSourceOf(plugins, zones), ...cacheSourceOf(plugins) }),
+      ...(hasViews ? {} : { ...clusterSourceOf(plugins, zones, () => ports.nowMs()), ...cacheSourceOf(plugins) }),
     }
     return {
       zone,
@@ -138,7 +143,7 @@ function createListener(
 ): Listener {
   const { scheme, port, bind } = group
   const server = `${scheme}://${bind[0] ?? ''}:${port}`
-  const entries = zoneBlocksOf(group, server)
+  const entries = zoneBlocksOf(group, server, ports)
   const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
   const dropped: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: dropped, plugin: '' }
@@ -146,7 +151,13 @@ function createListener(
   const takesClasses = entries.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
-  const answer = (query: Query, depth: number, observe?: ChainObserver, acceptsEncoded = false): Eventually<Answer> => {
+  const answer = (
+    query: Query,
+    depth: number,
+    answeredBy: Context['answeredBy'],
+    observe?: ChainObserver,
+    acceptsEncoded = false,
+  ): Eventually<Answer> => {
     if (query.class !== rrClass.IN && !takesClasses) return refused
     if ((query.edns?.version ?? 0) !== 0) {
       // Not counted, other than the refusals beside it.
@@ -156,22 +167,23 @@ function createListener(
     const entry = chooseBlock(longestFirst, query)
     if (entry === undefined || !entry.answers) return refused
     const { facts } = entry
-    const answeredBy: Context['answeredBy'] = { plugin: '' }
     const context: ChainContext = {
       server: facts,
       metadata: new Map(),
       answeredBy,
-      lookup: (inner) => lookupAgain(inner, depth),
+      lookup: (inner) => lookupAgain(inner, depth, answeredBy),
       observe,
       acceptsEncoded,
     }
     return runGuarded(entry, query, context, boundary)
   }
-  const lookupAgain = (query: Query, depth: number): Eventually<Reply | undefined> => {
+  const lookupAgain = (query: Query, depth: number, outer: Context['answeredBy']): Eventually<Reply | undefined> => {
     if (depth >= maxDepth || !isValidName(query.name)) return undefined
-    const inner = { ...query, opcode: opcode.QUERY, recursionDesired: true, checkingDisabled: false, class: rrClass.IN }
+    const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
     const startMs = ports.nowMs()
-    return whenReady(answer(inner, depth + 1), (result) => {
+    const answeredBy: Context['answeredBy'] = { plugin: '' }
+    return whenReady(answer(inner, depth + 1, answeredBy), (result) => {
+      outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const { reply, plugin } = result.kind === 'reply' ? result : { reply: undefined, plugin: '' }
       const given = reply === undefined ? { plugin } : { reply, plugin }
       ports.askedItself?.(inner, result.facts, given, ports.nowMs() - startMs)
@@ -188,8 +200,10 @@ function createListener(
     blocks,
     answer: (query, observe, acceptsEncoded) =>
       query.edns === undefined || repeated.size === 0
-        ? answer(query, 0, observe, acceptsEncoded)
-        : whenReady(answer(query, 0, observe, acceptsEncoded), (result) => repeatOptions(result, query, repeated)),
+        ? answer(query, 0, { plugin: '' }, observe, acceptsEncoded)
+        : whenReady(answer(query, 0, { plugin: '' }, observe, acceptsEncoded), (result) =>
+            repeatOptions(result, query, repeated),
+          ),
   }
 }
 
@@ -262,12 +276,14 @@ function runGuarded(
   }
 }
 
-function answerOf(outcome: Outcome, facts: ServerFacts, { plugin, repeat }: Context['answeredBy']): Answer {
+function answerOf(outcome: Outcome, facts: ServerFacts, answeredBy: Context['answeredBy']): Answer {
+  const { plugin, repeat, aliases, isCacheable } = answeredBy
   switch (outcome.kind) {
     case 'reply':
-      return repeat === undefined
+      if (repeat !== undefined) return { kind: 'reply', reply: outcome.reply, facts, plugin, repeat }
+      return aliases === undefined && isCacheable !== true
         ? { kind: 'reply', reply: outcome.reply, facts, plugin }
-        : { kind: 'reply', reply: outcome.reply, facts, plugin, repeat }
+        : { kind: 'reply', reply: outcome.reply, facts, plugin, hasOtherInputs: true }
     case 'fail':
       return { kind: 'reply', reply: failureReply(outcome), facts, plugin: '' }
     case 'stream':

@@ -11,7 +11,7 @@ export interface ErrorBoundary {
 
 const logIntervalMs = 1000
 
-/** A boundary that counts in `coredns_panics_total`. @beta */
+/** Creates a boundary that logs exceptions and counts them in `coredns_panics_total`. @beta */
 export function createErrorBoundary(ports: Pick<Ports, 'log' | 'metrics' | 'nowMs'>): ErrorBoundary {
   let loggedMs = Number.NEGATIVE_INFINITY
   let suppressed = 0

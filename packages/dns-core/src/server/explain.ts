@@ -11,13 +11,13 @@ import type { Reply } from '../message/reply.ts'
 import { printRecord } from '../zone/print-record.ts'
 import type { Answer, Listener } from './dns-server.ts'
 
-/** What a question comes to. */
+/** How a query was handled: each plugin that ran, and the result. */
 export interface QueryExplanation extends Explanation {
-  /** `forwarded`: a server elsewhere answers it, and none was reached. */
+  /** `forwarded`: an upstream would answer it, but none was reached. */
   readonly outcome: 'records' | 'no records' | 'failure' | 'forwarded' | 'transfer' | 'no reply'
-  /** Zone of the server block that was asked; absent where none takes the name. */
+  /** The zone of the server block that handled the query; absent if none matches the name. */
   readonly zone?: Name
-  /** The name at which a chain of aliases ends without records: a server elsewhere knows them. */
+  /** The name at which a chain of aliases ends without records, because only an upstream knows them. */
   readonly openAlias?: string
 }
 
@@ -29,9 +29,8 @@ interface OpenStep {
 }
 
 /**
- * Explains one question: every plugin that was asked, in order, with what it said; plugins asked through others are
- * nested inside them. A promise only where a plugin waits for the network. A failure to reach a server elsewhere is
- * told as what it says without a network: who would answer.
+ * Runs a query and reports each plugin that ran, in order, with its result. A plugin that another one called is nested
+ * inside it. The result is a promise only if a plugin waits. If no upstream is reached, it names those that would answer.
  *
  * @example
  * const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot }))
@@ -90,7 +89,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   })
 }
 
-/** A server block as CoreDNS names it at its start: `example.org.:53`, `tls://.:853`. */
+/** The name of a server block as CoreDNS prints it at startup, such as `example.org.:53` or `tls://.:853`. */
 export function blockName({ scheme, port }: Pick<Listener, 'scheme' | 'port'>, zone: Name): string {
   return `${scheme === 'dns' ? '' : `${scheme}://`}${zone}:${port}`
 }

@@ -4,12 +4,14 @@
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
 import { hasZoneUnder, type Name } from '../message/name.ts'
+import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
 /** Repetition of replies from the kubernetes plugin. `blockZones` are those of all blocks of the listener. */
 export function clusterSourceOf(
   plugins: readonly NamedPlugin[],
   blockZones: readonly Name[],
+  nowMs: () => number,
 ): Pick<ServerFacts, 'hot'> {
   const at = plugins.findIndex(({ plugin }) => isKubernetes(plugin))
   const source = plugins[at]?.plugin
@@ -22,9 +24,8 @@ export function clusterSourceOf(
     ),
   )
   if (zones.length === 0) return {}
-  return {
-    hot: { index: source.index, options, isShuffled: shuffles(steps), zones, skipped: combine(steps, blockZones) },
-  }
+  const skipped = combine(steps, blockZones)
+  return { hot: { index: source.index, options, isShuffled: shuffles(steps), nowMs, zones, skipped } }
 }
 
 /** Repetition of replies from the cache. */
@@ -49,10 +50,19 @@ function shuffles(steps: readonly NamedPlugin[]): boolean {
 
 function combine(steps: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = steps.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
+  const maxUdpBytes = steps.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
   return {
+    ...(maxUdpBytes === undefined ? {} : { maxUdpBytes }),
+    onChange(listener) {
+      for (const { plugin } of steps) plugin.onChange?.(listener)
+    },
     ignores: (query) => steps.every(({ plugin }) => plugin.ignores?.(query) ?? true),
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, blockZones) && steps.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
-    loggerFor: (query, reply) => logging?.loggerFor?.(query, reply),
+    loggerFor(query, reply) {
+      const logger = logging?.loggerFor?.(query, reply)
+      // `bufsize` runs before `log`.
+      return logger && maxUdpBytes !== undefined ? (asked) => logger(withMaxUdpSize(asked, maxUdpBytes)) : logger
+    },
   }
 }

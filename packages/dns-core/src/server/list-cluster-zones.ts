@@ -8,7 +8,7 @@ import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 import { printRecord } from '../zone/print-record.ts'
 import type { DnsServer } from './dns-server.ts'
 
-/** One zone and everything in it. */
+/** A zone with all its records. */
 export interface ListedZone {
   readonly zone: Name
   readonly records: readonly DnsRecord[]
@@ -26,7 +26,7 @@ export function listClusterZones(server: DnsServer, localAddresses: readonly str
   return [...zones.values()]
 }
 
-/** A zone as the text of a zone file, one record a line. */
+/** Prints a zone in zone file format, one record per line. */
 export function printZone({ zone, records }: ListedZone): string {
   return `$ORIGIN ${zone}\n${records.map((record) => `${printRecord(record, '\t')}\n`).join('')}`
 }

@@ -3,6 +3,7 @@
 
 import type { Ports } from '../chain/plugin.ts'
 import type { BlockKey } from '../corefile/directive.ts'
+import { parseGoIp } from '../kube/go-ip.ts'
 import type { ServerPlan } from '../plan/server-plans.ts'
 import type { BindConfig } from '../plugins/settings.ts'
 
@@ -41,7 +42,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
 
 function addressesOf({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
   // As in Go, the unspecified address of either family means all addresses of both.
-  if (bind.length === 0 || bind.includes('0.0.0.0') || bind.includes('::')) return ['']
+  if (bind.length === 0 || bind.some((text) => ['0.0.0.0', '::'].includes(parseGoIp(text) ?? ''))) return ['']
   const resolve = (name: string): readonly string[] => ports.interfaceAddresses?.(name) ?? [name]
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config as BindConfig | undefined
   const except = config?.except.flatMap(resolve) ?? []

@@ -13,7 +13,7 @@ import { importedServiceLabel } from '../kube/cluster-objects.ts'
 import type { WatchedKind, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
 
-/** What the world looks like. */
+/** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
   readonly snapshot?: ClusterSnapshot
   /** Milliseconds since the epoch, default 0; serials come from it. */
@@ -24,7 +24,7 @@ export interface PlainWorld {
   readonly files?: { readonly [path: string]: string }
 }
 
-/** Ports over a world that does not change. */
+/** Ports for offline use: a fixed snapshot, files from a map, a stopped clock and no network. */
 export function plainPorts(world: PlainWorld = {}): Ports {
   const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = world
   return {
@@ -55,7 +55,7 @@ export function plainPorts(world: PlainWorld = {}): Ports {
   }
 }
 
-/** Objects of a snapshot that a request asks for, with the kind the index knows them by. */
+/** The objects of a snapshot that a watch request selects, each with its kind. */
 export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
   const sources: readonly (readonly [WatchedKind, Iterable<KubeObject>])[] = [
     ['Namespace', snapshot.namespaces],
@@ -83,7 +83,10 @@ export function isWatched(request: WatchRequest, kind: WatchedKind, object: Kube
   return matchesSelector(parseSelector(scope.labelSelector) ?? [], labels)
 }
 
-/** Feeds one changed object into an index if a request watches it; what left its scope is gone. */
+/**
+ * Applies a changed object to an index if the request watches it. An object that no longer matches the selectors is
+ * removed.
+ */
 export function applyObject(
   index: ZoneIndex,
   request: WatchRequest,

@@ -7,7 +7,7 @@ import { readIpv4, readIpv6 } from './address-bytes.ts'
 import { copyData } from './embedded-names.ts'
 import { hasWholeOptions, readName, readUint16, readUint32 } from './reader.ts'
 
-/** A decoded message. `flags` is the second word of the header as it came. */
+/** A decoded DNS message. `flags` is the second 16-bit word of its header. */
 export interface Message {
   readonly id: number
   readonly flags: number

@@ -8,13 +8,13 @@ import { readName, readUint16 } from './reader.ts'
 import { writeRecord } from './write-record.ts'
 import { encodeHeaderOnly } from './writer.ts'
 
-/** What came in: a question; or bytes to send back at once; or nothing to say. */
+/** A received message: a query, an error response to send at once, or something to ignore. */
 export type DecodedQuery =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'refuse'; readonly rcode: number; readonly bytes: Uint8Array }
   | { readonly kind: 'ignore' }
 
-/** Facts of the transport that the bytes do not hold. */
+/** The transport and addresses of a received message. */
 export interface Arrival {
   readonly transport: Transport
   readonly client: PeerAddress
@@ -23,7 +23,7 @@ export interface Arrival {
 
 const ignore: DecodedQuery = { kind: 'ignore' }
 
-/** Decodes what arrived; a plain question without records takes a short path. */
+/** Decodes a message received from a client. */
 export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   if (bytes.length < 12) return ignore
   const flags = readUint16(bytes, 2)

@@ -5,7 +5,7 @@ import { writeName } from './compress.ts'
 import { writeOpt } from './edns.ts'
 import { writeUint16, writeUint32 } from './write-record.ts'
 
-/** Encodes a question; with `edns` an OPT record follows, with `ixfrSerial` a minimal SOA in the authority section. */
+/** Encodes a query. `edns` adds an OPT record, and `ixfrSerial` adds an SOA record to the authority section. */
 export function encodeQuery(query: Omit<Query, 'client' | 'local' | 'sizeBytes' | 'transport'>): Uint8Array {
   return writeQuery(query).slice()
 }

@@ -3,7 +3,7 @@
 import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'
 
-/** The reply that a decoded message is; its ID and question are left to the caller. */
+/** Converts an upstream's decoded message to a `Reply`. The caller must check its ID and question. */
 export function upstreamReply({
   flags,
   answer,

@@ -24,8 +24,8 @@ export interface Written {
 }
 
 /**
- * Encodes a reply for the asker: question echoed, OPT negotiated, cut to the size the asker takes. `compressed` shortens
- * names also where the original would not need to.
+ * Encodes the response to a query, truncated to the size that the client accepts. Names are compressed only where
+ * CoreDNS would compress them, unless `form` is `compressed`.
  */
 export function encodeReply(query: Query, reply: Reply, form: 'original' | 'compressed' = 'original'): Uint8Array {
   return borrowEncodedReply(query, reply, form).slice()
@@ -137,7 +137,7 @@ function writeHeader(query: Query, reply: Reply, truncated: boolean, counts: rea
   writeUint16(scratch, 10, counts[2])
 }
 
-/** The twelve bytes of a refusal without a question: ID, opcode, RD and the code (CoreDNS 1.15, miekg/dns). */
+/** Encodes a 12-byte error response to a message that could not be decoded. It repeats the ID, opcode and RD bit. */
 export function encodeHeaderOnly(bytes: Uint8Array, responseCode: number): Uint8Array {
   const header = new Uint8Array(12)
   header[0] = bytes[0] ?? 0

@@ -22,7 +22,7 @@ export interface RecordDefaults {
 /** A record, or what is wrong with its line, with the place where it is. */
 export type ParsedRecord = { readonly record: DnsRecord } | { readonly error: string; readonly place: string }
 
-/** Reads one record from text, names relative to the root, TTL 3600 where none is given (miekg/dns NewRR). */
+/** Parses one line of a zone file. Names are relative to the root, and the default TTL is 3600. */
 export function parseRecord(text: string): ParsedRecord {
   const [line] = splitZoneText(text)
   if (line === undefined) return { error: 'no record', place: '1:0' }

@@ -7,7 +7,7 @@ import { printFieldText } from './field-text.ts'
 import { printLocationText } from './location-text.ts'
 import { printRareText } from './rare-text.ts'
 
-/** `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4` */
+/** Prints a record as a line of a zone file, such as `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4`. */
 export function printRecord(record: DnsRecord, separator = ' '): string {
   const { name, ttlSeconds, type, data } = record
   return [name, String(ttlSeconds), className(record.class), typeName(type), printData(type, data)].join(separator)

@@ -85,6 +85,13 @@ export function withUniformTtl(query: Query, reply: Reply, ttlSeconds: number): 
   return wantsAd || !reply.authenticData ? edited : { ...edited, authenticData: false }
 }
 
+/** The reply without an OPT record of its own: EDNS options belong to one hop (RFC 6891 §6.1.1). */
+export function withoutOpt(reply: Reply): Reply {
+  if (reply.ednsOptions === undefined) return reply
+  const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = reply
+  return rest
+}
+
 /** Seconds an item has left; negative when it is stale. */
 export function remainingSeconds(item: CacheItem, nowMs: number): number {
   return item.ttlSeconds - Math.floor((nowMs - item.storedMs) / 1000)

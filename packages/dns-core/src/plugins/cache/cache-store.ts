@@ -1,14 +1,10 @@
 // The two maps of a cache, and which entries a change of a cluster object touches.
 
-import { reverseNameOf } from '../../corefile/zones.ts'
-import { parseRequestName } from '../../kube/request-name.ts'
+import { subjectOf, subjectsOf } from '../../kube/subjects.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
-import { isMulticlusterZone, type ZoneOptions } from '../../kube/zone-options.ts'
+import type { ZoneOptions } from '../../kube/zone-options.ts'
 import { foldName, longestZone, type Name } from '../../message/name.ts'
-import type { Query } from '../../message/query.ts'
-import { targetOf } from '../../message/record.ts'
 import { rcode } from '../../message/record-types.ts'
-import type { Reply } from '../../message/reply.ts'
 import type { KubernetesPlugin } from '../kubernetes/kubernetes.ts'
 import type { CacheConfig } from './cache-config.ts'
 import { type CacheItem, remainingSeconds, supersede } from './cache-item.ts'
@@ -66,10 +62,10 @@ export class CacheStore {
   }
 
   /**
-   * Stores an item; a positive one that `ousts` removes the denial of its key. Returns how many of the oldest items were
-   * evicted to stay within the capacity and the bytes.
+   * Stores an item that depends on `names`; a positive one that `ousts` removes the denial of its key. Returns how many
+   * of the oldest items were evicted to stay within the capacity and the bytes.
    */
-  set(item: CacheItem, query: Query, reply: Reply, ousts: boolean): number {
+  set(item: CacheItem, names: readonly (Name | undefined)[], ousts: boolean): number {
     const { key } = item
     const side = sideOf(item.sort)
     const queue = this.sides[side]
@@ -78,11 +74,7 @@ export class CacheStore {
     const beside = this.peek(key)
     if (beside !== undefined) supersede(beside)
     if (side === 'success' && ousts) this.remove('denial', key)
-    if (this.followed !== undefined) {
-      this.remember(item, query.name, this.followed)
-      for (const target of reply.encoded?.aliases ?? reply.answer.map(targetOf))
-        this.remember(item, target, this.followed)
-    }
+    if (this.followed !== undefined) for (const name of names) this.remember(item, name, this.followed)
     queue.add(item)
     let evicted = 0
     while (queue.oldest !== undefined && (queue.size > this.config[side].capacity || queue.bytes > this.maxSideBytes)) {
@@ -122,9 +114,9 @@ export class CacheStore {
     this.subjects.set(subject, (this.subjects.get(subject) ?? new Set<string>()).add(item.key))
   }
 
-  private dropChanged({ service, addresses, isEverything }: ChangedNames): number {
-    const reverse = addresses.flatMap((address) => reverseNameOf(address) ?? [])
-    const touched = isEverything ? [...this.subjects.keys()] : [...(service === undefined ? [] : [service]), ...reverse]
+  private dropChanged(changed: ChangedNames): number {
+    if (this.subjects.size === 0) return 0
+    const touched = changed.isEverything ? [...this.subjects.keys()] : subjectsOf(changed)
     let dropped = 0
     for (const subject of touched) {
       for (const key of this.subjects.get(subject) ?? []) {
@@ -135,14 +127,4 @@ export class CacheStore {
     }
     return dropped
   }
-}
-
-/** What a name in a cluster zone depends on: `NAMESPACE/SERVICE`, or itself. */
-function subjectOf(asked: Name, options: ZoneOptions): string | undefined {
-  const name = foldName(asked)
-  const zone = longestZone(options.zones, name)
-  if (zone === undefined) return undefined
-  const isMulticluster = isMulticlusterZone(options, zone)
-  const request = parseRequestName(name, zone, { isMulticluster, hasZonalNames: options.hasZonalNames })
-  return request.kind === 'service' ? `${request.namespace}/${request.service}` : name
 }

@@ -1,6 +1,7 @@
 // Keeps replies of later plugins. Beyond the original, entries of a cluster's zones leave the moment an object changes
 // that they were made from.
 
+import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
 import {
   type Context,
   definePlugin,
@@ -12,6 +13,7 @@ import {
 import { foldName, hasZoneUnder, longestZone } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
+import { targetOf } from '../../message/record.ts'
 import { opcode, rcode } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
@@ -25,6 +27,7 @@ import {
   replacesStale,
   type SortedReply,
   sortReply,
+  withoutOpt,
   withUniformTtl,
 } from './cache-item.ts'
 import { CacheStore, sideOf } from './cache-store.ts'
@@ -54,18 +57,22 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const labels = metricLabels(cached, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
-      const nowMs = ports.nowMs()
-      const item = store.get(key, nowMs, config.stale?.upToMs ?? 0, config.prefersPositive)
+      // Search lists make endless names below a few absent ones. They would only push useful denials out.
+      const { hot } = context.server
+      const isSearchMiss = hot !== undefined && coveringAncestorOf(name, query.type, hot) !== undefined
+      const staleMs = config.stale?.upToMs ?? 0
+      const item = isSearchMiss ? undefined : store.get(key, ports.nowMs(), staleMs, config.prefersPositive)
       const reply = item && unpackReply(item.packed)
       if (item === undefined || reply === undefined) {
         ports.metrics.add('coredns_cache_misses_total', labels)
-        return refresh(cached, query, key, context, 'first')
+        return refresh(cached, query, key, context, isSearchMiss ? 'pass' : 'first')
       }
+      context.answeredBy.isCacheable = true
       ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.sort)))
       return serveItem(cached, item, reply, query, context)
     },
-    // What is never stored only gets its TTL here, once (kubeadm's Corefile disables the cluster's zone).
-    isTransparent: (zone) => isExcepted(config, zone),
+    // What is not stored only gets its TTL here, the same each time; the rest is marked `isCacheable`.
+    isTransparent: true,
     acceptsEncoded: true,
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
     join(plugins) {
@@ -75,10 +82,6 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       }
     },
   }
-}
-
-function isExcepted({ success, denial }: CacheConfig, zone: string): boolean {
-  return [success, denial].every(({ except }) => longestZone(except, zone) !== undefined)
 }
 
 interface Caching {
@@ -171,11 +174,15 @@ function refreshBehind(
   })
 }
 
-/** Why later plugins are asked: nothing is stored, something stale is verified first, or renewed behind an answer. */
-type RefreshMode = 'first' | 'verify' | 'prefetch' | 'stale'
+/**
+ * Why later plugins are asked: nothing will be stored, nothing is stored yet, something stale is verified first, or it is
+ * renewed behind an answer.
+ */
+type RefreshMode = 'pass' | 'first' | 'verify' | 'prefetch' | 'stale'
 
 /** Failures take the place of nothing that is stored; `prefer_positive` keeps them beside it. */
 function takesPlace({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
+  if (mode === 'pass') return false
   if (mode === 'first' || mode === 'prefetch' || prefersPositive) return true
   return replacesStale(query, reply, false)
 }
@@ -227,12 +234,14 @@ function keep(
   const { config, store, ports } = caching
   const { reply, sort } = sorted
   if (!store.accepts(sort, query.name)) return
-  const { received } = context.answeredBy
+  context.answeredBy.isCacheable = true
+  const { received, aliases = [] } = context.answeredBy
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   const isBehind = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
   // A positive answer beside a denial takes its place where nobody waited for it, or where positive ones are preferred.
   const ousts = config.prefersPositive ? replacesStale(query, reply, true) : isBehind
-  const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), query, reply, ousts)
+  const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
+  const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), names, ousts)
   if (evicted > 0)
     ports.metrics.add('coredns_cache_evictions_total', sideLabels(caching, context, sideOf(sort)), evicted)
   ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'success'), store.size('success'))
@@ -243,7 +252,7 @@ function keep(
 function limited(caching: Caching, query: Query, reply: Reply): SortedReply {
   const sort = sortReply(query, reply)
   const seconds = lifetimeSeconds(caching.config, sort, reply)
-  return { reply: withUniformTtl(query, reply, Math.floor(seconds)), seconds, sort }
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, sort }
 }
 
 function offerRepeat(caching: Caching, item: CacheItem, context: Context): void {

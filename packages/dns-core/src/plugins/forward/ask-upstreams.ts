@@ -14,24 +14,38 @@ export interface UpstreamGroup {
   turn: number
 }
 
-/** The last attempt. `mismatch` is a response to another question (RFC 5452 §9.1). */
+/**
+ * The last attempt. `mismatch` is a response to another question (RFC 5452 §9.1); `full` means that no upstream had
+ * memory left for the query.
+ */
 export interface Attempt {
-  readonly result: ExchangeResult | { readonly kind: 'mismatch' }
+  readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'full' }
   readonly upstream: UpstreamHealth | undefined
 }
 
-/** No query waits longer than this for all its attempts together. */
+/** No attempt starts later than this; one that has started gets its whole `read_timeout`. */
 const overallMs = 5000
 /** Reused connections that the peer had closed do not count as attempts, up to this number. */
 const maxStaleConnections = 3
+
+/** Estimated memory of a query that waits for an upstream, its socket included, and of each of its EDNS options. */
+const pendingQueryBytes = 8192
+const optionBytes = 256
+
+const noRoom: Attempt = { result: { kind: 'full' }, upstream: undefined }
 
 const noAttempt: Attempt = {
   result: { kind: 'error', error: 'no healthy proxies', isTimeout: false, wasCached: false },
   upstream: undefined,
 }
 
-/** Tries upstreams until one replies, or attempts or time run out. */
-export async function askUpstreams(group: UpstreamGroup, query: Query, acceptsEncoded: boolean): Promise<Attempt> {
+/** Tries upstreams until one replies, or attempts or time run out. `progress` names the one that is being waited for. */
+export async function askUpstreams(
+  group: UpstreamGroup,
+  query: Query,
+  acceptsEncoded: boolean,
+  progress: { upstream: UpstreamHealth | undefined },
+): Promise<Attempt> {
   const { config, ports } = group
   const list = orderOf(group)
   const deadlineMs = ports.nowMs() + overallMs
@@ -40,9 +54,15 @@ export async function askUpstreams(group: UpstreamGroup, query: Query, acceptsEn
   let attempts = 0
   let failovers = 0
   let downs = 0
+  let fulls = 0
+  const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let last = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && (maxAttempts === 0 || attempts < maxAttempts); i++) {
-    if (i % list.length === 0) downs = 0
+    if (i % list.length === 0) {
+      if (fulls > 0 && fulls + downs >= list.length) return last === noAttempt ? noRoom : last
+      downs = 0
+      fulls = 0
+    }
     let upstream = list[i % list.length]
     if (upstream === undefined) break
     if (upstream.isDown()) {
@@ -51,15 +71,24 @@ export async function askUpstreams(group: UpstreamGroup, query: Query, acceptsEn
       if (config.failsFast) break
       upstream = list[Math.floor(ports.random() * list.length)] ?? upstream
     }
+    if (upstream.budget?.take(bytes) === false) {
+      fulls++
+      continue
+    }
+    progress.upstream = upstream
     let result: ExchangeResult
-    for (let stale = 0; ; ) {
-      const startMs = ports.nowMs()
-      result = await upstream.exchange(query, useTcp, deadlineMs - startMs, acceptsEncoded)
-      if (result.kind === 'reply') {
-        upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
-        if (!result.reply.truncated || !config.preferUdp || useTcp) break
-        useTcp = true
-      } else if (!result.wasCached || ++stale > maxStaleConnections) break
+    try {
+      for (let stale = 0; ; ) {
+        const startMs = ports.nowMs()
+        result = await upstream.exchange(query, useTcp, acceptsEncoded)
+        if (result.kind === 'reply') {
+          upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
+          if (!result.reply.truncated || !config.preferUdp || useTcp) break
+          useTcp = true
+        } else if (!result.wasCached || ++stale > maxStaleConnections) break
+      }
+    } finally {
+      upstream.budget?.release(bytes)
     }
     if (result.kind === 'error') {
       last = { result, upstream }
@@ -68,6 +97,7 @@ export async function askUpstreams(group: UpstreamGroup, query: Query, acceptsEn
     } else if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
     else if (!config.failoverRcodes.includes(result.reply.rcode) || ++failovers >= list.length)
       return { result, upstream }
+    else last = { result, upstream }
   }
   return last
 }

@@ -8,12 +8,12 @@ import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { rcodeWord } from '../shared/known-words.ts'
-import { durationArgument, integerArgument, integerProblem } from '../shared/zone-arguments.ts'
+import { durationArgument, integerArgument, integerProblem, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
 
-/** What one forward directive says; times in milliseconds. */
+/** The settings of one `forward` directive. Times are in milliseconds. */
 export interface ForwardConfig {
   readonly from: Name
   readonly except: readonly Name[]
@@ -136,7 +136,7 @@ export function configureForward(placed: ConfigureInput, directive: Directive): 
   const [cert, key, ca] =
     lines('tls')
       .pop()
-      ?.args.map((a) => a.text) ?? []
+      ?.args.map((a) => pathAtRoot(input.block.root, a.text)) ?? []
   const attempts = unsignedInteger(input, arg('max_connect_attempts'))
   const tlsServerName = arg('tls_servername')?.text
   const sourceAddress = arg('source_address')?.text
@@ -180,7 +180,9 @@ export function configureForward(placed: ConfigureInput, directive: Directive): 
 
 /** The upstreams of one TO: an address with optional port and scheme; `undefined` when it is something else. */
 export function parseUpstream(text: string): Upstream | undefined {
-  const match = /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(text)
+  // The server name comes before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
+  const ordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
+  const match = /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(ordered)
   const scheme = match?.[1] ?? 'dns'
   if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined
   const host = match?.[2] ?? ''
@@ -208,7 +210,9 @@ export function upstreamAt(to: string, host: string, address: string, serverName
   return upstream === undefined || upstream.transport === 'dns' ? upstream : { serverName, ...upstream }
 }
 
-/** Host names that a directive wants resolved before it starts, by these servers. */
+/**
+ * The upstream host names that must be resolved before a `forward` directive starts, each with the resolvers to use.
+ */
 export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; resolvers: readonly string[] }[] {
   return to.flatMap(upstreamHost).flatMap((host) => (host === undefined ? [] : [{ host, resolvers }]))
 }

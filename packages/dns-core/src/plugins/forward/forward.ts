@@ -12,11 +12,10 @@ import {
 import { foldName, isUnder, longestZone } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
-import { opcode, rcode, rrType } from '../../message/record-types.ts'
+import { rcode } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { pathAtRoot } from '../shared/zone-arguments.ts'
-import { type Attempt, askUpstreams, type UpstreamGroup } from './ask-upstreams.ts'
 import {
   configureForward,
   type ForwardConfig,
@@ -26,11 +25,8 @@ import {
   upstreamAt,
   upstreamHost,
 } from './forward-config.ts'
+import { SharedExchanges } from './shared-exchanges.ts'
 import { createUpstreamHealth } from './upstream-health.ts'
-
-/** Estimated memory of a query that waits for an upstream, its socket included, and of each of its EDNS options. */
-const pendingQueryBytes = 8192
-const optionBytes = 256
 
 export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin({
   name: 'forward',
@@ -52,10 +48,11 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
   },
 })
 
-interface Forwarder extends UpstreamGroup {
+interface Forwarder {
+  readonly config: ForwardConfig
+  readonly ports: Ports
   concurrent: number
-  /** Exchanges that identical queries can share. */
-  readonly inFlight: Map<string, { attempt: Promise<Attempt> | undefined }>
+  readonly exchanges: SharedExchanges
   /** Why the server must not start with it. */
   readonly startError: string | undefined
   close(): void
@@ -65,14 +62,18 @@ function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
   const resolved = config.to.map((to) => resolveTo(to, config, ports))
   const upstreams = resolved
     .flatMap((found) => ('error' in found ? [] : found.upstreams))
-    .map((upstream) => createUpstreamHealth(upstream, config, ports, exchangeOptions(config)))
+    // Directives have equal shares of the memory, and so have the upstreams of one directive.
+    .map((upstream, _at, { length }) =>
+      createUpstreamHealth(upstream, config, ports, exchangeOptions(config), ports.pendingQueries?.share(1 / length)),
+    )
   const close = (): void => {
     for (const upstream of upstreams) upstream.close()
   }
   const startError =
     resolved.flatMap((found) => ('error' in found ? [found.error] : []))[0] ??
     (upstreams.length === 0 ? 'no valid upstream addresses found' : undefined)
-  return { config, ports, upstreams, concurrent: 0, turn: 0, inFlight: new Map(), startError, close }
+  const exchanges = new SharedExchanges({ config, ports, upstreams, turn: 0 })
+  return { config, ports, exchanges, concurrent: 0, startError, close }
 }
 
 /** Upstreams of one TO: an address, the name servers of a file in resolv.conf format, or addresses of a host name. */
@@ -118,28 +119,14 @@ function forwardThrough(
     ports.metrics.add('coredns_forward_max_concurrent_rejects_total', [])
     return failed(rcode.REFUSED, `concurrent queries exceeded maximum ${config.maxConcurrent}`)
   }
-  const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
-  if (ports.pendingQueries?.take(bytes) === false) {
-    ports.metrics.add('kubewire_dns_shed_total', ['query'])
-    return failed(rcode.REFUSED, 'too many queries are waiting for upstreams to fit in the memory limit')
-  }
   forwarder.concurrent++
-  const key = mergeKey(query)
-  const shared = key === undefined ? undefined : forwarder.inFlight.get(key)?.attempt
-  const attempt = shared ?? askUpstreams(forwarder, query, context.acceptsEncoded === true)
-  // V8 keeps the outgrown tables of a Map until a full collection; emptying the holder lets the reply die young.
-  const holder: { attempt: Promise<Attempt> | undefined } = { attempt }
-  if (shared !== undefined) ports.metrics.add('kubewire_forward_merged_total', [])
-  else if (key !== undefined) forwarder.inFlight.set(key, holder)
-  const release = (): void => {
-    holder.attempt = undefined
-    forwarder.concurrent--
-    ports.pendingQueries?.release(bytes)
-    if (key !== undefined && shared === undefined) forwarder.inFlight.delete(key)
-  }
-  return attempt.then(
+  return forwarder.exchanges.ask(query, context.acceptsEncoded === true).then(
     ({ result, upstream }): Eventually<Outcome> => {
-      release()
+      forwarder.concurrent--
+      if (result.kind === 'full') {
+        ports.metrics.add('kubewire_dns_shed_total', ['query'])
+        return failed(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
+      }
       if (upstream !== undefined && isCollecting(context.metadata))
         context.metadata.set('forward/upstream', () => upstream.label)
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
@@ -154,7 +141,7 @@ function forwardThrough(
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
     (cause: unknown) => {
-      release()
+      forwarder.concurrent--
       throw cause
     },
   )
@@ -163,24 +150,6 @@ function forwardThrough(
 /** Labels exist only where the metadata plugin collects them. */
 function isCollecting(labels: Context['metadata']): boolean {
   return labels.size > 0
-}
-
-/**
- * Equal for queries that an upstream cannot tell apart; sharing their exchange also defeats birthday attacks (RFC 5452
- * §5). EDNS options belong to one client, and a probe of `loop` (HINFO) must be sent again each time it comes back.
- */
-function mergeKey(query: Query): string | undefined {
-  const { edns, type } = query
-  if (query.opcode !== opcode.QUERY || type === rrType.HINFO || type === rrType.IXFR) return undefined
-  if (edns !== undefined && edns.options.length > 0) return undefined
-  const flags =
-    (query.recursionDesired ? 1 : 0) |
-    (query.checkingDisabled ? 2 : 0) |
-    (query.authenticData ? 4 : 0) |
-    (query.transport === 'udp' ? 8 : 0) |
-    (edns === undefined ? 0 : 16) |
-    (edns?.dnssecOk ? 32 : 0)
-  return String.fromCharCode(type, query.class, flags, edns?.udpSize ?? 0) + query.name
 }
 
 function isHandedOver(config: ForwardConfig, reply: Reply): boolean {

@@ -2,6 +2,7 @@
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/plugin.ts'
+import type { BudgetShare } from '../../limits/memory-limits.ts'
 import { type Query, queryOf } from '../../message/query.ts'
 import { rcodeName, rrType } from '../../message/record-types.ts'
 import type { ForwardConfig } from './forward-config.ts'
@@ -10,7 +11,9 @@ import type { ForwardConfig } from './forward-config.ts'
 export interface UpstreamHealth {
   /** `ADDRESS:PORT` */
   readonly label: string
-  exchange(query: Query, useTcp: boolean, leftMs: number, acceptsEncoded: boolean): Promise<ExchangeResult>
+  /** Memory for the queries that wait for it; absent without a limit. */
+  readonly budget: BudgetShare | undefined
+  exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean): Promise<ExchangeResult>
   /** Records how long a reply took. */
   observe(rcode: number, durationMs: number): void
   isDown(): boolean
@@ -25,11 +28,15 @@ export function createUpstreamHealth(
   config: ForwardConfig,
   ports: Ports,
   options: ExchangeOptions,
+  budget: BudgetShare | undefined,
 ): UpstreamHealth {
   const { healthCheck, tlsServerName } = config
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
   const label = joinHostPort(upstream.address, upstream.port)
   const probe = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
+  const variants = [false, true].flatMap((useTcp) =>
+    [false, true].map((acceptsEncoded) => ({ ...options, useTcp, acceptsEncoded })),
+  )
   let failures = 0
   let isProbing = false
   let isClosed = false
@@ -48,10 +55,9 @@ export function createUpstreamHealth(
   }
   return {
     label,
-    exchange(query, useTcp, leftMs, acceptsEncoded) {
-      const timeoutMs = Math.min(options.timeoutMs, Math.max(1, leftMs))
-      return ports.exchange(target, query, { ...options, useTcp, timeoutMs, acceptsEncoded })
-    },
+    budget,
+    exchange: (query, useTcp, acceptsEncoded) =>
+      ports.exchange(target, query, variants[(useTcp ? 2 : 0) + (acceptsEncoded ? 1 : 0)] as ExchangeOptions),
     observe(rcode, durationMs) {
       ports.metrics.observe(
         'coredns_proxy_request_duration_seconds',
@@ -67,6 +73,7 @@ export function createUpstreamHealth(
     },
     close() {
       isClosed = true
+      budget?.close()
       cancel()
     },
   }

@@ -11,6 +11,8 @@ export interface HostsTable {
   readonly v6: ReadonlyMap<Name, readonly string[]>
   /** Names by folded reverse name; wildcards have none. */
   readonly names: ReadonlyMap<Name, readonly Name[]>
+  /** The last three labels of each name. */
+  readonly endings: ReadonlySet<string>
 }
 
 /** A field over this many bytes is dropped (CoreDNS 1.15). */
@@ -21,6 +23,7 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
   const v4 = new Map<Name, string[]>()
   const v6 = new Map<Name, string[]>()
   const names = new Map<Name, Name[]>()
+  const endings = new Set<string>()
   for (const line of text.split('\n')) {
     const [first = '', ...fields] = line.replace(/#.*$/s, '').trim().split(/\s+/)
     const address = first.length > maxFieldBytes ? undefined : parseGoIp(first.replace(/%.*$/, ''))
@@ -29,11 +32,12 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
       const name = foldName(absoluteName(field))
       if (field.length > maxFieldBytes || longestZone(zones, name) === undefined) continue
       append(address.includes(':') ? v6 : v4, name, address)
+      endings.add(endingOf(name))
       const reverse = hasReverse && !name.startsWith('*.') ? reverseNameOf(address) : undefined
       if (reverse !== undefined) append(names, reverse, name)
     }
   }
-  return { v4, v6, names }
+  return { v4, v6, names, endings }
 }
 
 /**
@@ -52,6 +56,17 @@ export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', 
 /** Addresses of names and names of addresses, the value of `coredns_hosts_entries`. */
 export function countEntries({ v4, v6, names }: HostsTable): number {
   return [v4, v6, names].reduce((sum, map) => sum + [...map.values()].reduce((all, { length }) => all + length, 0), 0)
+}
+
+/** False only if no name at or below a folded suffix has an address. */
+export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
+  if (endings.size === 0) return false
+  const labels = labelsOf(suffix)
+  return labels.length < 3 || endings.has(endingOf(suffix)) || endings.has(`*.${labels.slice(-2).join('.')}`)
+}
+
+function endingOf(name: Name): string {
+  return labelsOf(name).slice(-3).join('.')
 }
 
 function append<T>(map: Map<string, T[]>, key: string, value: T): void {

@@ -7,7 +7,7 @@ import {
   type PluginDefinition,
   type Ports,
 } from '../../chain/plugin.ts'
-import { foldName, longestZone, type Name } from '../../message/name.ts'
+import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
 import { failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { addressRecord, nameRecord } from '../../message/record.ts'
@@ -22,7 +22,7 @@ import {
   pathAtRoot,
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
-import { addressesOf, countEntries, type HostsTable, parseHosts } from './hosts-table.ts'
+import { addressesOf, countEntries, type HostsTable, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
 
 interface HostsConfig {
   readonly path: string
@@ -110,15 +110,23 @@ function configureHosts(input: ConfigureInput): HostsConfig {
 function createHosts(config: HostsConfig, ports: Ports): Plugin {
   let stamp = ports.fileStamp(config.path)
   let tables = readTables(config, ports)
+  const listeners: (() => void)[] = []
   const poll = (): void => {
     const now = ports.fileStamp(config.path)
     if (now !== stamp) {
       stamp = now
       tables = readTables(config, ports)
+      for (const listener of listeners) listener()
     }
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
+    ignores: (query) => answerFrom(tables, config, query).kind === 'next',
+    treatsAlike: (suffix) =>
+      !hasZoneUnder(suffix, config.zones) &&
+      (longestZone(config.zones, suffix) === undefined ||
+        (fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix)))),
+    onChange: (listener) => void listeners.push(listener),
     close: pollEvery(ports, config.reloadMs, poll),
   }
 }

@@ -17,7 +17,7 @@ import {
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
 
-/** What the kubernetes directive says. */
+/** The settings of the `kubernetes` directive. */
 export interface KubernetesConfig {
   readonly options: ZoneOptions
   readonly fallthrough: readonly Name[]

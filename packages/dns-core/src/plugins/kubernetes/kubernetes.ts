@@ -26,7 +26,7 @@ export const kubernetes: PluginDefinition<KubernetesConfig> = definePlugin({
   create: (config, ports) => createKubernetes(config, ports),
 })
 
-/** A kubernetes plugin with the parts that other plugins and shells look into. */
+/** A running kubernetes plugin, with its index and settings. */
 export interface KubernetesPlugin extends Plugin {
   readonly index: ZoneIndex
   readonly config: KubernetesConfig
@@ -50,7 +50,11 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined) return next
       const askedZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
-      const at: ZoneLookup = { index, options, localAddresses, zone, askedZone, lookup: context.lookup }
+      const { lookup, answeredBy } = context
+      const onAlias = (target: Name): void => {
+        answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
+      }
+      const at: ZoneLookup = { index, options, localAddresses, zone, askedZone, lookup, onAlias }
       return whenReady(lookupZone(at, query), (result) => outcomeOf(result, at, config, query))
     },
     isReady: () => index.hasSynced(),
@@ -70,7 +74,10 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
     isTransparent: true,
-    treatsAlike: (suffix) => !hasZoneUnder(suffix, options.zones) && !hasZoneUnder(suffix, config.fallthrough),
+    treatsAlike: (suffix) =>
+      !hasZoneUnder(suffix, options.zones) &&
+      !hasZoneUnder(suffix, config.fallthrough) &&
+      !fallsThrough(config.fallthrough, suffix),
   }
 }
 

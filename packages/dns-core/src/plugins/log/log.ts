@@ -12,7 +12,8 @@ import { absoluteName, foldName, hasZoneUnder, longestZone, type Name, nameBytes
 import { type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import { type Query, questionBytes } from '../../message/query.ts'
 import { opcode, rcode, rrType } from '../../message/record-types.ts'
-import { emptyReply, type Reply } from '../../message/reply.ts'
+import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
+import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { encodeReply, truncateReply } from '../../wire/writer.ts'
 import { combinedFormat, commonFormat, compileLogFormat, type LogFacts, logFields } from './log-format.ts'
 
@@ -47,6 +48,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     // Metadata exists only while the chain runs.
     ignores: (query) => ruleFor(rules, query)?.format.includes('{/') !== true,
     isWrapper: true,
+    acceptsEncoded: true,
     treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
@@ -122,15 +124,15 @@ function writeLine(
   ports: Ports,
   startMs: number,
 ): void {
-  const replies = repliesOf(outcome)
-  const last = replies[replies.length - 1]
-  const type = replyType(query, last)
+  const type = replyType(query, repliesOf(outcome).at(-1))
   const logClass = classes[type]
   if (context.metadata.has('log/type')) {
     context.metadata.set('log/type', () => type)
     context.metadata.set('log/class', () => logClass)
   }
   if (!logsClass(rule, logClass)) return
+  const replies = repliesOf(outcome).map(withDecodedRecords)
+  const last = replies.at(-1)
   const asked = context.answeredBy.rewritten ?? query
   const facts = {
     // COMPAT: the question as rules of rewrite left it, under the name it came with.
@@ -193,8 +195,10 @@ const classes = {
 function replyType(query: Query, reply: Reply | undefined): keyof typeof classes {
   if (reply === undefined) return 'OTHERERROR'
   if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
-  const hasAnswer = reply.answer.length > 0
-  const has = (type: number): boolean => reply.authority.some((record) => record.type === type)
+  const hasAnswer = hasAnswers(reply)
+  // Encoded records without answers are one SOA record.
+  const has = (type: number): boolean =>
+    reply.encoded === undefined ? reply.authority.some((record) => record.type === type) : type === rrType.SOA
   switch (reply.rcode) {
     case rcode.NOERROR:
       if (hasAnswer) return 'NOERROR'

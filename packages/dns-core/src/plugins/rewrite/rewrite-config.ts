@@ -79,6 +79,7 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   const isAuto = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
   return {
     mode,
+    dependsOnClient: hasMetadata,
     ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: closed(foldName(from)) } : {}),
     apply(query, metadata) {
       const name = foldName(query.name)
@@ -141,9 +142,10 @@ function metadataRenamer(from: string, to: string): (name: Name, meta: (label: s
     const filled = parts.map((part, i) => {
       if (i % 2 === 0) return part.toLowerCase()
       const label = part.slice(1, -1)
-      return /^[0-9]+$/.test(label) ? (match[Number(label)] ?? '') : meta(label)
+      return /^[+-]?[0-9]+$/.test(label) ? (match[Number(label)] ?? '') : meta(label).toLowerCase() || undefined
     })
-    return filled.join('')
+    // An absent or empty label skips the rule (CoreDNS plugin/rewrite/name_metadata.go).
+    return filled.includes(undefined) ? undefined : filled.join('')
   }
 }
 

@@ -10,18 +10,22 @@ export interface Libc {
   socket(family: number, type: number, protocol: number): number
   bind(fd: number, address: Uint8Array, length: number): number
   setsockopt(fd: number, level: number, name: number, value: Int32Array, length: number): number
+  listen(fd: number, backlog: number): number
+  accept(fd: number, address: Uint8Array, length: Int32Array, flags: number): number
+  shutdown(fd: number, how: number): number
   close(fd: number): number
-  recvmmsg(fd: number, headers: Uint8Array, count: number, flags: number, timeout: null): number
-  sendmmsg(fd: number, headers: Uint8Array, count: number, flags: number): number
+  recvmmsg(fd: number, headers: bigint, count: number, flags: number, timeout: null): number
+  sendmmsg(fd: number, headers: bigint, count: number, flags: number): number
   connect(fd: number, address: Uint8Array, length: number): number
   getsockname(fd: number, address: Uint8Array, length: Int32Array): number
   write(fd: number, bytes: Uint8Array, length: number): number
   read(fd: number, bytes: Uint8Array, length: number): number
+  ioctl(fd: number, request: number, argument: BigUint64Array): number
   epollCreate(flags: number): number
   epollControl(epoll: number, operation: number, fd: number, event: Int32Array): number
   epollWait(epoll: number, events: Int32Array, count: number, timeoutMs: number): number
-  /** Calls back from Node's event loop whenever a descriptor is readable, for the life of the process. */
-  onReadable(fd: number, callback: () => void): void
+  /** Calls back from Node's event loop whenever a descriptor is readable, until the returned function is called. */
+  onReadable(fd: number, callback: () => void): () => void
   errno(): number
   /** Where the memory behind a buffer lies; it stays there as long as the buffer lives. */
   addressOf(buffer: ArrayBuffer): bigint
@@ -31,23 +35,36 @@ export interface Libc {
 export const linux = {
   AF_INET: 2,
   AF_INET6: 10,
+  SOCK_STREAM: 1,
   SOCK_DGRAM: 2,
   SOCK_NONBLOCK: 0x800,
   SOCK_CLOEXEC: 0x80000,
   SOL_SOCKET: 1,
   SO_REUSEADDR: 2,
+  SO_SNDBUF: 7,
   SO_RCVBUF: 8,
   SO_REUSEPORT: 15,
   IPPROTO_IP: 0,
+  IP_PKTINFO: 8,
   IP_RECVERR: 11,
+  IPPROTO_TCP: 6,
+  TCP_NODELAY: 1,
   IPPROTO_IPV6: 41,
   IPV6_RECVERR: 25,
   IPV6_V6ONLY: 26,
+  IPV6_RECVPKTINFO: 49,
+  SIOCGIFCONF: 0x8912,
   MSG_DONTWAIT: 0x40,
   EAGAIN: 11,
   EPOLL_CLOEXEC: 0x80000,
   EPOLL_CTL_ADD: 1,
+  EPOLL_CTL_MOD: 3,
   EPOLLIN: 1,
+  EPOLLOUT: 4,
+  EPOLLERR: 8,
+  EPOLLHUP: 16,
+  SHUT_WR: 1,
+  ECONNABORTED: 103,
 } as const
 
 /** Loads the functions. Throws an Error that says why they are not to be had here. */
@@ -60,11 +77,14 @@ export function loadLibc(): Libc {
   // Without a name: what this process is linked with, glibc or musl.
   const library = koffi.load(null)
   // Handles must stay referenced to keep polling.
-  const polls: unknown[] = []
+  const polls = new Set<unknown>()
   return {
     socket: library.func('int socket(int, int, int)'),
     bind: library.func('int bind(int, void *, unsigned int)'),
     setsockopt: library.func('int setsockopt(int, int, int, void *, unsigned int)'),
+    listen: library.func('int listen(int, int)'),
+    accept: library.func('int accept4(int, void *, void *, int)'),
+    shutdown: library.func('int shutdown(int, int)'),
     close: library.func('int close(int)'),
     recvmmsg: library.func('int recvmmsg(int, void *, unsigned int, int, void *)'),
     sendmmsg: library.func('int sendmmsg(int, void *, unsigned int, int)'),
@@ -72,10 +92,18 @@ export function loadLibc(): Libc {
     getsockname: library.func('int getsockname(int, void *, void *)'),
     write: library.func('long write(int, void *, size_t)'),
     read: library.func('long read(int, void *, size_t)'),
+    ioctl: library.func('int ioctl(int, unsigned long, void *)'),
     epollCreate: library.func('int epoll_create1(int)'),
     epollControl: library.func('int epoll_ctl(int, int, int, void *)'),
     epollWait: library.func('int epoll_wait(int, void *, int, int)'),
-    onReadable: (fd, callback) => void polls.push(koffi.node.poll(fd, { readable: true }, callback)),
+    onReadable(fd, callback) {
+      const poll = koffi.node.poll(fd, { readable: true }, callback)
+      polls.add(poll)
+      return () => {
+        polls.delete(poll)
+        poll.close()
+      }
+    },
     errno: () => koffi.errno(),
     addressOf: (buffer) => koffi.address(buffer),
   }
@@ -87,13 +115,9 @@ export function systemError(libc: Libc, call: string, { address, port }: PeerAdd
   return Object.assign(new Error(`${call} ${code} ${address}:${port}`), { code, syscall: call, address, port })
 }
 
-/** A new non-blocking UDP socket, or -1. */
-export function udpSocket(libc: Libc, family: 4 | 6): number {
-  return libc.socket(
-    family === 6 ? linux.AF_INET6 : linux.AF_INET,
-    linux.SOCK_DGRAM | linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC,
-    0,
-  )
+/** A new non-blocking socket, or -1. */
+export function openSocket(libc: Libc, family: 4 | 6, type: number): number {
+  return libc.socket(family === 6 ? linux.AF_INET6 : linux.AF_INET, type | linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC, 0)
 }
 
 /** The part of koffi used here. */
@@ -101,7 +125,7 @@ interface Koffi {
   // biome-ignore lint/suspicious/noExplicitAny: the text says the type, the caller knows it
   load(path: string | null): { func(definition: string): any }
   errno(): number
-  node: { poll(fd: number, events: { readable: boolean }, callback: () => void): unknown }
+  node: { poll(fd: number, events: { readable: boolean }, callback: () => void): { close(): void } }
   address(value: ArrayBuffer): bigint
 }
 

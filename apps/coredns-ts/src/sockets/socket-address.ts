@@ -29,13 +29,20 @@ export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array 
 /** Reads the address at an offset. */
 export function decodeSocketAddress(bytes: Uint8Array, at: number): PeerAddress {
   const port = ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)
-  if (bytes[at] === linux.AF_INET) {
-    return { address: `${bytes[at + 4]}.${bytes[at + 5]}.${bytes[at + 6]}.${bytes[at + 7]}`, port }
-  }
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at)
-  const { text } = ipOf(6, (view.getBigUint64(8) << 64n) | view.getBigUint64(16))
-  const device = deviceOf(view.getUint32(24, true))
+  if (bytes[at] === linux.AF_INET) return { address: decodeIpAddress(bytes, at + 4, 4), port }
+  const text = decodeIpAddress(bytes, at + 8, 6)
+  const device = deviceOf(new DataView(bytes.buffer, bytes.byteOffset + at).getUint32(24, true))
   return { address: device === undefined ? text : `${text}%${device}`, port }
+}
+
+/** Reads an IP address at an offset; an IPv4-mapped one becomes IPv4. */
+export function decodeIpAddress(bytes: Uint8Array, at: number, family: 4 | 6): string {
+  if (family === 4) return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`
+  let zeros = 0
+  while (zeros < 10 && bytes[at + zeros] === 0) zeros++
+  if (zeros === 10 && bytes[at + 10] === 255 && bytes[at + 11] === 255) return decodeIpAddress(bytes, at + 12, 4)
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at)
+  return ipOf(6, (view.getBigUint64(0) << 64n) | view.getBigUint64(8)).text
 }
 
 function scopeOf(device: string): number {

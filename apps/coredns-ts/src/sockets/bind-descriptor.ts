@@ -1,0 +1,57 @@
+// Listening sockets as plain descriptors. Like those of CoreDNS, they share their port with other processes of the same
+// user, and the kernel spreads queries over them.
+
+import type { PeerAddress } from '@kubewire/dns-core'
+import { type Libc, linux, openSocket, systemError } from './libc.ts'
+import { encodeSocketAddress } from './socket-address.ts'
+
+/** So large that a pause of the process loses nothing; the kernel caps it (net.core.rmem_max). */
+export const socketBufferBytes: number = 4 * 1024 * 1024
+
+/** A socket option: level, name and value. */
+type SocketOption = readonly [number, number, number]
+
+/** A bound UDP socket for one family. With `wantsLocalAddress` each datagram comes with the address it was sent to. */
+export function bindDatagrams(libc: Libc, where: PeerAddress, wantsLocalAddress: boolean): number {
+  const flag = wantsLocalAddress ? 1 : 0
+  const byFamily: readonly SocketOption[] = where.address.includes(':')
+    ? [
+        [linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 1],
+        [linux.IPPROTO_IPV6, linux.IPV6_RECVPKTINFO, flag],
+      ]
+    : [[linux.IPPROTO_IP, linux.IP_PKTINFO, flag]]
+  return bindDescriptor(libc, linux.SOCK_DGRAM, where, [
+    ...byFamily,
+    [linux.SOL_SOCKET, linux.SO_RCVBUF, socketBufferBytes],
+    [linux.SOL_SOCKET, linux.SO_SNDBUF, socketBufferBytes],
+  ])
+}
+
+/** A bound TCP socket; `::` takes both families. */
+export function bindStreams(libc: Libc, where: PeerAddress): number {
+  return bindDescriptor(libc, linux.SOCK_STREAM, where, [
+    ...(where.address.includes(':') ? [[linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 0] as const] : []),
+    [linux.SOL_SOCKET, linux.SO_REUSEADDR, 1],
+    [linux.IPPROTO_TCP, linux.TCP_NODELAY, 1],
+  ])
+}
+
+/** Throws the error that Node would give. */
+function bindDescriptor(libc: Libc, type: number, where: PeerAddress, options: readonly SocketOption[]): number {
+  const check = (call: string, result: number): number => {
+    if (result < 0) throw systemError(libc, call, where)
+    return result
+  }
+  const fd = check('socket', openSocket(libc, where.address.includes(':') ? 6 : 4, type))
+  try {
+    for (const [level, name, value] of [...options, [linux.SOL_SOCKET, linux.SO_REUSEPORT, 1] as const]) {
+      check('setsockopt', libc.setsockopt(fd, level, name, Int32Array.of(value), 4))
+    }
+    const local = encodeSocketAddress(where)
+    check('bind', libc.bind(fd, local, local.length))
+    return fd
+  } catch (error) {
+    libc.close(fd)
+    throw error
+  }
+}

@@ -1,0 +1,140 @@
+// An accepted TCP connection as a plain descriptor. A `net.Socket` costs more to open and close than a query to answer.
+
+import { EventEmitter } from 'node:events'
+import { Socket } from 'node:net'
+import type { PeerAddress } from '@kubewire/dns-core'
+import { copyOf } from './copy-of.ts'
+import { type Libc, linux } from './libc.ts'
+import type { PollSet } from './poll-set.ts'
+import type { StreamSocket } from './stream-socket.ts'
+
+const input = new Uint8Array(65_536)
+
+/** Reads from the first `resume` on. It is always half-open, and an error destroys it without an `error` event. */
+export class DescriptorSocket extends EventEmitter implements StreamSocket {
+  readonly remoteAddress: string
+  readonly remotePort: number
+  readonly localAddress: string
+  readonly localPort: number
+  allowHalfOpen = true
+  destroyed = false
+  writable = true
+  writableLength = 0
+  readableEnded = false
+  private readonly libc: Libc
+  private readonly polls: PollSet
+  private readonly fd: number
+  private readonly unsent: Buffer[] = []
+  private readonly onReady = (events: number): void => this.handle(events)
+  private isPaused = true
+  private watched = 0
+  private idleTimer: NodeJS.Timeout | undefined
+  private successor: Socket | undefined
+
+  constructor(libc: Libc, polls: PollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
+    super()
+    this.libc = libc
+    this.polls = polls
+    this.fd = fd
+    this.remoteAddress = remote.address
+    this.remotePort = remote.port
+    this.localAddress = local.address
+    this.localPort = local.port
+  }
+
+  setTimeout(idleMs: number): void {
+    clearTimeout(this.idleTimer)
+    this.idleTimer = setTimeout(() => this.emit('timeout'), idleMs)
+  }
+
+  write(bytes: Buffer): void {
+    if (!this.writable) return
+    this.writableLength += bytes.length
+    if (this.unsent.push(bytes) === 1) this.sendUnsent()
+  }
+
+  pause(): void {
+    this.isPaused = true
+    this.watch()
+  }
+
+  resume(): void {
+    this.isPaused = false
+    this.watch()
+  }
+
+  end(): void {
+    if (!this.writable) return
+    this.writable = false
+    if (this.unsent.length === 0) this.finishWriting()
+  }
+
+  destroy(): void {
+    if (this.destroyed) return
+    this.destroyed = true
+    this.writable = false
+    this.unsent.length = 0
+    clearTimeout(this.idleTimer)
+    if (this.successor === undefined) this.polls.close(this.fd)
+    else this.successor.destroy()
+    process.nextTick(() => this.emit('close'))
+  }
+
+  toNodeSocket(): Socket {
+    this.successor = new Socket({ fd: this.fd, readable: true, writable: true })
+    return this.successor.on('error', () => this.destroy()).on('close', () => this.destroy())
+  }
+
+  private watch(): void {
+    const events =
+      (this.isPaused || this.readableEnded ? 0 : linux.EPOLLIN) | (this.unsent.length === 0 ? 0 : linux.EPOLLOUT)
+    if (this.destroyed || events === this.watched) return
+    this.watched = events
+    if (!this.polls.watch(this.fd, events, this.onReady)) this.destroy()
+  }
+
+  private handle(events: number): void {
+    if ((events & linux.EPOLLOUT) !== 0 && this.unsent.length > 0) {
+      this.sendUnsent()
+      if (this.unsent.length === 0 && !this.destroyed) this.emit('drain')
+    }
+    if (this.destroyed) return
+    if ((this.watched & linux.EPOLLIN) !== 0) this.receive()
+    // These two are reported whatever is watched, until the descriptor is closed.
+    else if ((events & (linux.EPOLLERR | linux.EPOLLHUP)) !== 0) this.destroy()
+  }
+
+  private receive(): void {
+    const length = this.libc.read(this.fd, input, input.length)
+    if (length > 0) {
+      this.idleTimer?.refresh()
+      this.emit('data', copyOf(input.subarray(0, length)))
+    } else if (length === 0) {
+      this.readableEnded = true
+      this.emit('end')
+      if (!this.writable && this.unsent.length === 0) this.destroy()
+      this.watch()
+    } else if (this.libc.errno() !== linux.EAGAIN) this.destroy()
+  }
+
+  private sendUnsent(): void {
+    for (let bytes = this.unsent[0]; bytes !== undefined; bytes = this.unsent[0]) {
+      const sent = this.libc.write(this.fd, bytes, bytes.length)
+      if (sent < 0) {
+        if (this.libc.errno() !== linux.EAGAIN) this.destroy()
+        break
+      }
+      this.idleTimer?.refresh()
+      this.writableLength -= sent
+      if (sent === bytes.length) this.unsent.shift()
+      else this.unsent[0] = bytes.subarray(sent)
+    }
+    if (!this.writable && !this.destroyed && this.unsent.length === 0) this.finishWriting()
+    this.watch()
+  }
+
+  private finishWriting(): void {
+    if (this.readableEnded) this.destroy()
+    else this.libc.shutdown(this.fd, linux.SHUT_WR)
+  }
+}

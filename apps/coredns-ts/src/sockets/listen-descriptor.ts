@@ -1,0 +1,58 @@
+// A listening TCP socket as a plain descriptor. Unlike one of Node 20, it can share its port with other processes.
+
+import type { PeerAddress } from '@kubewire/dns-core'
+import { bindStreams } from './bind-descriptor.ts'
+import { DescriptorSocket } from './descriptor-socket.ts'
+import { type Libc, linux, systemError } from './libc.ts'
+import type { PollSet } from './poll-set.ts'
+import { decodeSocketAddress, socketAddressBytes } from './socket-address.ts'
+import { backlog, type StreamListener, type StreamListenerEvents } from './stream-socket.ts'
+
+/** After a failure such as EMFILE the socket stays readable, so it is left alone for this long. */
+const pauseMs = 100
+
+/** See `ListenStreams`. */
+export async function listenDescriptor(
+  libc: Libc,
+  polls: PollSet,
+  where: PeerAddress,
+  events: StreamListenerEvents,
+): Promise<StreamListener> {
+  const fd = bindStreams(libc, where)
+  if (libc.listen(fd, backlog) < 0) {
+    const error = systemError(libc, 'listen', where)
+    libc.close(fd)
+    throw error
+  }
+  const name = new Uint8Array(socketAddressBytes)
+  const nameLength = new Int32Array(1)
+  const localOf = (socket: number): PeerAddress => {
+    nameLength[0] = name.length
+    libc.getsockname(socket, name, nameLength)
+    return decodeSocketAddress(name, 0)
+  }
+  const accept = (): void => {
+    nameLength[0] = name.length
+    const socket = libc.accept(fd, name, nameLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
+    if (socket >= 0) {
+      const remote = decodeSocketAddress(name, 0)
+      events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
+    } else if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED) {
+      const error = systemError(libc, 'accept', where)
+      stop()
+      const timer = setTimeout(() => {
+        stop = libc.onReadable(fd, accept)
+      }, pauseMs)
+      stop = () => clearTimeout(timer)
+      events.onError(error)
+    }
+  }
+  let stop = libc.onReadable(fd, accept)
+  return {
+    port: localOf(fd).port,
+    close() {
+      stop()
+      libc.close(fd)
+    },
+  }
+}

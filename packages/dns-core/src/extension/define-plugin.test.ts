@@ -1,0 +1,100 @@
+// Plugins from outside, through the public entry point.
+
+import { expect, it } from 'vitest'
+import {
+  createDnsServer,
+  createPlugins,
+  definePlugin,
+  encodeQuery,
+  HotAnswers,
+  pluginKit as kit,
+  plainPorts,
+  queryDns,
+  queryOf,
+} from '../index.ts'
+import { noSurroundings, serverPlans } from '../plan/index.ts'
+
+const manifests =
+  'apiVersion: v1\nkind: Service\nmetadata: {name: tea, namespace: shop}\nspec: {clusterIP: 10.96.4.4, ports: [{port: 80}]}'
+const name = 'tea.shop.svc.cluster.local'
+const corefile = (line = 'own') => `. {\n${line}\nkubernetes cluster.local\ncache\n}`
+const own = (handle, more = {}) => [definePlugin({ name: 'own', create: () => ({ handle }), ...more })]
+
+it('answers from a Corefile and manifests in one call', async () => {
+  expect(await queryDns({ corefile: corefile(''), manifests, name })).toEqual({
+    rcode: 'NOERROR',
+    answer: [`${name}. 5 IN A 10.96.4.4`],
+    authority: [],
+    additional: [],
+  })
+})
+
+it.each([
+  [
+    'answers',
+    (query) => kit.reply({ answer: [kit.addressRecord(query.name, 9, '192.0.2.1')] }),
+    {},
+    'NOERROR 192.0.2.1',
+  ],
+  ['passes on', () => kit.next, {}, 'NOERROR 10.96.4.4'],
+  ['drops', () => kit.drop, {}, 'DROPPED'],
+  ['waits', async (query, { next }) => kit.reply({ ...(await next(query)).reply, rcode: 3 }), {}, 'NXDOMAIN 10.96.4.4'],
+  ['runs after kubernetes', () => kit.fail(kit.rcode.REFUSED), { before: 'forward' }, 'NOERROR 10.96.4.4'],
+])('a plugin that %s', async (_name, handle, more, expected) => {
+  const { rcode, answer } = await queryDns({ corefile: corefile(), manifests, name, plugins: own(handle, more) })
+  expect([rcode, ...answer.map((line) => line.split(' ').at(-1))].join(' ')).toBe(expected)
+})
+
+const broken = () => {
+  throw new Error('broken')
+}
+
+it.each([
+  [{ plugins: own(broken) }, 'plugin/own: broken'],
+  [{ plugins: own(async () => {}) }, 'plugin/own: expected handle to return'],
+  [{ plugins: own(() => kit.addressRecord(name, 1, 'nope')) }, 'expected an IP address'],
+  [{ plugins: own(broken, { configure: broken }) }, 'plugin/own: broken'],
+  [{ plugins: own(broken, { create: broken }) }, 'plugin/own: broken'],
+  [{ plugins: own(broken, { args: { min: 1, max: 1 } }) }, 'Wrong argument count'],
+  [{ plugins: own(broken, { before: 'cach' }) }, 'cannot run before "cach"'],
+  [{ plugins: own(broken, { name: 'cache' }) }, 'a plugin named cache already exists'],
+  [{}, "Unknown directive 'own'"],
+  [{ corefile: corefile(''), manifests: 'a: [' }, 'manifests: expected YAML'],
+  [{ type: 'AA' }, 'expected a record type'],
+])('reports mistake %#', async (options, message) => {
+  await expect(queryDns({ corefile: corefile(), manifests, name, ...options })).rejects.toThrow(message)
+})
+
+it.each([[{}], [() => undefined], [() => ({ name: 'own' })]])('rejects the default export %o', (extension) => {
+  expect(() => createPlugins(extension)).toThrow('expected')
+})
+
+it.each([
+  ['nothing', {}, 5],
+  ['that it ignores the name', { ignores: () => true }, 2],
+])('a plugin that declares %s is not bypassed wrongly', (_name, declared, expected) => {
+  let calls = 0
+  const handle = () => {
+    calls++
+    return kit.next
+  }
+  const plugins = createPlugins(({ definePlugin }) =>
+    definePlugin({ name: 'own', create: () => ({ handle, ...declared }) }),
+  )
+  const plans = serverPlans(corefile(), {
+    fileName: '',
+    root: '',
+    defaultPort: 53,
+    surroundings: noSurroundings,
+    plugins,
+  })
+  const [listener] = createDnsServer(plans.value, plainPorts()).listeners
+  const hot = new HotAnswers()
+  const query = queryOf('shop.svc.cluster.local.', 1)
+  const bytes = encodeQuery(query)
+  for (let i = 0; i < 5; i++) {
+    if (hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, new Uint8Array(512)) === 0)
+      hot.learn(query, listener.answer(query))
+  }
+  expect(calls).toBe(expected)
+})

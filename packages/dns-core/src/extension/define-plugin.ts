@@ -1,0 +1,125 @@
+// Plugins from outside this package. Their contract is a small part of the built-in one, and their mistakes become
+// messages that name them.
+
+import type { Arity, ConfigureInput, Context, Plugin, PluginDefinition, Ports, PropertySpec } from '../chain/plugin.ts'
+import type { BlockFacts } from '../corefile/directive.ts'
+import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
+import type { Query } from '../message/query.ts'
+import { rcode } from '../message/record-types.ts'
+
+/** A plugin as its author writes it. `C` is what `configure` returns and `create` receives. */
+export interface PluginSpec<C> {
+  /** The directive that enables the plugin in a server block. */
+  readonly name: string
+  /** The plugin that it runs before. The default, `cache`, lets it see every query that `acl` allows. */
+  readonly before?: string
+  /** One sentence about what it does. */
+  readonly summary?: string
+  /** Its arguments as documentation shows them, such as `ZONE...`. */
+  readonly syntax?: string
+  /** How many arguments the directive takes. The default is any number. */
+  readonly args?: Arity
+  /** The properties allowed in the directive's block. Without this, any line is allowed. */
+  readonly properties?: { readonly [name: string]: Arity & Partial<PropertySpec> }
+  /** Reads the directives of one server block. To reject the Corefile, call `input.fail` or throw. */
+  configure?(input: ConfigureInput): C
+  /** Starts the plugin for one server block. It is called again at each reload. */
+  create(config: C, ports: PluginPorts, block: BlockFacts): PluginHandler
+}
+
+/** The I/O available to a plugin. Using only this makes it work the same in the daemon, in tests and in the CLI. */
+export type PluginPorts = Pick<Ports, 'nowMs' | 'random' | 'log' | 'schedule' | 'readFile' | 'fileStamp'>
+
+/** What a plugin can do while it handles a query: call the later plugins, or resolve another name. */
+export type PluginContext = Pick<Context, 'next' | 'lookup' | 'metadata'>
+
+/** A running plugin. */
+export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignores' | 'treatsAlike'> {
+  /** Answers a query or passes it on. An exception or a rejected promise is logged and answered with SERVFAIL. */
+  handle(query: Query, context: PluginContext): Eventually<Outcome>
+}
+
+/**
+ * Defines a plugin for the `plugins` option of `queryDns` and `serverPlans`, or for an extension file.
+ *
+ * @throws Error when the name or `create` is missing
+ */
+export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefinition<C> {
+  const { name, before = 'cache', summary = '', syntax = '', args = anyCount, properties } = spec
+  if (typeof name !== 'string' || !/^[a-z][a-z0-9_-]*$/i.test(name)) {
+    throw new Error(`expected a plugin name of letters, digits, "_" and "-", got ${JSON.stringify(name)}`)
+  }
+  if (typeof spec.create !== 'function') throw new Error(`expected a create function in plugin ${name}`)
+  const described = Object.entries(properties ?? {}).map(([key, one]) => [key, { syntax: '', summary: '', ...one }])
+  return {
+    name,
+    before,
+    summary,
+    syntax,
+    args,
+    properties: properties && Object.fromEntries(described),
+    configure(input) {
+      try {
+        return spec.configure?.(input) as C
+      } catch (cause) {
+        input.failPlain(messageOf(cause))
+        return undefined as C
+      }
+    },
+    create(config, ports, block) {
+      try {
+        return guarded(name, spec.create(config, ports, block), ports)
+      } catch (cause) {
+        return {
+          startError: messageOf(cause),
+          handle: () => failed(rcode.SERVFAIL, `plugin/${name}: ${messageOf(cause)}`),
+        }
+      }
+    },
+  }
+}
+
+const anyCount: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
+const outcomeKinds: readonly unknown[] = ['reply', 'next', 'fail', 'drop', 'stream']
+
+function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
+  if (typeof handler?.handle !== 'function')
+    throw new Error('expected create to return an object with a handle function')
+  const checked = (outcome: Outcome): Outcome => {
+    if (outcomeKinds.includes(outcome?.kind)) return outcome
+    throw new Error('expected handle to return reply(), fail(), next, drop or the result of context.next()')
+  }
+  const rethrow = (cause: unknown): never => {
+    throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
+  }
+  /** Only `true` counts, and an exception is logged. */
+  const holds =
+    <A extends unknown[]>(ask: (...args: A) => unknown) =>
+    (...args: A): boolean => {
+      try {
+        return ask.apply(handler, args) === true
+      } catch (cause) {
+        ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
+        return false
+      }
+    }
+  const { isReady, close, ignores, treatsAlike } = handler
+  return {
+    handle(query, context) {
+      try {
+        const outcome = handler.handle(query, context)
+        return outcome instanceof Promise ? outcome.then(checked).catch(rethrow) : checked(outcome)
+      } catch (cause) {
+        return rethrow(cause)
+      }
+    },
+    ...(isReady && { isReady: holds(isReady) }),
+    ...(close && { close: holds(close) }),
+    ...(ignores && { ignores: holds(ignores) }),
+    ...(treatsAlike && { treatsAlike: holds(treatsAlike) }),
+  }
+}
+
+function messageOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause)
+}

@@ -1,0 +1,72 @@
+// What an extension file is given, since a file in a ConfigMap cannot import packages.
+
+import type { PluginDefinition } from '../chain/plugin.ts'
+import { parseGoIp } from '../kube/go-ip.ts'
+import { absoluteName, foldName, isUnder, type Name } from '../message/name.ts'
+import { drop, failed, next, type Outcome, replied } from '../message/outcome.ts'
+import { addressRecord, type DnsRecord, nameRecord, textRecord } from '../message/record.ts'
+import { rcode, rrType } from '../message/record-types.ts'
+import { emptyReply, type Reply } from '../message/reply.ts'
+import { orderPlugins } from '../plan/order-plugins.ts'
+import { definePlugin } from './define-plugin.ts'
+
+/** Everything needed to write a plugin. */
+export interface PluginKit {
+  readonly definePlugin: typeof definePlugin
+  /** Answers the query. The default is an authoritative NOERROR without records. */
+  reply(parts?: Partial<Reply>): Outcome
+  /** Answers with an error code and no records. The `errors` plugin logs the message. */
+  fail(code: number, message?: string): Outcome
+  /** Passes the query to the next plugin. */
+  readonly next: Outcome
+  /** Sends no response. */
+  readonly drop: Outcome
+  /** An A or AAAA record, depending on the address. Throws when the address is invalid. */
+  addressRecord(name: Name, ttlSeconds: number, address: string): DnsRecord
+  /** A CNAME, PTR or NS record. */
+  nameRecord(name: Name, type: number, ttlSeconds: number, target: Name): DnsRecord
+  /** A TXT record. */
+  textRecord(name: Name, ttlSeconds: number, strings: readonly string[]): DnsRecord
+  /** Whether a name equals a zone or is below it. Letter case and the final dot do not matter. */
+  isInZone(name: string, zone: string): boolean
+  /** Response codes by name, such as `rcode.NXDOMAIN`. */
+  readonly rcode: typeof rcode
+  /** Record types by name, such as `rrType.AAAA`. */
+  readonly rrType: typeof rrType
+}
+
+/** The kit that an extension file receives. Import it to write a plugin in your own program. */
+export const pluginKit: PluginKit = {
+  definePlugin,
+  reply: (parts = {}) => replied({ ...emptyReply, authoritative: true, ...parts }),
+  fail: failed,
+  next,
+  drop,
+  addressRecord(name, ttlSeconds, text) {
+    const address = parseGoIp(text)
+    if (address === undefined) throw new Error(`expected an IP address, got ${JSON.stringify(text)}`)
+    return addressRecord(absoluteName(name), ttlSeconds, address)
+  },
+  nameRecord: (name, type, ttlSeconds, target) =>
+    nameRecord(absoluteName(name), type, ttlSeconds, absoluteName(target)),
+  textRecord: (name, ttlSeconds, strings) => textRecord(absoluteName(name), ttlSeconds, strings),
+  isInZone: (name, zone) => isUnder(foldName(absoluteName(zone)), foldName(absoluteName(name))),
+  rcode,
+  rrType,
+}
+
+/**
+ * The plugins of an extension file, given its default export: a function that takes the kit and returns a plugin or a
+ * list of plugins.
+ *
+ * @throws Error that says what is wrong with the export
+ */
+export function createPlugins(extension: unknown): readonly PluginDefinition<unknown>[] {
+  if (typeof extension !== 'function') throw new Error('expected a function of the plugin kit as the default export')
+  const plugins = [extension(pluginKit) as unknown].flat() as PluginDefinition<unknown>[]
+  if (!plugins.every((plugin) => typeof plugin?.before === 'string' && typeof plugin.configure === 'function')) {
+    throw new Error('expected the default export to return the result of definePlugin, or a list of them')
+  }
+  orderPlugins(plugins)
+  return plugins
+}

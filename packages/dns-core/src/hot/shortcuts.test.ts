@@ -1,0 +1,195 @@
+// Two servers get the same queries while the cluster, a hosts file, upstream answers and the time change. One uses every
+// shortcut, the other none. Their responses and logs must be equal.
+
+import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
+import { describe, expect, it } from 'vitest'
+import { queryOf } from '../message/query.ts'
+import { addressRecord, nameRecord } from '../message/record.ts'
+import { rrType } from '../message/record-types.ts'
+import { emptyReply } from '../message/reply.ts'
+import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
+import { testServer } from '../testing/ask-corefile.ts'
+import { readResponse } from '../upstream/exchange-result.ts'
+import { decodeMessage } from '../wire/decode-message.ts'
+import { decodeQuery } from '../wire/decode-query.ts'
+import { encodeQuery } from '../wire/encode-query.ts'
+import { encodeReply } from '../wire/writer.ts'
+import { parseRecord } from '../zone/parse-record.ts'
+import { printRecord } from '../zone/print-record.ts'
+import { HotAnswers } from './hot-answers.ts'
+
+const kubernetes = (lines = '') =>
+  `kubernetes cluster.local in-addr.arpa ip6.arpa {\npods insecure\nfallthrough in-addr.arpa ip6.arpa\n${lines}\n}`
+const corefiles = {
+  kubeadm: `${kubernetes('ttl 30')}\ncache 30 {\ndisable success cluster.local\ndisable denial cluster.local\n}\nloadbalance`,
+  eks: `${kubernetes()}\ncache 30\nloadbalance`,
+  k3s: `${kubernetes()}\nhosts /hosts {\nreload 1s\nfallthrough\n}\ncache 30\nloadbalance`,
+  openshift: `bufsize 1232\nlog . "{name} {>bufsize} {rcode}"\n${kubernetes()}\ncache 900 {\ndenial 9984 30\n}`,
+  'hosts without a cache': `${kubernetes('ignore empty_service')}\nhosts /hosts {\nreload 1s\nfallthrough\n}`,
+  'half a cache': `${kubernetes()}\ncache 30 {\ndisable success\nprefetch 2 1m 50%\nserve_stale\n}`,
+}
+const services = ['shop/a', 'shop/b', 'data/a']
+const nameOf = (key: string) => `${key.split('/').reverse().join('.')}.svc.cluster.local.`
+const outside = ['x.example.', 'y.example.']
+const names = [
+  ...services.flatMap((key) => ['', 'x.', '10-20-0-1.', '_http._tcp.', 'v.w.x.y.z.'].map((left) => left + nameOf(key))),
+  ...services.map(nameOf),
+  ...outside.flatMap((name) => ['', 'svc.cluster.local.', 'cluster.local.'].map((right) => name + right)),
+  'A.Shop.svc.cluster.local.',
+  'shop.svc.cluster.local.',
+]
+const reverseNames = [
+  '1.0.96.10.in-addr.arpa.',
+  '1.0.20.10.in-addr.arpa.',
+  `1.0.0.0.0.6.a.0.f.f.f.f.${'0.'.repeat(20)}ip6.arpa.`,
+]
+const soa = parseRecord('example. 20 IN SOA ns.example. admin.example. 1 1 1 1 20')
+
+function createWorld() {
+  return { nowMs: 1_000_000, hosts: '', upstream: 1 }
+}
+
+function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcuts: boolean) {
+  const timers = new Set<{ atMs: number; callback: () => void }>()
+  const log: string[] = []
+  const server = testServer(`. {\n${lines}\nforward . 192.0.2.53\n}`, {
+    objects: [namespace('shop'), namespace('data')],
+    ports: {
+      nowMs: () => world.nowMs,
+      log: (level, line) => void (level === 'info' && log.push(line)),
+      readFile: () => world.hosts,
+      fileStamp: () => world.hosts,
+      schedule(delayMs, callback) {
+        const timer = { atMs: world.nowMs + delayMs, callback }
+        timers.add(timer)
+        return () => void timers.delete(timer)
+      },
+      async exchange(_upstream, query, { acceptsEncoded }) {
+        const { upstream } = world
+        const address = (i: number) =>
+          query.type === rrType.A ? `192.0.2.${upstream + i}` : `2001:db8::${upstream + i}`
+        const answer = [
+          nameRecord(query.name, rrType.CNAME, 10, 'edge.example.'),
+          ...[0, 1].map((i) => addressRecord('edge.example.', 7, address(i))),
+        ]
+        const isKnown = upstream % 3 > 0 && (query.type === rrType.A || query.type === rrType.AAAA)
+        const denial = { rcode: upstream % 2 === 0 ? 3 : 0, authority: 'record' in soa ? [soa.record] : [] }
+        const reply = { ...emptyReply, ...(isKnown ? { answer } : denial) }
+        return readResponse(encodeReply(query, reply, 'compressed'), true, acceptsEncoded)
+      },
+    },
+  })
+  const plugin = server.blocks[0].plugins.map((named) => named.plugin).find(isKubernetes)
+  const hot = new HotAnswers({ callsLogger: true })
+  const out = new Uint8Array(4096)
+  const self = {
+    shortcuts: 0,
+    apply: (kind, key, object) => {
+      const [first, second] = key.split('/')
+      plugin.index.apply({ kind, namespace: second ? first : '', name: second ?? first, object }, world.nowMs)
+    },
+    async runTimers() {
+      for (const timer of [...timers]) if (timer.atMs <= world.nowMs && timers.delete(timer)) timer.callback()
+      await new Promise(setImmediate)
+    },
+    async ask(asked) {
+      const bytes = encodeQuery(asked)
+      const { query } = decodeQuery(bytes, asked)
+      const length = hasShortcuts ? hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, out) : 0
+      let response = out.subarray(0, length)
+      if (length > 0) {
+        self.shortcuts++
+        hot.logger?.(query)
+      } else {
+        const answer = await server.listeners[0].answer(query, undefined, hasShortcuts)
+        hot.learn(query, answer)
+        response = encodeReply(query, answer.reply)
+      }
+      const { answer, authority, additional, ...head } = decodeMessage(response)
+      const records = [answer, authority, additional].map((all) =>
+        all.map((one) => printRecord(one).toLowerCase()).sort(),
+      )
+      return { ...head, records, log: log.splice(0) }
+    },
+  }
+  return self
+}
+
+describe.each(Object.entries(corefiles))('shortcuts with the Corefile %s', (_name, lines) => {
+  it.each([1, 2, 3])('change no response, seed %i', async (seed) => {
+    let state = seed * 7919
+    const below = (count: number) => {
+      state = (state * 48_271) % 2_147_483_647
+      return state % count
+    }
+    const pick = (list) => list[below(list.length)]
+    const world = createWorld()
+    const both = [start(lines, world, true), start(lines, world, false)]
+    const apply = (kind, key, object) => {
+      for (const server of both) server.apply(kind, key, object)
+    }
+    const changeService = (key = pick(services)) => {
+      const spec = pick([
+        { clusterIPs: [`10.96.0.${1 + below(2)}`] },
+        { clusterIPs: ['None'] },
+        { type: 'ExternalName', externalName: pick([...services.map(nameOf), ...outside]) },
+        undefined,
+      ])
+      apply('Service', key, spec && service(key, spec))
+    }
+    const changes = [
+      changeService,
+      changeService,
+      (key = pick(services)) =>
+        apply('EndpointSlice', key, pick([undefined, endpointSlice(key, ['10.20.0.1', '10.20.0.2'].slice(below(2)))])),
+      () => below(4) === 0 && apply('Namespace', 'data', below(3) === 0 ? undefined : namespace('data')),
+      () => Object.assign(world, { nowMs: world.nowMs + pick([300, 1000, 1000, 4000]) }),
+      () => Object.assign(world, { upstream: 1 + below(6) }),
+      () =>
+        below(3) === 0 && Object.assign(world, { hosts: `198.51.100.1 ${pick([...names, '*.cluster.local', ''])}` }),
+    ]
+    // A few queries are popular at a time, so that they repeat across changes.
+    const makeQuery = () => {
+      const edns = pick(
+        [undefined, 512, 4096].map((udpSize) => udpSize && { udpSize, version: 0, dnssecOk: false, options: [] }),
+      )
+      const [name, type] =
+        below(8) === 0
+          ? [pick(reverseNames), rrType.PTR]
+          : [pick(names), pick([rrType.A, rrType.A, rrType.A, rrType.AAAA, rrType.SRV, rrType.TXT])]
+      return queryOf(name, type, { checkingDisabled: below(8) === 0, ...(edns && { edns }) })
+    }
+    const popular = Array.from({ length: 12 }, makeQuery)
+    for (let step = 0; step < 1500; step++) {
+      if (below(6) === 0) {
+        pick(changes)()
+        popular[below(popular.length)] = makeQuery()
+        for (const server of both) await server.runTimers()
+      }
+      const query = pick(popular)
+      expect(await both[0].ask(query), `step ${step}: ${query.name} ${query.type}`).toEqual(await both[1].ask(query))
+    }
+    expect(both[0].shortcuts).toBeGreaterThan(200)
+  })
+
+  it('answer for an ExternalName as soon as its target exists', async () => {
+    const server = start(lines, createWorld(), true)
+    const ask = async () => (await server.ask(queryOf(nameOf('shop/a'), rrType.A))).records[0].length
+    server.apply('Service', 'shop/a', service('shop/a', { type: 'ExternalName', externalName: nameOf('data/a') }))
+    expect([await ask(), await ask(), await ask()]).toEqual([0, 0, 0])
+    server.apply('EndpointSlice', 'data/a', endpointSlice('data/a', ['10.20.0.1']))
+    server.apply('Service', 'data/a', service('data/a', { clusterIPs: ['10.96.0.9'] }))
+    expect(await ask()).toBe(2)
+  })
+
+  it('cover new search list names, until the TTL ends', async () => {
+    const world = createWorld()
+    const server = start(lines, world, true)
+    const ask = (label: string) => server.ask(queryOf(`${label}.com.svc.cluster.local.`, rrType.A))
+    for (const label of ['a', 'b', 'c']) await ask(label)
+    expect(server.shortcuts).toBe(2)
+    world.nowMs += 30_000
+    await ask('d')
+    expect(server.shortcuts).toBe(2)
+  })
+})

@@ -1,0 +1,38 @@
+// What the answer for a cluster name depends on, and what a change touches, as keys that the cache and pre-encoded
+// responses share.
+
+import { reverseNameOf } from '../corefile/zones.ts'
+import { foldName, labelsOf, longestZone, type Name } from '../message/name.ts'
+import { addressOfReverseName } from './reverse.ts'
+import type { ChangedNames } from './zone-index.ts'
+import type { ZoneOptions } from './zone-options.ts'
+
+/**
+ * `NAMESPACE/SERVICE` for a name at or below that of a Service, whether it exists or not; otherwise the name itself.
+ * `undefined` outside the cluster's zones.
+ */
+export function subjectOf(asked: Name, options: ZoneOptions): string | undefined {
+  const name = foldName(asked)
+  const zone = longestZone(options.zones, name)
+  if (zone === undefined) return undefined
+  // An address can have several reverse names, as an IPv4 address has one in ip6.arpa too.
+  const address = addressOfReverseName(name)
+  if (address !== undefined) return reverseNameOf(address) ?? name
+  const [tree, namespace, service] = labelsInZone(name, zone)
+  return tree === 'svc' && service !== undefined ? `${namespace}/${service}` : name
+}
+
+/** The subjects that a change of one object touches. */
+export function subjectsOf({ service, addresses }: ChangedNames): readonly string[] {
+  const subjects = service === undefined ? [] : [service]
+  for (const address of new Set(addresses)) {
+    const name = reverseNameOf(address)
+    if (name !== undefined) subjects.push(name)
+  }
+  return subjects
+}
+
+/** The labels of a name below its zone, from right to left. */
+export function labelsInZone(name: Name, zone: Name): string[] {
+  return labelsOf(zone === '.' ? name : name.slice(0, -zone.length)).reverse()
+}

@@ -1,0 +1,19 @@
+// The built-in plugins with those from outside, in running order.
+
+import type { AnyPluginDefinition } from '../chain/plugin.ts'
+import { pluginRegistry } from '../plugins/registry.ts'
+
+/** Throws when a name is taken or a place is unknown. Plugins with the same place keep their order. */
+export function orderPlugins(extra: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
+  const ordered = [...pluginRegistry]
+  for (const plugin of extra) {
+    const { name, before = 'cache' } = plugin
+    if (name === 'import' || ordered.some((known) => known.name === name)) {
+      throw new Error(`a plugin named ${name} already exists`)
+    }
+    const at = ordered.findIndex((known) => known.name === before)
+    if (at < 0) throw new Error(`plugin ${name} cannot run before ${JSON.stringify(before)}: there is no such plugin`)
+    ordered.splice(at, 0, plugin)
+  }
+  return ordered
+}

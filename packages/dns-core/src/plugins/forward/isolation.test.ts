@@ -1,0 +1,95 @@
+// Whatever one upstream does, other upstreams and cluster names are answered as fast as without it. Time is virtual.
+
+import { namespace, service } from '@kubewire/kube-model/testing'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { ByteBudget } from '../../limits/memory-limits.ts'
+import { emptyReply } from '../../message/reply.ts'
+import { askServer, testServer } from '../../testing/ask-corefile.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const goodMs = 10
+const range = (length: number) => Array.from({ length }, (_, i) => i)
+
+/** 192.0.2.1 answers after `goodMs`; 192.0.2.2 after the delay that `bad` gives for its nth packet. */
+function start(corefile: string, bad: (packet: number) => number | 'lost' | 'refused') {
+  const sent = { bad: 0 }
+  const server = testServer(corefile, {
+    objects: [namespace('shop'), service('shop/tea', { clusterIPs: ['10.96.4.4'] })],
+    ports: {
+      nowMs: () => Date.now(),
+      pendingQueries: new ByteBudget(200 * 8192),
+      schedule(delayMs, callback) {
+        const timer = setTimeout(callback, delayMs)
+        return () => clearTimeout(timer)
+      },
+      exchange: ({ address }, question, { timeoutMs }) =>
+        new Promise((resolve) => {
+          const fate = address === '192.0.2.1' ? goodMs : bad(sent.bad++)
+          const error = { kind: 'error', error: String(fate), isTimeout: fate !== 'refused', wasCached: false }
+          if (typeof fate === 'number' && fate < timeoutMs)
+            setTimeout(resolve, fate, { kind: 'reply', reply: emptyReply, question })
+          else setTimeout(resolve, fate === 'refused' ? 1 : timeoutMs, error)
+        }),
+    },
+  })
+  const timed = async (name: string) => {
+    const startMs = Date.now()
+    return `${(await askServer(server, name)).split(' ')[0]} ${Date.now() - startMs}`
+  }
+  return { timed, sent }
+}
+
+async function settled(promises: Promise<string>[]) {
+  await vi.advanceTimersByTimeAsync(12_000)
+  return Promise.all(promises)
+}
+
+const stubZone = '. {\nkubernetes cluster.local\nforward . 192.0.2.1\n}\ncorp.test {\nforward . 192.0.2.2\n}'
+
+it.each([
+  ['silent', () => 'lost'],
+  ['slow', () => 1900],
+  ['lossy', (packet) => (packet % 2 === 0 ? 'lost' : goodMs)],
+  ['refusing', () => 'refused'],
+])('a %s stub zone leaves other names alone', async (_name, bad) => {
+  const { timed } = start(stubZone, bad)
+  const others = []
+  for (const round of range(20)) {
+    for (const i of range(200)) void timed(`db${i % 2 === 0 ? 0 : `${round}-${i}`}.corp.test.`)
+    others.push(...range(40).map((i) => timed(`n${round}-${i}.test.`)), timed('tea.shop.svc.cluster.local.'))
+    await vi.advanceTimersByTimeAsync(50)
+  }
+  expect(new Set(await settled(others))).toEqual(new Set([`NOERROR ${goodMs}`, 'NOERROR 0']))
+})
+
+it('uses the second upstream at once when the silent first has used its share', async () => {
+  const { timed } = start('. {\nforward . 192.0.2.2 192.0.2.1 {\npolicy sequential\n}\n}', () => 'lost')
+  for (const i of range(150)) void timed(`early${i}.test.`)
+  expect(new Set(await settled(range(40).map((i) => timed(`n${i}.test.`))))).toEqual(new Set([`NOERROR ${goodMs}`]))
+})
+
+it('sends the queries that joined a lost packet again, and lets later ones go out by themselves', async () => {
+  const { timed, sent } = start('. {\nforward . 192.0.2.2 {\nmax_fails 0\n}\n}', (packet) =>
+    packet === 0 ? 'lost' : goodMs,
+  )
+  const queries = range(3).map(() => timed('popular.test.'))
+  await vi.advanceTimersByTimeAsync(300)
+  queries.push(timed('popular.test.'))
+  expect(await settled(queries)).toEqual(['NOERROR 2010', 'NOERROR 110', 'NOERROR 110', 'NOERROR 10'])
+  expect(sent.bad).toBe(4)
+})
+
+it('waits for the whole read_timeout', async () => {
+  const { timed } = start('. {\nforward . 192.0.2.2 {\nread_timeout 10s\n}\n}', () => 6000)
+  expect(await settled([timed('a.test.')])).toEqual(['NOERROR 6000'])
+})
+
+it('returns the guarantee of a closed share to the others', () => {
+  const budget = new ByteBudget(100)
+  const [kept, closed] = [budget.share(1), budget.share(1)]
+  expect([kept.take(76), kept.take(75)]).toEqual([false, true])
+  closed.close()
+  expect(kept.take(25)).toBe(true)
+})

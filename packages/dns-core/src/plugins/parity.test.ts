@@ -1,0 +1,75 @@
+// Small behaviours of CoreDNS 1.15 that span several plugins.
+
+import { namespace, service } from '@kubewire/kube-model/testing'
+import { expect, it, vi } from 'vitest'
+import { queryOf } from '../message/query.ts'
+import { emptyReply, extendedError } from '../message/reply.ts'
+import { askServer, problemsOf, testServer } from '../testing/ask-corefile.ts'
+import { parseUpstream } from './forward/forward-config.ts'
+
+it('skips a rewrite rule whose label is empty', async () => {
+  const rule = 'rewrite name regex ^(\\w+)\\.test\\.$ {1}.{kubernetes/client-namespace}.svc.cluster.local. metadata'
+  const server = testServer(`. {\nmetadata\n${rule}\nkubernetes cluster.local {\npods verified\n}\nwhoami\n}`)
+  expect(await askServer(server, 'web.test.')).toContain('web.test. 0 A 192.0.2.1')
+})
+
+it('offers the name of a view as a label', async () => {
+  const block = (lines, address) => `. {\n${lines}hosts {\n${address} a.test\n}\n}\n`
+  const view = "metadata\nview blue {\nexpr metadata('view/name') == 'blue'\n}\n"
+  expect(await askServer(testServer(block(view, '192.0.2.1') + block('', '192.0.2.2')), 'a.test.')).toContain(
+    '192.0.2.1',
+  )
+})
+
+it.each([
+  ['an ExternalName', 'out.shop.svc.cluster.local. A'],
+  ['dns64', 'a.test. AAAA'],
+])('keeps CD and RD in the lookups of %s', async (_name, question) => {
+  const exchange = vi.fn(async (_upstream, query) => ({ kind: 'reply', reply: emptyReply, question: query }))
+  const server = testServer('. {\ndns64 {\nallow_ipv4\n}\nkubernetes cluster.local\nforward . 192.0.2.53\n}', {
+    objects: [namespace('shop'), service('shop/out', { type: 'ExternalName', externalName: 'a.test' })],
+    ports: { exchange },
+  })
+  await askServer(server, question, { checkingDisabled: true, recursionDesired: false })
+  expect(exchange.mock.lastCall[1]).toMatchObject({ type: 1, checkingDisabled: true, recursionDesired: false })
+})
+
+it.each([
+  ['cache', undefined],
+  ['', 1],
+])('relays EDNS options of an upstream only without a cache: %j', async (line, count) => {
+  const exchange = async (_upstream, question) => ({
+    kind: 'reply',
+    reply: { ...emptyReply, ...extendedError(3) },
+    question,
+  })
+  const server = testServer(`. {\n${line}\nforward . 192.0.2.53\n}`, { ports: { exchange } })
+  expect((await server.listeners[0].answer(queryOf('a.test.', 1))).reply.ednsOptions?.length).toBe(count)
+})
+
+it('takes the search path of erratic', async () => {
+  const nxdomain = 'template ANY ANY a.example.org {\nrcode NXDOMAIN\n}'
+  const server = testServer(`. {\nautopath @erratic\n${nxdomain}\nerratic {\ndrop 0\n}\n}`)
+  expect(await askServer(server, 'web.a.example.org.')).toContain('CNAME web.b.example.org.')
+})
+
+it.each([
+  ['tls://[::1%dot.test]:8853', '::1', 8853],
+  ['tls://192.0.2.1%dot.test:8853', '192.0.2.1', 8853],
+  ['tls://192.0.2.1:8853%dot.test', '192.0.2.1', 8853],
+  ['tls://[::1%dot.test]', '::1', 853],
+])('reads the server name of %s', (text, address, port) => {
+  expect(parseUpstream(text)).toEqual({ transport: 'tls', address, port, serverName: 'dot.test' })
+})
+
+it.each([
+  ['https {\nmax_streams 50\nmax_connections 2\n}', ''],
+  ['https {\nmax_streams 4294967296\n}', 'max_streams must not exceed 4294967295'],
+  ['tls cert key {\nkeylog keys.txt\n}', ''],
+])('checks %j', (lines, problem) => {
+  expect(problemsOf(`. {\n${lines}\n}`)).toEqual(problem === '' ? [] : [expect.stringContaining(problem)])
+})
+
+it.each(['0.0.0.0', '::', '::0', '::ffff:0.0.0.0'])('binds all addresses of both families for %s', (address) => {
+  expect(testServer(`. {\nbind ${address}\nwhoami\n}`).listeners[0].bind).toEqual([])
+})

@@ -1,0 +1,67 @@
+// DNS over TLS to upstreams: whom the daemon trusts, and what a connection costs.
+
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createServer, rootCertificates } from 'node:tls'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { startDaemonWorld } from './daemon-world.ts'
+import { frame } from './frames.ts'
+import { replyTo } from './mock-upstream.ts'
+
+const dir = mkdtempSync(join(tmpdir(), 'kwtest-ca-'))
+afterAll(() => rmSync(dir, { recursive: true }))
+for (const [name, issuer, extension] of [
+  ['root', '', 'keyUsage=keyCertSign'],
+  ['issuing', 'root', 'keyUsage=keyCertSign'],
+  ['leaf', 'issuing', 'subjectAltName=DNS:dot.test'],
+]) {
+  const signer = issuer && ` -CA ${issuer}.pem -CAkey ${issuer}.key`
+  const words = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem -addext ${extension}${signer}`
+  execFileSync('openssl', words.split(' '), { cwd: dir, stdio: 'ignore' })
+}
+const read = (name: string) => readFileSync(join(dir, name), 'utf8')
+writeFileSync(join(dir, 'bundle.txt'), `${rootCertificates.join('\n')}\n${read('root.pem')}`)
+
+async function start(lines: string, env = {}, closesConnections = false) {
+  const resumed = []
+  const upstream = createServer({ key: read('leaf.key'), cert: read('leaf.pem') + read('issuing.pem') }, (socket) => {
+    resumed.push(socket.isSessionReused())
+    socket.on('error', () => {})
+    socket.on('data', (bytes) => socket[closesConnections ? 'end' : 'write'](frame(replyTo(bytes.subarray(2)))))
+  })
+  await once(upstream.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void upstream.close())
+  const forward = `forward . tls://127.0.0.1:${upstream.address().port} {\ntls_servername dot.test\n${lines}\n}`
+  const world = await startDaemonWorld(`.:{{port}} {\n${forward}\n}`, { env })
+  onTestFinished(world.close)
+  return { world, resumed }
+}
+
+it.each([
+  ['SSL_CERT_FILE', '', { SSL_CERT_FILE: `${dir}/root.pem` }, 'NOERROR'],
+  ['SSL_CERT_DIR', '', { SSL_CERT_DIR: dir }, 'NOERROR'],
+  ['an intermediate CA', `tls ${dir}/issuing.pem`, {}, 'NOERROR'],
+  ['no trusted CA', '', {}, 'SERVFAIL'],
+  ['another server name', `tls ${dir}/root.pem\ntls_servername other.test`, {}, 'SERVFAIL'],
+])('with %s', async (_name, lines, env, rcode) => {
+  const { world } = await start(lines, env)
+  expect([(await world.ask('a.test.'))?.rcode, (await world.ask('b.test.'))?.rcode]).toEqual([rcode, rcode])
+})
+
+it('reads a CA bundle once, and resumes sessions', async () => {
+  const { world, resumed } = await start(`tls ${dir}/bundle.txt`, {}, true)
+  rmSync(join(dir, 'bundle.txt'))
+  for (const name of ['a', 'b', 'c']) expect((await world.ask(`${name}.test.`))?.rcode).toBe('NOERROR')
+  expect(resumed.at(-1)).toBe(true)
+})
+
+it.each([
+  ['mistyped.pem', 'plugin/forward: error reading mistyped.pem: open mistyped.pem: no such file or directory'],
+  [`${dir}/root.key`, 'plugin/forward: could not read root certs'],
+  [`${dir}/leaf.pem ${dir}/root.key`, 'plugin/forward: could not load TLS cert'],
+])('does not start with files that cannot be used: %#', async (files, message) => {
+  await expect(start(`tls ${files}`)).rejects.toThrow(message)
+})
