@@ -52,6 +52,11 @@ extraConfig: {}
 zoneFiles: []
 # -- An existing ConfigMap with the key `Corefile`, such as kubeadm's `coredns`. `servers` then sets only the ports.
 existingConfigMap: ""
+extension:
+  # -- ConfigMap with an ES module for `-extension`, which defines additional plugins.
+  configMapName: ""
+  # -- Key of the module in that ConfigMap.
+  configMapKey: extension.mjs
 
 # -- Add the `k8s-app` and cluster service labels, and default to the priority `system-cluster-critical`.
 isClusterService: true

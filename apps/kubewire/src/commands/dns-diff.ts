@@ -3,10 +3,10 @@
 import { diffDns } from '@kubewire/analysis'
 import { type Command, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { dnsFlags, readCorefile } from '../input/dns-input.ts'
+import { dnsFlags, pluginFlags, readCorefile, readPlugins } from '../input/dns-input.ts'
 import { diffFlags, runDiff } from './run-diff.ts'
 
-const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags } as const
+const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as const
 
 /** The command. */
 export const command: Command = defineCommand({
@@ -15,6 +15,7 @@ export const command: Command = defineCommand({
   flags,
   run: async ({ values, args, output }) => {
     const corefile = await readCorefile(values, output)
-    return runDiff(args, values, output, (before, after) => diffDns(before, after, corefile))
+    const plugins = await readPlugins(values)
+    return runDiff(args, values, output, (before, after) => diffDns(before, after, corefile, plugins))
   },
 })

@@ -5,7 +5,7 @@ import { typeNumber } from '@kubewire/dns-core'
 import { type Command, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { dnsFlags, readCorefile } from '../input/dns-input.ts'
+import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { noteLines, reportExplained } from '../output/output.ts'
 
@@ -13,6 +13,7 @@ const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...dnsFlags,
+  ...pluginFlags,
   client: {
     kind: 'string',
     default: '',
@@ -38,7 +39,7 @@ export const command: Command = defineCommand({
       ...values,
       name,
       type,
-      corefile: await readCorefile(values, output),
+      corefile: await corefileFor(input.snapshot, values, output),
     })
     noteLines(output, notes)
     return reportExplained(output, values.output, explanation, problems)

@@ -4,7 +4,7 @@ import { forwardZones } from '@kubewire/analysis/internal'
 import { type DnsRecord, printZone } from '@kubewire/dns-core'
 import { type Command, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { dnsFlags, dnsInput } from '../input/dns-input.ts'
+import { dnsFlags, dnsInput, pluginFlags } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { reportShown } from '../output/output.ts'
 import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
@@ -13,6 +13,7 @@ const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...dnsFlags,
+  ...pluginFlags,
   ...textOrJson,
 } as const
 

@@ -11,6 +11,9 @@ servers: true
 extraConfig: true
 zoneFiles: true
 existingConfigMap: true
+extension:
+  configMapName: true
+  configMapKey: true
 isClusterService: true
 k8sAppLabelOverride: true
 customLabels: true

@@ -7,6 +7,7 @@
 {{- fail (printf "the selector of Deployment %s cannot change from %s to %s: keep k8sAppLabelOverride, isClusterService and deployment.selector as installed, or install a second release" $name (toJson .spec.selector) $selector) }}
 {{- end }}
 {{- end }}
+{{- $extension := .Values.extension | default dict }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -87,7 +88,12 @@ spec:
         - name: coredns
           image: {{ include "coredns.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [-conf, /etc/coredns/Corefile]
+          args:
+            - -conf
+            - /etc/coredns/Corefile
+            {{- if $extension.configMapName }}
+            - {{ printf "-extension=/etc/coredns-extension/%s" (default "extension.mjs" $extension.configMapKey) | quote }}
+            {{- end }}
           {{- with .Values.env }}
           env:
             {{- toYaml . | nindent 12 }}
@@ -113,6 +119,9 @@ spec:
           {{- end }}
           volumeMounts:
             - { name: config-volume, mountPath: /etc/coredns, readOnly: true }
+            {{- if $extension.configMapName }}
+            - { name: extension, mountPath: /etc/coredns-extension, readOnly: true }
+            {{- end }}
             {{- range .Values.extraSecrets }}
             - { name: {{ .name }}, mountPath: {{ .mountPath }}, readOnly: true }
             {{- end }}
@@ -126,6 +135,11 @@ spec:
         - name: config-volume
           configMap:
             name: {{ default (include "coredns.fullname" .) .Values.existingConfigMap }}
+        {{- with $extension.configMapName }}
+        - name: extension
+          configMap:
+            name: {{ . | quote }}
+        {{- end }}
         {{- range .Values.extraSecrets }}
         - name: {{ .name }}
           secret:

@@ -25,9 +25,9 @@ export interface DiffResult {
 }
 
 /** Which DNS records differ, and which lines of the cluster's Corefile unless another is given. */
-export function diffDns(before: Source, after: Source, corefile?: Corefile): DiffResult {
+export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [old, now] = [toInput(before), toInput(after)]
-  return resultOf([old, now], dnsChanges(old.snapshot, now.snapshot, corefile), [])
+  return resultOf([old, now], dnsChanges(old.snapshot, now.snapshot, corefile, plugins), [])
 }
 
 /** Which Service addresses, endpoints and traffic policies differ. */

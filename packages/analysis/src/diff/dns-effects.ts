@@ -11,9 +11,11 @@ export function dnsChanges(
   before: ClusterSnapshot,
   after: ClusterSnapshot,
   corefile?: Corefile,
+  plugins: Corefile['plugins'] = corefile?.plugins,
 ): readonly EffectChange[] {
+  const corefileFor = (snapshot: ClusterSnapshot): Corefile => ({ ...(corefile ?? corefileOf(snapshot)), plugins })
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
-    diffEffects(dnsEffects(before, corefile, zonesOf), dnsEffects(after, corefile, zonesOf))
+    diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
   const forward = changesIn(forwardZones)
   // PTR records mostly repeat what the forward zones tell.
   return [

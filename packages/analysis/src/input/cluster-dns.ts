@@ -7,6 +7,7 @@ import {
   type ListedZone,
   type Listener,
   listClusterZones,
+  type PluginDefinition,
   plainPorts,
 } from '@kubewire/dns-core'
 import { noSurroundings, serverPlans } from '@kubewire/dns-core/corefile'
@@ -17,6 +18,8 @@ import { ArgumentError, InputError } from '../errors.ts'
 export interface Corefile {
   readonly text: string
   readonly fileName: string
+  /** Plugins that it uses and that are not built in. */
+  readonly plugins?: readonly PluginDefinition<unknown>[] | undefined
 }
 
 /** A server made of a Corefile and objects. */
@@ -37,12 +40,13 @@ export function corefileOf(snapshot: ClusterSnapshot): Corefile {
  *
  * @throws InputError when it cannot be used, with every problem
  */
-export function startClusterDns(snapshot: ClusterSnapshot, { text, fileName }: Corefile): ClusterDns {
+export function startClusterDns(snapshot: ClusterSnapshot, { text, fileName, plugins }: Corefile): ClusterDns {
   const { value: plans, problems } = serverPlans(text, {
     fileName,
     root: '',
     defaultPort: 53,
     surroundings: noSurroundings,
+    plugins,
   })
   const errors = problems.filter((problem) => problem.severity === 'error')
   if (errors.length > 0) throw new InputError(`${fileName}: ${errors.map(({ message }) => message).join('; ')}`)
