@@ -14,10 +14,7 @@ const longestTimerMs = 2_147_483_647
 // Asked for with every object of a list; as a property it is looked up each time.
 const beganAtMs = performance.timeOrigin
 
-/**
- * The computer's clock, as the time since the epoch when nobody sets it: a step of the time of day, forth or back, is not
- * seen, so that no pause becomes longer by it and nothing is due too early.
- */
+/** A monotonic clock in milliseconds since the epoch. Setting the system time does not affect it. */
 export const systemClock: Clock = {
   nowMs: () => beganAtMs + performance.now(),
   sleep: (ms, signal) =>

@@ -26,7 +26,7 @@ export type {
   WatchOptions,
 } from './api/source.ts'
 export { isExpired, isTooLargeVersion, type Status, statusOf } from './api/status.ts'
-export { errorOfStatus, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
+export { errorOfStatus, isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
 export { type Clock, systemClock } from './clock.ts'
 export { discoverGatewayKinds } from './gateway-kinds.ts'
 // Informers
@@ -67,6 +67,7 @@ export {
   type WatchTransition,
 } from './watch/watch-state.ts'
 // Work queue
+export { ownerKeyOf } from './workqueue/owner-key.ts'
 export {
   type ExponentialLimiterOptions,
   type RateLimiter,

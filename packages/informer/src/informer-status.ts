@@ -1,10 +1,10 @@
 // How an informer is doing, as a value that changes.
 
 import { BehaviorSubject } from 'rxjs'
-import type { WatchError } from './api/watch-error.ts'
+import { WatchError } from './api/watch-error.ts'
 import type { WatchState } from './watch/watch-state.ts'
 
-/** How an informer is doing. */
+/** The phase, progress and last error of an informer. */
 export interface InformerStatus {
   readonly phase: 'idle' | 'listing' | 'watching' | 'backingOff' | 'closed'
   /** The first full state is in the store; stays true. */
@@ -59,8 +59,8 @@ export function createStatusTracker(): StatusTracker {
 export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     if (status.value.hasSynced) return resolve()
-    if (signal?.aborted) return reject(signal.reason as Error)
-    const abort = (): void => finish(() => reject(signal?.reason as Error))
+    if (signal?.aborted) return reject(whyNotSynced(signal.reason, status.value))
+    const abort = (): void => finish(() => reject(whyNotSynced(signal?.reason, status.value)))
     const finish = (then: () => void): void => {
       signal?.removeEventListener('abort', abort)
       queueMicrotask(() => subscription.unsubscribe())
@@ -72,9 +72,19 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
       next: ({ hasSynced }) => {
         if (hasSynced) finish(resolve)
       },
-      complete: () => finish(() => reject(new Error('the informer was closed before it had synced'))),
+      complete: () =>
+        finish(() => reject(whyNotSynced(new Error('the informer was closed before it had synced'), status.value))),
     })
   })
+}
+
+// Keeps the name of the reason, by which callers tell a timeout from a shutdown.
+function whyNotSynced(reason: unknown, { lastError }: InformerStatus): unknown {
+  if (lastError === undefined || !(reason instanceof Error)) return reason
+  const { code, step, status } = lastError
+  const message = `${reason.message}; last error: ${lastError.message}`
+  const error = new WatchError({ code, step, message, cause: lastError, ...(status === undefined ? {} : { status }) })
+  return Object.assign(error, { name: reason.name })
 }
 
 const idleStatus: InformerStatus = {

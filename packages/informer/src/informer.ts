@@ -18,7 +18,10 @@ import type { WatchResourceOptions } from './watch/watch-options.ts'
 /** Options of `createInformer`. */
 export interface InformerOptions<T extends KubeObject, Index extends string> extends WatchResourceOptions {
   readonly indexers?: Indexers<T, Index>
-  /** Every so often each stored object is told again as `updated` with cause `resync`; default 0: never. */
+  /**
+   * The interval at which every stored object is emitted as `updated` with the cause `resync`; default 0, which
+   * disables it.
+   */
   readonly resyncPeriodMs?: number
 }
 
@@ -37,7 +40,10 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   readonly hasSynced: boolean
   /** Starts watching; later calls do nothing. An abort of the signal closes the informer. */
   start(options?: { readonly signal?: AbortSignal }): this
-  /** Resolves when the first full state is in the store; rejects only when aborted or closed before. */
+  /**
+   * Resolves when the initial list is in the store. Rejects if the signal aborts or the informer is closed first; if a
+   * request had failed by then, the error has its `code`, `status` and message.
+   */
   synced(options?: { readonly signal?: AbortSignal }): Promise<void>
   /** Adds indexes to a running informer and indexes what is there; an existing name with another function throws. */
   addIndexers<More extends string>(indexers: Indexers<T, More>): Informer<T, Index | More>

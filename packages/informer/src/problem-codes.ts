@@ -7,6 +7,7 @@ export type InformerCode =
   | 'INF_UNAUTHORIZED'
   | 'INF_FORBIDDEN'
   | 'INF_NOT_FOUND'
+  | 'INF_CONFLICT'
   | 'INF_EXPIRED'
   | 'INF_TOO_LARGE_VERSION'
   | 'INF_VERSION_ROLLBACK'
@@ -32,6 +33,7 @@ export const informerCodes: { readonly [C in InformerCode]: string } = {
   INF_FORBIDDEN: 'The API server returned 403. The request is retried with backoff until RBAC allows it.',
   INF_NOT_FOUND:
     'The API server does not serve this resource (404). The request is retried with backoff until it is installed.',
+  INF_CONFLICT: 'The object changed since it was read, or already exists (409). Read it again before you write.',
   INF_EXPIRED: 'The resourceVersion is too old (410). The informer relists.',
   INF_TOO_LARGE_VERSION:
     'The resourceVersion is newer than that of the API server (504). The informer relists at the latest version.',

@@ -18,7 +18,7 @@ import { type GatewayKind, gatewayGroup, gatewayKinds } from '@kubewire/kube-mod
 import { defineResource, type Resource } from './api/resource.ts'
 import type { Lease } from './leader-election/lease-machine.ts'
 
-/** core/v1 Event, the fields that writers fill and people read. */
+/** The commonly used fields of a core/v1 Event. */
 export interface KubeEvent extends KubeObject {
   readonly involvedObject?: {
     readonly apiVersion?: string

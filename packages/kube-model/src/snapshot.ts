@@ -23,6 +23,7 @@ import type { Secret } from './objects/secret.ts'
 import type { Service } from './objects/service.ts'
 import type { ServiceCidr } from './objects/service-cidr.ts'
 import type { ServiceImport } from './objects/service-import.ts'
+import { receivedObject } from './received.ts'
 
 /** Objects of one kind by name; iteration order is not defined, use `sortedObjects` where output is text. */
 export interface ObjectCollection<T extends KubeObject> extends Iterable<T> {
@@ -30,7 +31,7 @@ export interface ObjectCollection<T extends KubeObject> extends Iterable<T> {
   get(name: string, namespace?: string): T | undefined
 }
 
-/** Every kind a generator may read. */
+/** A cluster's objects by kind: the input of the generators. Build one with `snapshotOf` or `manifestSnapshot`. */
 export interface ClusterSnapshot {
   readonly configMaps: ObjectCollection<ConfigMap>
   readonly endpointSlices: ObjectCollection<EndpointSlice>
@@ -100,12 +101,14 @@ export function withoutGatewayKinds(snapshot: GatewaySnapshot): ClusterSnapshot 
 }
 
 /**
- * Builds a snapshot from objects of any kind, in any order. Of two objects with one key the later counts;
- * kinds that no generator reads are left out.
+ * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
+ * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`. Null fields are dropped. Of two
+ * objects with one name the later counts. Other kinds, and objects without a `kind`, are ignored.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
-  for (const object of objects) {
+  for (const given of objects) {
+    const object = receivedObject(given)
     const gatewayKind = gatewayKindOf(object)
     const name = gatewayKind === undefined ? snapshotKinds[object.kind ?? ''] : gatewayKinds[gatewayKind]
     if (name === undefined) continue

@@ -18,7 +18,7 @@ export const machineClock: Clock = {
   },
 }
 
-/** A clock that stands still until it is advanced; for tests. */
+/** A clock for tests that moves only when it is advanced. */
 export interface ManualClock extends Clock {
   advance(ms: number): void
 }

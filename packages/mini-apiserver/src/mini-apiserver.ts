@@ -30,7 +30,7 @@ export interface MiniApiServerOptions {
   readonly hosts?: readonly string[]
   /** Token of the administrator; random by default. */
   readonly adminToken?: string
-  /** Tokens of users without rights: token → name. */
+  /** Users without any permission, as a map from bearer token to user name. */
   readonly plainTokens?: { readonly [token: string]: string }
   /** Ranges of Service addresses, first family first. Default `10.96.0.0/12` and `fd00:10:96::/112`. */
   readonly serviceCidrs?: readonly string[]
@@ -42,7 +42,7 @@ export interface MiniApiServerOptions {
   readonly bookmarkIntervalMs?: number
   /** `false` imitates servers that ignore `sendInitialEvents`; default true. */
   readonly hasWatchList?: boolean
-  /** Most objects of one page, also without `limit`; 0 (default) is no cap. */
+  /** The maximum number of objects in a page, even without `limit`; default 0, which is unlimited. */
   readonly pageCap?: number
   /** Whether Services with a selector get EndpointSlices for their Pods; default true. */
   readonly runsEndpointSlices?: boolean
@@ -71,9 +71,9 @@ export interface MiniApiServer extends AsyncDisposable {
    * must be complete (uid, creation time); only the resource version is given here.
    */
   put<T extends KubeObject>(...objects: readonly T[]): void
-  /** Removes an object at once, whatever holds it. */
+  /** Removes an object immediately, ignoring finalizers and grace periods. */
   delete(kind: string, name: string, namespace?: string): void
-  /** Loads a folder of manifests and follows it; resolves after the first load. */
+  /** Applies a directory of manifests and watches it for changes; resolves after the first load. */
   followManifests(directory: string, options: FollowOptions): Promise<FollowedDirectory>
   get<T extends KubeObject>(kind: string, name: string, namespace?: string): T | undefined
   list<T extends KubeObject>(kind: string, namespace?: string): readonly T[]
@@ -81,14 +81,17 @@ export interface MiniApiServer extends AsyncDisposable {
   readonly faults: { inject(rule: FaultRule): void; clear(): void; list(): readonly FaultRule[] }
   /** Forgets all history before now: older watches, pages and exact lists are answered 410. */
   compact(): void
-  /** Cuts every connection; clients may come back at once. */
+  /** Closes every connection. Clients can reconnect immediately. */
   dropConnections(): void
   /** The newest resource version. */
   resourceVersion(): string
   close(): Promise<void>
 }
 
-/** Starts a server. */
+/**
+ * Starts an in-memory Kubernetes API server in this process. Connect with its `kubeconfig()`, and `close()` it when
+ * done.
+ */
 export async function createMiniApiServer(options: MiniApiServerOptions = {}): Promise<MiniApiServer> {
   const adminToken = options.adminToken ?? makeUid(options.random ?? Math.random)
   const state = createState(options, tokensOf(adminToken, options.plainTokens ?? {}))

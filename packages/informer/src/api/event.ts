@@ -3,8 +3,9 @@
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 
 /**
- * What a self-healing watch tells, in this order: `init`, any number of `initApply` and `delete`, `initDone`, then
- * `apply`, `delete` and `bookmark` until the next `init`. An `init` without `initDone` was given up; forget its objects.
+ * An event of `watchResource`. Each list emits `init`, any number of `initApply` and `delete`, and `initDone`; then
+ * `apply`, `delete` and `bookmark` follow until the next `init`. If `init` is not followed by `initDone`, the list
+ * failed: discard its objects.
  */
 export type ResourceEvent<T> =
   | {
@@ -26,7 +27,7 @@ export type ResourceEvent<T> =
 /** Why an object counts as updated. */
 export type UpdateCause = 'watch' | 'relist' | 'resync'
 
-/** One change of one object, told after the store has it. */
+/** A change of one object, emitted after the store has been updated. */
 export type InformerEvent<T extends KubeObject> =
   | { readonly type: 'added'; readonly key: ObjectKey; readonly object: T; readonly isInInitialList: boolean }
   | {

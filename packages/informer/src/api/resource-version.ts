@@ -3,7 +3,10 @@
 
 const wellFormed = /^[1-9][0-9]*$/
 
-/** Negative, zero or positive as `a` is older than, equal to or newer than `b`; `undefined` when either is no version. */
+/**
+ * Compares two resourceVersions: negative if `a` is older, zero if equal, positive if newer, `undefined` if either is
+ * not a number.
+ */
 export function compareVersions(a: string | undefined, b: string | undefined): number | undefined {
   if (a === undefined || b === undefined) return undefined
   if (a === b) return wellFormed.test(a) ? 0 : undefined

@@ -2,7 +2,10 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** A kind of objects the API serves. `defineResource` and `transformed` make them; identity is what factories share by. */
+/**
+ * A kind of object that the API serves. Create one with `defineResource` or `transformed`. A factory shares informers
+ * that use the same value.
+ */
 export interface Resource<T extends KubeObject> {
   /** API group, empty for core. */
   readonly group: string

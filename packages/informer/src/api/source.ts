@@ -60,7 +60,7 @@ export interface ResourceSource<T extends KubeObject> {
   watch(options: WatchOptions, signal: AbortSignal): Promise<AsyncIterable<WatchFrame<T>>>
 }
 
-/** Which objects of a resource. */
+/** Selects the objects of a resource that are listed and watched, and how much of each is kept. */
 export interface Scope {
   /** One namespace; absent means all. */
   readonly namespace?: string
@@ -68,7 +68,7 @@ export interface Scope {
   readonly fieldSelector?: string
   /** Asks the server for `metadata` only (`PartialObjectMetadata`): less to send, parse and keep. */
   readonly metadataOnly?: boolean
-  /** Keeps `metadata.managedFields`; they are left out by default, being up to half of every object. */
+  /** Keeps `metadata.managedFields`. They are dropped by default, since they can be half of an object. */
   readonly managedFields?: boolean
   /** Repeats a call that is answered with a Retry-After. For direct callers: an informer has its own back-off. */
   readonly retries?: boolean

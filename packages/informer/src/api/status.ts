@@ -1,7 +1,7 @@
 // The `Status` object that the API server answers failures with (apimachinery `meta/v1` Status), reduced to what
 // decides what to do next.
 
-/** A failure in the API server's words. */
+/** The `Status` object of a failed API request. */
 export interface Status {
   /** HTTP status code. */
   readonly code?: number
@@ -12,7 +12,7 @@ export interface Status {
   readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[]
 }
 
-/** Reads a decoded `Status` object; fields of the wrong type are left out. */
+/** Reads a decoded `Status` object, ignoring fields of the wrong type. */
 export function statusOf(value: unknown): Status {
   const { code, reason, message, details } = record(value)
   const { retryAfterSeconds, causes } = record(details)
@@ -25,12 +25,12 @@ export function statusOf(value: unknown): Status {
   }
 }
 
-/** Whether the version asked for is no longer known: 410, reason `Expired`, or `Gone` before Kubernetes 1.18. */
+/** Whether the requested resourceVersion is too old: 410, or the reason `Expired` or `Gone`. */
 export function isExpired(status: Status): boolean {
   return status.code === 410 || status.reason === 'Expired' || status.reason === 'Gone'
 }
 
-/** Whether the version asked for is not known yet: cause `ResourceVersionTooLarge`, or only the words in old servers. */
+/** Whether the requested resourceVersion is newer than the API server's. */
 export function isTooLargeVersion(status: Status): boolean {
   return (
     status.causes?.some((cause) => cause.reason === 'ResourceVersionTooLarge') === true ||

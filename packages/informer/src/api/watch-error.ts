@@ -3,7 +3,7 @@
 import type { InformerCode } from '../problem-codes.ts'
 import { isExpired, isTooLargeVersion, type Status } from './status.ts'
 
-/** What was being done. */
+/** The operation during which a `WatchError` occurred. */
 export type WatchStep = 'connect' | 'list' | 'watch' | 'frame' | 'transform' | 'index' | 'handler' | 'request'
 
 /** The parts of a `WatchError`. */
@@ -17,8 +17,8 @@ export interface WatchErrorParts {
 }
 
 /**
- * Anything that went wrong between us and the API server, or in a transform or index function. Values of this class
- * travel on `errors$` and in `status$`; streams never fail with it. `Cluster.request` rejects with it.
+ * A failed request to the API server, or an exception in a transform or index function. Informers emit it on `errors$`
+ * and in `status$`, and keep running. `Cluster.request` rejects with it.
  */
 export class WatchError extends Error {
   override readonly name = 'WatchError'
@@ -61,6 +61,15 @@ export function errorOfStatus(status: Status, step: WatchStep, what: string): Wa
   return new WatchError({ code: codeOfStatus(status), step, status, message: `${what}: ${status.code ?? '?'} ${text}` })
 }
 
+/**
+ * Whether an error is a 409 response, from this package or from client-node: the object changed since it was read, or
+ * already exists. Read it again before the next attempt.
+ */
+export function isConflict(error: unknown): boolean {
+  if (error instanceof WatchError) return error.status?.code === 409
+  return (error as { readonly code?: unknown } | undefined)?.code === 409
+}
+
 function codeOfStatus(status: Status): InformerCode {
   if (isExpired(status)) return 'INF_EXPIRED'
   if (isTooLargeVersion(status)) return 'INF_TOO_LARGE_VERSION'
@@ -71,6 +80,8 @@ function codeOfStatus(status: Status): InformerCode {
       return 'INF_FORBIDDEN'
     case 404:
       return 'INF_NOT_FOUND'
+    case 409:
+      return 'INF_CONFLICT'
     case 429:
       return 'INF_THROTTLED'
     default:
@@ -84,10 +95,11 @@ function isRetryableCode(code: InformerCode, status: Status | undefined): boolea
     case 'INF_INDEX':
     case 'INF_HANDLER':
     case 'INF_WRONG_KIND':
+    case 'INF_CONFLICT':
       return false
     case 'INF_REQUEST':
     case 'INF_SERVER':
-      return (status?.code ?? 500) >= 500 || status?.code === 409
+      return (status?.code ?? 500) >= 500
     default:
       return true
   }

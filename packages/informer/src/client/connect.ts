@@ -1,6 +1,5 @@
 // Connects with whatever is there: a kubeconfig, the service account, or a `KubeConfig` of the caller.
 
-import type { KubeConfig } from '@kubernetes/client-node'
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
 import { type KubeconfigContext, type KubeconfigOptions, readKubeconfig } from './auth/kubeconfig.ts'
@@ -10,23 +9,29 @@ import type { Credentials, Login, TlsMaterial } from './http/login.ts'
 import type { RateLimit } from './http/throttle.ts'
 import { connectInCluster } from './in-cluster.ts'
 
-/** The part of client-node's `KubeConfig` that is used, so that any version of it fits. */
-type LoadedKubeConfig = Pick<KubeConfig, 'setCurrentContext' | 'getCurrentCluster' | 'applyToHTTPSOptions'>
+/** The part of client-node's `KubeConfig` that is used. Any version fits, and its type declarations are not needed. */
+interface LoadedKubeConfig {
+  setCurrentContext(context: string): void
+  getCurrentCluster(): { readonly server: string; readonly proxyUrl?: string | undefined } | null
+  applyToHTTPSOptions(options: object): Promise<void>
+}
 
-/** How to connect. */
+/** Options of `connectCluster`. */
 export interface ConnectOptions extends KubeconfigOptions, RateLimit {
   /** A `KubeConfig` of client-node that is loaded already; everything else is then ignored but `context` and the rate limit. */
   readonly kubeConfig?: LoadedKubeConfig
 }
 
 /**
- * Connects to a cluster as client-go's tools do: `$KUBECONFIG` or `~/.kube/config` when there is one, else the service
- * account of the pod. Plain `http:` servers are allowed. Rejects with `INF_CONNECT` when there is nothing to go by.
+ * Connects to a cluster with a `KubeConfig` of client-node, or as kubectl does: with `$KUBECONFIG` or `~/.kube/config`,
+ * else with the service account of the Pod. Rejects with `INF_CONNECT` if none of these exists.
  *
  * @example
  * const cluster = await connectCluster({ context: 'staging' })
+ * const same = await connectCluster(kubeConfig)
  */
-export async function connectCluster(options: ConnectOptions = {}): Promise<Cluster> {
+export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
+  if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
   if (options.kubeConfig !== undefined) return clientNodeCluster(options.kubeConfig, options)
   const context = await findContext(options)
   return context === undefined ? connectInCluster(options) : connectContext(context, options)
@@ -57,7 +62,7 @@ function clientNodeCluster(config: LoadedKubeConfig, connect: ConnectOptions): C
   const login: Login = {
     server,
     credentials: async () => {
-      const options: Parameters<KubeConfig['applyToHTTPSOptions']>[0] = {}
+      const options: { readonly agent?: unknown; readonly headers?: unknown } = {}
       // client-node refuses plain http although `kubectl proxy` needs it; such servers take no credentials.
       if (server.startsWith('https:')) await config.applyToHTTPSOptions(options)
       const { ca, cert, key, servername, rejectUnauthorized } = options as TlsMaterial

@@ -20,8 +20,8 @@ export interface InClusterOptions extends RateLimit {
 }
 
 /**
- * Connects to the API server of the cluster this process runs in. Rejects with `INF_CONNECT` when this is no pod. The
- * token file is read again after a minute and after a 401, the CA file with it.
+ * Connects with the Pod's service account. Rejects with `INF_CONNECT` outside a Pod. The token and CA files are read
+ * again after a minute and after a 401.
  */
 export async function connectInCluster(options: InClusterOptions = {}): Promise<Cluster> {
   const { directory = '/var/run/secrets/kubernetes.io/serviceaccount', env = process.env } = options

@@ -231,3 +231,26 @@ describe('running as leader', () => {
     expect(server.lease?.spec?.holderIdentity).toBe('one')
   })
 })
+
+describe('a shutdown during a renewal', () => {
+  async function stopAfter(change) {
+    const clock = fakeClock()
+    const { server, cluster } = leaseServer()
+    const stop = new AbortController()
+    const lease = { name: 'lock', namespace: 'shop', identity: 'a', clock, signal: stop.signal }
+    const done = runAsLeader(cluster, lease, (signal) => new Promise((end) => signal.addEventListener('abort', end)))
+    await settle()
+    server.lease = { ...server.lease, metadata: { resourceVersion: '99' }, spec: { ...server.lease.spec, ...change } }
+    stop.abort()
+    await done
+    return server.lease.spec.holderIdentity
+  }
+
+  it('releases the Lease although its version has moved on', async () => {
+    expect(await stopAfter({})).toBe('')
+  })
+
+  it('leaves a Lease that another candidate has taken', async () => {
+    expect(await stopAfter({ holderIdentity: 'b' })).toBe('b')
+  })
+})

@@ -3,7 +3,7 @@
 
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
-import { asWatchError, WatchError } from '../api/watch-error.ts'
+import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
 import { type Clock, systemClock } from '../clock.ts'
 import {
   canClaim,
@@ -30,17 +30,17 @@ export interface LeaseOptions {
   readonly renewDeadlineSeconds?: number
   /** Time between two attempts; default 2. */
   readonly retryPeriodSeconds?: number
-  /** Gives the lease up when we stop, so that another leads at once; default true. */
+  /** Releases the Lease on shutdown, so that another candidate can lead immediately; default true. */
   readonly releaseOnAbort?: boolean
   readonly clock?: Clock
   readonly random?: () => number
   /** Time written into the lease, milliseconds since the epoch; default the clock's. */
   readonly wallMs?: () => number
-  /** Told about every failed attempt; none is fatal. */
+  /** Called for every failed request. The election continues. */
   readonly onError?: (error: WatchError) => void
 }
 
-/** Who leads, as far as we know. */
+/** The leader of an election, as this candidate last saw it. */
 export interface Leadership {
   readonly isLeader: boolean
   readonly leader: string | undefined
@@ -158,6 +158,7 @@ async function campaign(
   const { clock, retryMs, random } = election
   let state = initialLeaseState
   let told: Leadership | undefined
+  let isClaimInDoubt = false
   const announce = async (isLeader: boolean): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
     if (told?.isLeader === isLeader && told.leader === leadership.leader) return
@@ -167,6 +168,7 @@ async function campaign(
   while (!signal.aborted) {
     const attempt = await tryClaim(cluster, election, state, signal)
     state = attempt.state
+    isClaimInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
     if (attempt.isDecided || told?.isLeader) await announce(stillLeads(state, election))
     const pauseMs = told?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
@@ -174,7 +176,8 @@ async function campaign(
     if (told?.isLeader && !stillLeads(state, election)) await announce(false)
   }
   await beforeRelease()
-  if (election.isReleased && holdsLease(state, election.claim, clock.nowMs())) await release(cluster, election, state)
+  if (election.isReleased && (isClaimInDoubt || leaseHolder(state) === election.claim.identity))
+    await release(cluster, election)
 }
 
 // We stop when the renew deadline has passed, earlier than others may begin (lease duration).
@@ -251,20 +254,23 @@ async function writeLease(
     })
     return { lease, seenAtMs: startedAtMs, renewedAtMs: startedAtMs }
   } catch (thrown) {
-    if (thrown instanceof WatchError && thrown.status?.code === 409) return undefined
+    if (isConflict(thrown)) return undefined
     throw thrown
   }
 }
 
-async function release(cluster: Cluster, election: Election, state: LeaseState): Promise<void> {
-  const { claim, wallMs } = election
-  if (state.lease === undefined) return
-  const body = releasedLease(state.lease, wallMs())
-  try {
-    const path = `${leasePath(claim)}/${encodeURIComponent(claim.name)}`
-    await cluster.request({ method: 'PUT', path, body, timeoutMs: 5000 })
-  } catch (thrown) {
-    election.onError(asWatchError(thrown, 'request'))
+// Reads the Lease again, as client-go does: a write that the shutdown cut off may have been stored all the same.
+async function release(cluster: Cluster, { claim, wallMs, onError }: Election): Promise<void> {
+  const request = { path: `${leasePath(claim)}/${encodeURIComponent(claim.name)}`, timeoutMs: 5000 }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(notFound)
+      if (lease?.spec?.holderIdentity === claim.identity)
+        await cluster.request({ ...request, method: 'PUT', body: releasedLease(lease, wallMs()) })
+      return
+    } catch (thrown) {
+      if (!isConflict(thrown) || attempt === 3) return onError(asWatchError(thrown, 'request'))
+    }
   }
 }
 

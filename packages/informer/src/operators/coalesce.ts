@@ -4,7 +4,7 @@ import { asyncScheduler, Observable, type OperatorFunction, type SchedulerLike, 
 
 /** Limits of `coalesce`, in milliseconds. */
 export interface CoalesceOptions {
-  /** At least this long between two emissions; a first change after quiet time is told at once. */
+  /** The minimum time between two emissions. The first change after a quiet period is emitted immediately. */
   readonly minMs: number
   /** Emits also without a change after this long; `Infinity` for never. */
   readonly maxMs: number

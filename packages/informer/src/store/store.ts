@@ -22,11 +22,11 @@ export interface Store<T extends KubeObject, Index extends string = never> exten
   indexValues(name: Index): Iterable<string>
 }
 
-/** Write access. */
+/** The only handle that can change a store. */
 export interface StoreWriter<T extends KubeObject> {
   /**
-   * Applies one event and tells what changed, empty when nothing did. The store is complete before this returns;
-   * after a relist deletions come first, then additions and updates in list order.
+   * Applies one event to the store and returns the changes, if any. After a relist, deletions come first, then
+   * additions and updates in list order.
    */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[]
   /** Adds indexes and indexes what is there. Throws when a name exists with another function. */
@@ -42,7 +42,7 @@ export interface StoreOptions<T extends KubeObject, Index extends string> {
   readonly onError?: (error: WatchError) => void
 }
 
-/** An empty store and its only writer. */
+/** Creates an empty store and its writer. */
 export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../clock.ts'
 
-/** Virtual time. */
+/** A clock for tests that moves only when it is advanced. */
 export interface FakeClock extends Clock {
   /** Moves time forward, waking sleepers in order of their due times; work they start is let run in between. */
   advance(ms: number): Promise<void>

@@ -16,7 +16,7 @@ export interface ScriptedSourceOptions {
   readonly hasWatchList?: boolean
 }
 
-/** A source and the strings to pull. */
+/** A resource source for tests, with methods to change its objects and make it fail. */
 export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> {
   /** Every request so far, such as `list limit=500&resourceVersion=0` or `watch resourceVersion=7&…`. */
   readonly requests: readonly string[]
@@ -24,14 +24,14 @@ export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> 
   readonly objects: ReadonlyMap<ObjectKey, T>
   /** The newest version given out; a plain number, set it to make versions jump. */
   version: number
-  /** Stores the object under the next version, or under its own when it has one, and tells open watches. */
+  /** Stores the object under its own resourceVersion, or else the next one, and sends it to open watches. */
   add(object: T): void
   modify(object: T): void
   delete(object: T): void
   /** Changes the content without telling any watch: an event that got lost. */
   silently(change: () => void): void
   bookmark(): void
-  /** Tells open watches anything. */
+  /** Sends any frame to open watches. */
   frame(frame: WatchFrame<T>): void
   /** The next watch answers 410. */
   expire(): void

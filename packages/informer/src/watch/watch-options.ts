@@ -21,6 +21,6 @@ export interface WatchResourceOptions {
   readonly backoff?: Backoff
   readonly clock?: Clock
   readonly random?: () => number
-  /** Called for everything that goes wrong, also what is healed at once. */
+  /** Called for every error, including those that the next retry fixes. */
   readonly onError?: (error: WatchError) => void
 }

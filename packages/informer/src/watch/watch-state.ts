@@ -4,7 +4,7 @@ import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, WatchFrame, WatchOptions } from '../api/source.ts'
 import type { WatchError } from '../api/watch-error.ts'
 
-/** What the machine is told about its surroundings, the same for every step of one watch. */
+/** The settings of the watch state machine, constant during one watch. */
 export interface WatchSettings {
   readonly initialList: 'auto' | 'streaming' | 'paged'
   readonly pageSize: number
@@ -50,7 +50,7 @@ export interface WatchState {
   readonly lastVersion: string | undefined
   /** `undefined` when there is none, or when the latest change was a deletion. */
   readonly landmark: Landmark | undefined
-  /** The server refused `lastVersion`: ask for the most recent state. */
+  /** The server rejected `lastVersion`, so the next request is for the most recent state. */
   readonly isVersionUnavailable: boolean
   /** The probe did not find the landmark: the next list may belong to another history. */
   readonly isLandmarkGone?: boolean
@@ -65,7 +65,7 @@ export interface WatchState {
   readonly consecutiveFailures: number
 }
 
-/** What happened. */
+/** An input of the watch state machine: a response, a frame, a failure or a timer. */
 export type WatchSignal<T> =
   | { readonly kind: 'start' }
   | { readonly kind: 'opened' }
@@ -83,7 +83,7 @@ export type WatchSignal<T> =
   | { readonly kind: 'elapsed' }
   | { readonly kind: 'tick' }
 
-/** What to do, in order. */
+/** An action that the watch state machine asks its caller to perform. */
 export type WatchCommand<T> =
   | { readonly kind: 'list'; readonly options: ListOptions; readonly isProbe: boolean }
   | { readonly kind: 'watch'; readonly options: WatchOptions }
@@ -108,7 +108,7 @@ export interface WatchContext {
   readonly random: () => number
 }
 
-/** Before `start`. */
+/** The state of a watch that has not started. */
 export const initialWatchState: WatchState = {
   phase: 'idle',
   resumeWith: 'state',

@@ -14,7 +14,7 @@ export interface RunWorkersOptions {
   readonly maxRetries?: number
   /** Stops taking keys; `reconcile` gets the same signal. */
   readonly signal: AbortSignal
-  /** Told every failure, before the retry. */
+  /** Called for every failure, before the retry. The default writes the error to the console. */
   readonly onError?: (error: unknown, key: unknown, isGivenUp: boolean) => void
 }
 
@@ -27,7 +27,7 @@ export async function runWorkers<K>(
   options: RunWorkersOptions,
   reconcile: (key: K, signal: AbortSignal) => Promise<ReconcileResult>,
 ): Promise<void> {
-  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, signal, onError } = options
+  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, signal, onError = logFailure } = options
   const work = async (): Promise<void> => {
     for (let key = await queue.take(signal); key !== undefined; key = await queue.take(signal)) {
       try {
@@ -36,7 +36,7 @@ export async function runWorkers<K>(
         if (result) queue.addAfter(key, result.requeueAfterMs)
       } catch (error) {
         const isGivenUp = queue.requeues(key) >= maxRetries
-        onError?.(error, key, isGivenUp)
+        onError(error, key, isGivenUp)
         if (isGivenUp) queue.forget(key)
         else queue.addRateLimited(key)
       } finally {
@@ -45,4 +45,8 @@ export async function runWorkers<K>(
     }
   }
   await Promise.all(Array.from({ length: concurrency }, work))
+}
+
+function logFailure(error: unknown, key: unknown, isGivenUp: boolean): void {
+  console.error('reconcile of %o failed, %s:', key, isGivenUp ? 'giving up' : 'retrying', error)
 }

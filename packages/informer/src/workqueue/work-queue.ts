@@ -4,7 +4,7 @@
 import { type Clock, systemClock } from '../clock.ts'
 import { type RateLimiter, rateLimiters } from './rate-limiters.ts'
 
-/** Keys to be worked on. */
+/** A queue of keys to reconcile, as in client-go. It drops duplicates and never hands one key to two workers. */
 export interface WorkQueue<K> {
   /** Keys waiting to be taken; delayed ones and those being processed do not count. */
   readonly length: number
@@ -21,7 +21,7 @@ export interface WorkQueue<K> {
   take(signal?: AbortSignal): Promise<K | undefined>
   /** Says that a taken key is finished. Every `take` needs it. */
   done(key: K): void
-  /** Refuses new keys; what waits is still handed out. Draining also waits for every `done`. */
+  /** Stops accepting keys; queued keys can still be taken. With `isDraining`, it also waits for every `done`. */
   shutDown(options?: { readonly isDraining?: boolean }): Promise<void>
 }
 
@@ -34,7 +34,7 @@ export interface WorkQueueOptions<K> {
   readonly clock?: Clock
 }
 
-/** An empty queue. */
+/** Creates an empty work queue. Pass it to `runWorkers`. */
 export function createWorkQueue<K>(options: WorkQueueOptions<K> = {}): WorkQueue<K> {
   return new KeyedQueue(options)
 }

@@ -8,7 +8,7 @@ import { isPodGone, isPodReady } from './pod-readiness.ts'
 import { stableNumber } from './stable-number.ts'
 import { workloadKinds } from './workloads.ts'
 
-/** A pod that exists on paper. */
+/** A Pod in the manifests, or one that a workload in them would create. */
 export interface AssumedPod {
   readonly namespace: string
   readonly name: string
@@ -24,7 +24,7 @@ export interface AssumedPod {
   readonly subdomain: string | undefined
   /** `TCP http` → number. */
   readonly namedPorts: ReadonlyMap<string, number>
-  /** Where it comes from, for people: `Deployment shop/tea`. */
+  /** The object that it derives from, such as `Deployment shop/tea`. */
   readonly origin: string
 }
 
@@ -41,8 +41,9 @@ interface Workload extends KubeObject {
 const maxReplicas = 50
 
 /**
- * Pods in order of namespace and name. Workloads' pods have no node, except a DaemonSet's: one on each Node. A workload
- * whose pods or ReplicaSets are among the objects makes no others; pods that have ended are left out.
+ * Lists the Pods among the objects and those that their workloads would create, by namespace and name. A DaemonSet
+ * gets one on each Node; other workloads' Pods have no node. A workload whose Pods or ReplicaSets are among the
+ * objects gets no more. Completed Pods are omitted.
  */
 export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod[] {
   const pods: AssumedPod[] = []

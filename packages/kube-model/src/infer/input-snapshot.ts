@@ -4,12 +4,16 @@
 import { type AnyObject, type KubeObject, keyOf } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import type { Problem } from '../problem.ts'
+import { receivedObjects } from '../received.ts'
 import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
 import { withApiDefaults } from './api-defaults.ts'
 import type { ClassOptions } from './assume-classes.ts'
 import { assumeObjects } from './assume-objects.ts'
 
-/** The snapshot of manifests, with a warning for each assumption that changes what is shown. */
+/**
+ * Builds a snapshot from manifests, with what a cluster would add: defaults, cluster IPs, EndpointSlices, Namespaces and
+ * an IngressClass. `problems` has a warning for each assumption and an error for each object without a `kind`.
+ */
 export function manifestSnapshot(
   objects: readonly AnyObject[],
   options: ClassOptions = {},
@@ -17,8 +21,9 @@ export function manifestSnapshot(
   readonly snapshot: ClusterSnapshot
   readonly problems: readonly Problem[]
 } {
-  const assumed = assumeObjects(appliedObjects(objects), options)
-  return { snapshot: snapshotOf(assumed.objects), problems: assumed.problems }
+  const received = receivedObjects(objects)
+  const assumed = assumeObjects(withDefaults(received.objects), options)
+  return { snapshot: snapshotOf(assumed.objects), problems: [...received.problems, ...assumed.problems] }
 }
 
 /** The objects of manifests with defaults and assumptions. */
@@ -28,6 +33,10 @@ export function manifestObjects(objects: readonly AnyObject[], options: ClassOpt
 
 /** The objects with their defaults, each once: the last one wins. A Service of another group, as Knative's, is dropped. */
 export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObject[] {
+  return withDefaults(receivedObjects(objects).objects)
+}
+
+function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
   const complete = objects
     .filter(({ kind, apiVersion }) => kind !== 'Service' || !apiVersion?.includes('/'))
     .map((object) => withApiDefaults(withDefaultNamespace(object)))

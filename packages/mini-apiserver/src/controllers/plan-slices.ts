@@ -66,9 +66,13 @@ export function planSlices(
     }
   }
   const removed = [...free]
-  // The last slice stays, empty, so that watchers see endpoints go rather than slices.
-  const last = wanted.length === 0 ? removed.shift() : undefined
-  if (last) wanted.push({ addressType: textAt(last, 'addressType'), ports: [], endpoints: [], old: last })
+  // A family without endpoints has a placeholder slice, whose lists the server sends as null.
+  for (const addressType of textsAt(spec, 'ipFamilies')) {
+    if (wanted.some((each) => each.addressType === addressType)) continue
+    const at = removed.findIndex((each) => each['addressType'] === addressType)
+    const [old] = at < 0 ? [] : removed.splice(at, 1)
+    wanted.push({ addressType, ports: [], endpoints: [], ...(old === undefined ? {} : { old }) })
+  }
   return { wanted, removed }
 }
 

@@ -12,7 +12,7 @@ import { setServiceDefaults } from './service.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
 import { validateService } from './validate-service.ts'
 
-/** Something that the server refuses, in its words. */
+/** A validation error, with the API server's message. */
 export interface ObjectFault {
   /** `spec.ports[0].name`. */
   readonly field: string
@@ -36,7 +36,7 @@ const checks: { readonly [kind: string]: (object: ApiObject) => readonly Cause[]
   },
 }
 
-/** Every reason to refuse an object of the kinds that route traffic; its shape is right already (`checkShape`). */
+/** Validates a networking object as the API server does. The object must have passed `checkShape`. */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
   const check = checks[object.kind ?? '']
   if (check === undefined) return []

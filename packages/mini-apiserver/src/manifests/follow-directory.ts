@@ -13,17 +13,17 @@ import { removeObject } from '../verbs/delete.ts'
 import { type Declared, type FileContent, joinManifests, type ManifestFile, readManifestFile } from './manifest-set.ts'
 import { readManifestDirectory } from './read-directory.ts'
 
-/** How to follow. */
+/** Options for watching a directory of manifests. */
 export interface FollowOptions {
-  /** Told every problem that was not there at the look before. */
+  /** Called once for each new problem. */
   readonly onProblem: (problem: Problem) => void
-  /** Time from a change to the look at the folder; default 100 ms. */
+  /** The delay between a change and reading the directory; default 100 ms. */
   readonly settleMs?: number
-  /** A look without being told; default 2,000 ms. */
+  /** The interval at which the directory is read without a change notification; default 2,000 ms. */
   readonly pollMs?: number
 }
 
-/** A folder being followed. */
+/** A directory whose manifests are applied whenever they change. */
 export interface FollowedDirectory {
   close(): void
 }

@@ -15,7 +15,7 @@ export interface Misfit {
   readonly found: Json
 }
 
-/** A field that the type does not have; the server drops it, or refuses the object where a client asks for it. */
+/** A field that the type does not have. The server drops it, or rejects the object under strict field validation. */
 export interface UnknownField {
   /** `spec.selektor`. */
   readonly path: string

@@ -7,7 +7,7 @@ import { execCredentials } from './exec-credentials.ts'
 import type { KubeconfigContext, UserEntry } from './kubeconfig.ts'
 import { type FileReader, fileReader } from './read-file.ts'
 
-/** The login a context describes. */
+/** The server and credentials of a kubeconfig context. */
 export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
   const { server = '' } = cluster
   // Credentials never travel in clear text.

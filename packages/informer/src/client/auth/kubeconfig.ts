@@ -8,7 +8,7 @@ import { decodeDocuments, decodeText } from '@kubewire/kube-model/manifest'
 import { WatchError } from '../../api/watch-error.ts'
 import type { ExecPlugin } from './exec-credentials.ts'
 
-/** Which kubeconfig and which part of it. */
+/** Selects a kubeconfig file and one of its contexts. */
 export interface KubeconfigOptions {
   /** A file, or several joined like `$PATH`; default `$KUBECONFIG`, else `~/.kube/config`. */
   readonly path?: string

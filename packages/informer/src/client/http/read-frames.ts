@@ -6,6 +6,7 @@ import type { Scope, WatchFrame } from '../../api/source.ts'
 import { statusOf } from '../../api/status.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { createObjectParser } from './json-object.ts'
+import { receiveObject } from './receive-object.ts'
 import { createLineSplitter } from './split-lines.ts'
 import { badJson, transformError } from './unusable.ts'
 
@@ -84,7 +85,7 @@ function collectProjected<T extends KubeObject>(
 ): void {
   let object: T | undefined
   try {
-    object = projectObject(resource, raw)
+    object = projectObject(resource, receiveObject(raw, resource))
   } catch (cause) {
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
   }

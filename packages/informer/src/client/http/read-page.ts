@@ -4,6 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { projectObject, type Resource } from '../../api/resource.ts'
 import type { ListPage, Scope } from '../../api/source.ts'
 import { WatchError } from '../../api/watch-error.ts'
+import { receiveObject } from './receive-object.ts'
 import { createListSplitter } from './split-list.ts'
 import { badJson, transformError } from './unusable.ts'
 
@@ -62,7 +63,7 @@ function usableItem<T extends KubeObject>(
     return undefined
   }
   try {
-    return projectObject(resource, raw)
+    return projectObject(resource, receiveObject(raw, resource))
   } catch (cause) {
     problems.push(transformError(raw, cause))
     return undefined

@@ -1,0 +1,17 @@
+// An object from the wire, in the one shape that consumers see, whether it came in a list or in a watch.
+
+import type { KubeObject } from '@kubewire/kube-model'
+import { withoutNulls } from '@kubewire/kube-model/internal'
+import type { Resource } from '../../api/resource.ts'
+
+/**
+ * Fills in `kind` and `apiVersion`, which the items of built-in lists lack, and drops the nulls that Go writes for empty
+ * lists. In a custom resource or its definition, null can be a value, and stays.
+ */
+export function receiveObject(raw: KubeObject, { group, version, kind }: Resource<KubeObject>): KubeObject {
+  const typed = raw as { kind?: string; apiVersion?: string }
+  typed.kind ??= kind
+  typed.apiVersion ??= group === '' ? version : `${group}/${version}`
+  const isBuiltIn = !group.includes('.') || (group.endsWith('.k8s.io') && group !== 'apiextensions.k8s.io')
+  return isBuiltIn ? withoutNulls(raw) : raw
+}

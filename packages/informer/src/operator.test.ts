@@ -1,0 +1,64 @@
+// What an operator relies on besides the watch.
+
+import { afterEach, expect, it, vi } from 'vitest'
+import { errorOfStatus } from './api/watch-error.ts'
+import { readPage } from './client/http/read-page.ts'
+import { createInformer, createWorkQueue, defineResource, isConflict, ownerKeyOf, runWorkers } from './index.ts'
+import { EndpointSlices } from './resources.ts'
+
+afterEach(() => vi.restoreAllMocks())
+
+const Teas = defineResource({ group: 'example.org', version: 'v1', plural: 'teas', kind: 'Tea', isNamespaced: true })
+const owned = (reference) => ({ metadata: { name: 'x', namespace: 'shop', ownerReferences: [reference] } })
+const reference = { apiVersion: 'example.org/v2', kind: 'Tea', name: 'green', controller: true }
+
+it.each([
+  ['its controller, in any version', reference, Teas, 'shop/green'],
+  ['a cluster-scoped controller', reference, { ...Teas, isNamespaced: false }, 'green'],
+  ['no owner that is not the controller', { ...reference, controller: false }, Teas, undefined],
+  ['no kind of another group', { ...reference, apiVersion: 'v1' }, Teas, undefined],
+])('an owned object maps to %s', (_, given, resource, key) => {
+  expect(ownerKeyOf(owned(given), resource)).toBe(key)
+})
+
+it('a 409 is a conflict, and the same request cannot succeed', () => {
+  const error = errorOfStatus({ code: 409, reason: 'AlreadyExists' }, 'request', 'POST teas')
+  expect(error).toMatchObject({ code: 'INF_CONFLICT', isRetryable: false })
+  expect([error, { code: 409 }, { code: 404 }, null].map(isConflict)).toEqual([true, true, false, false])
+})
+
+it("a worker's exception is logged if there is no onError", async () => {
+  const stop = new AbortController()
+  const log = vi.spyOn(console, 'error').mockImplementation(() => stop.abort())
+  const queue = createWorkQueue()
+  queue.add('shop/green')
+  const bug = new TypeError('a bug')
+  await runWorkers(queue, { concurrency: 1, maxRetries: 0, signal: stop.signal }, () => Promise.reject(bug))
+  expect(log.mock.calls[0]).toEqual(expect.arrayContaining(['shop/green', bug]))
+})
+
+it("a failed synced() carries the server's error and the name of the reason", async () => {
+  const refuse = () => Promise.reject(errorOfStatus({ code: 403, message: 'teas is forbidden' }, 'list', 'list teas'))
+  const informer = createInformer({ list: refuse, watch: refuse })
+  const stop = new AbortController()
+  informer.errors$.subscribe(() => stop.abort())
+  await expect(informer.start().synced({ signal: stop.signal })).rejects.toMatchObject({
+    name: 'AbortError',
+    code: 'INF_FORBIDDEN',
+    status: { code: 403 },
+    message: expect.stringContaining('teas is forbidden'),
+  })
+  await informer.close()
+})
+
+it.each([
+  [EndpointSlices, { kind: 'EndpointSlice', apiVersion: 'discovery.k8s.io/v1' }],
+  [Teas, { kind: 'Tea', apiVersion: 'example.org/v1', ports: null }],
+])('listed objects have a kind, and only custom ones keep nulls', async (resource, expected) => {
+  async function* body() {
+    yield Buffer.from('{"kind":"List","items":[{"metadata":{"name":"a"},"ports":null}]}')
+  }
+  const items = []
+  for await (const item of readPage(body(), resource, {}).items) items.push(item)
+  expect(items).toStrictEqual([{ metadata: { name: 'a' }, ...expected }])
+})

@@ -1,0 +1,24 @@
+// From an owned object to the key of its owner (controller-runtime `Owns`).
+
+import { type KubeObject, type ObjectKey, objectKey } from '@kubewire/kube-model'
+import type { Resource } from '../api/resource.ts'
+
+/**
+ * The key of the object's controller, if that is of the given resource in any API version. Add it to a work queue to
+ * reconcile the owner when an object that it owns changes.
+ *
+ * @example
+ * configMaps.events$.subscribe(({ object }) => {
+ *   const key = ownerKeyOf(object, Greetings)
+ *   if (key !== undefined) queue.add(key)
+ * })
+ */
+export function ownerKeyOf(
+  object: KubeObject,
+  owner: Pick<Resource<KubeObject>, 'group' | 'kind' | 'isNamespaced'>,
+): ObjectKey | undefined {
+  const { kind, name, apiVersion = '' } = object.metadata?.ownerReferences?.find(({ controller }) => controller) ?? {}
+  const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
+  if (name === undefined || kind !== owner.kind || group !== owner.group) return undefined
+  return objectKey(owner.isNamespaced ? object.metadata?.namespace : undefined, name)
+}

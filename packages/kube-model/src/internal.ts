@@ -1,0 +1,7 @@
+// Shared by Kubewire's own packages. Not covered by the compatibility promise.
+
+export { type Place, parsePlace } from './places/parse-place.ts'
+export { PlaceError } from './places/place-error.ts'
+export { type ResolvedPlace, resolvePlace } from './places/resolve-place.ts'
+export { receivedObjects, withoutNulls } from './received.ts'
+export { type MatchResult, objectsUnderTest } from './testing/match-result.ts'
