@@ -232,15 +232,15 @@ importers:
       '@kubewire/nginx-gen':
         specifier: workspace:^
         version: link:../../packages/nginx-gen
+      '@kubewire/testing':
+        specifier: workspace:^
+        version: link:../../packages/testing
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0
-      ignore:
-        specifier: 'catalog:'
-        version: 7.0.5
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
@@ -293,18 +293,9 @@ importers:
 
   examples/ci:
     dependencies:
-      '@kubewire/dns-core':
+      '@kubewire/testing':
         specifier: workspace:^
-        version: link:../../packages/dns-core
-      '@kubewire/iptables-gen':
-        specifier: workspace:^
-        version: link:../../packages/iptables-gen
-      '@kubewire/kube-model':
-        specifier: workspace:^
-        version: link:../../packages/kube-model
-      '@kubewire/nginx-gen':
-        specifier: workspace:^
-        version: link:../../packages/nginx-gen
+        version: link:../../packages/testing
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -366,6 +357,15 @@ importers:
       '@kubewire/nginx-gen':
         specifier: workspace:^
         version: link:../../packages/nginx-gen
+
+  examples/operator:
+    dependencies:
+      '@kubernetes/client-node':
+        specifier: 'catalog:'
+        version: 1.4.0(bare-buffer@3.7.3)
+      '@kubewire/informer':
+        specifier: workspace:^
+        version: link:../../packages/informer
 
   examples/reconcile-with-a-queue:
     dependencies:
@@ -639,6 +639,37 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
+  packages/testing:
+    dependencies:
+      '@kubewire/analysis':
+        specifier: workspace:^
+        version: link:../analysis
+      '@kubewire/dns-core':
+        specifier: workspace:^
+        version: link:../dns-core
+      '@kubewire/iptables-gen':
+        specifier: workspace:^
+        version: link:../iptables-gen
+      '@kubewire/kube-model':
+        specifier: workspace:^
+        version: link:../kube-model
+      '@kubewire/mini-apiserver':
+        specifier: workspace:^
+        version: link:../mini-apiserver
+      '@kubewire/nginx-gen':
+        specifier: workspace:^
+        version: link:../nginx-gen
+      ignore:
+        specifier: 'catalog:'
+        version: 7.0.5
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 20.19.43
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+
   test:
     dependencies:
       '@kubernetes/client-node':
@@ -668,6 +699,9 @@ importers:
       '@kubewire/nginx-gen':
         specifier: workspace:^
         version: link:../packages/nginx-gen
+      '@kubewire/testing':
+        specifier: workspace:^
+        version: link:../packages/testing
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

@@ -2,8 +2,8 @@
 
 import { readManifests } from '@kubewire/analysis'
 import { decodeText } from '@kubewire/kube-model/manifest'
+import { validateObject } from '@kubewire/testing/internal'
 import { expect, it } from 'vitest'
-import { validateObject } from '../../apps/kubewire/src/input/object-faults.ts'
 import { manifestCases, verdictOf } from './manifest-cases.ts'
 
 it.each(manifestCases)('%s', (_name, content, verdict) => {

@@ -76,6 +76,12 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
     lazy: ['selfsigned'],
     node: true,
   },
+  'packages/testing': {
+    ours: ['kube-model', 'dns-core', 'iptables-gen', 'nginx-gen', 'analysis', 'mini-apiserver'],
+    thirdParty: ['ignore'],
+    only: [{ module: 'vitest', below: ['src/vitest.ts'] }],
+    node: true,
+  },
   'apps/coredns-ts': {
     ours: ['kube-model', 'dns-core', 'informer', 'daemon-kit'],
     thirdParty: ['rxjs', 'koffi'],
@@ -103,8 +109,9 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
       'informer',
       'daemon-kit',
       'mini-apiserver',
+      'testing',
     ],
-    thirdParty: ['rxjs', 'yaml', 'ignore', 'selfsigned'],
+    thirdParty: ['rxjs', 'yaml', 'selfsigned'],
     lazy: ['selfsigned'],
     node: true,
   },

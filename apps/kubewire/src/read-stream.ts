@@ -1,7 +1,7 @@
 // Input of unknown length, up to the size limit.
 
-import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
-import { InputError } from './exit-code.ts'
+import { decodeText } from '@kubewire/kube-model/manifest'
+import { checkSize } from '@kubewire/testing/internal'
 
 /** The whole stream as text. */
 export async function readStream(stream: AsyncIterable<Buffer>, name: string): Promise<string> {
@@ -13,12 +13,4 @@ export async function readStream(stream: AsyncIterable<Buffer>, name: string): P
     chunks.push(chunk)
   }
   return decodeText(Buffer.concat(chunks))
-}
-
-/** @throws InputError when an input is beyond the limit */
-export function checkSize(bytes: number, name: string): void {
-  if (bytes > manifestLimits.maxBytes)
-    throw new InputError(
-      `${name} is larger than the limit of ${manifestLimits.maxBytes / 2 ** 20} MiB; split it, for example by namespace`,
-    )
 }

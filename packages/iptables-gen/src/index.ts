@@ -22,6 +22,8 @@ export { type NftPlanOptions, type NftStep, planNft, planNftLoad, printNftRemova
 export { type NftOutcome, simulateNftPacket } from './nftables/simulate.ts'
 export { type NftTable, nftTableName } from './nftables/table.ts'
 export type { TraceableTable } from './nftables/traceable.ts'
+// Services and slices in, rules out
+export { buildRuleset } from './one-ruleset.ts'
 export type { IpSetMember, Machine, Packet, PacketState } from './packet.ts'
 // Whether the kernel still holds what was installed
 export { type AuditedChain, type AuditTurn, auditChain, auditTurn } from './plan/audit.ts'
@@ -30,10 +32,8 @@ export { obsoleteModeMarkers, planCleanup, planIpSetCleanup, planIpvsCleanup } f
 export { type PlanOptions, planRestore, type RestoreStep, type TableEdit } from './plan/plan.ts'
 export { printStep, printStepParts, type StepPart } from './plan/print-step.ts'
 export { type Presumption, presumptions } from './presumptions.ts'
-// Services and slices in, rules out
 export {
   type BuiltRuleset,
-  buildRuleset,
   createRulesetBuilder,
   type ProxySnapshot,
   type RulesetBuilder,

@@ -31,7 +31,7 @@ function own(record: Plain, key: string): unknown {
   return Object.hasOwn(record, key) ? record[key] : undefined
 }
 
-/** Compares two texts by UTF-16 code units; the order of every sorted output of ours, independent of locale. */
+/** Compares two strings by UTF-16 code units, independent of the locale. */
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }

@@ -34,7 +34,7 @@ export function printExplanation(explanation: Explanation, indent = 0): string {
   return `${escapeLine(line)}\n` + steps.map((step) => printExplanation(step, indent + 1)).join('')
 }
 
-/** `33.3%`; whole numbers without a point. */
+/** Prints a probability from 0 to 1 as a percentage, such as `33.3%` or `50%`. */
 export function printPercent(probability: number): string {
   return `${(probability * 100).toFixed(1).replace(/\.0$/, '')}%`
 }

@@ -12,9 +12,8 @@ const unitMs: { readonly [unit: string]: number } = {
 }
 
 /**
- * Milliseconds of a Go duration such as `1h30m`, `250ms`, `-1.5s` or `0`; `undefined` when it is none.
- *
- * @see Go `time.ParseDuration`
+ * Parses a Go duration such as `1h30m`, `250ms` or `0` into milliseconds, as `time.ParseDuration` does; `undefined` if
+ * it is invalid.
  */
 export function parseGoDuration(text: string): number | undefined {
   const match = /^([+-]?)(.*)$/s.exec(text)

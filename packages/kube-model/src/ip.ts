@@ -28,7 +28,7 @@ export function familyBits(family: IpFamily): 32 | 128 {
   return family === 4 ? 32 : 128
 }
 
-/** The address, or `undefined` for anything the API server would refuse (KEP-4858 strict rules). */
+/** Parses an IP address; `undefined` for anything that the API server rejects (the strict rules of KEP-4858). */
 export function parseIp(text: string): Ip | undefined {
   if (text.includes('/') || text.includes('%')) return undefined
   return text.includes(':') ? parseIp6(text) : parseIp4(text)
@@ -45,7 +45,7 @@ export function parseIpSloppy(text: string): Ip | undefined {
   return Address6.isValid(text) ? mappedIp4(new Address6(text)) : undefined
 }
 
-/** The prefix, or `undefined` when it is none. Host bits may be set; `text` has them cleared. */
+/** Parses a CIDR; `undefined` if it is invalid. Host bits may be set, and are cleared in `text`. */
 export function parseCidr(text: string): Cidr | undefined {
   const slash = text.indexOf('/')
   const length = text.slice(slash + 1)

@@ -3,7 +3,7 @@
 
 import type { Problem } from './problem.ts'
 
-/** Whether a path below a folder names a manifest; hidden files and what kustomize reads itself are none. */
+/** Whether a path names a manifest: a YAML or JSON file that is neither hidden nor a kustomization. */
 export function isManifestName(path: string): boolean {
   const base = path.slice(path.lastIndexOf('/') + 1)
   return /\.(?:ya?ml|json)$/.test(base) && !base.startsWith('.') && !/^kustomization\.ya?ml$/.test(base)

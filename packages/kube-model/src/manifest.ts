@@ -16,7 +16,7 @@ export { firstDeclarations, isManifestName, isWholeManifest } from './manifest-f
 export interface ManifestObject {
   readonly object: KubeObject
   readonly position: Position
-  /** Where a field of the object stands, by the way to it; the nearest one above where there is none. */
+  /** The position of the field at a path, or of its nearest existing parent. */
   readonly positionOf: (path: FieldPath) => Position
 }
 
@@ -29,9 +29,8 @@ export interface Manifests {
 }
 
 /**
- * Reads every document of a YAML or JSON text as kubectl does.
- * `List` objects are taken apart; a document that does not parse or
- * is no object becomes a problem (`MODEL_YAML`, `MODEL_NOT_AN_OBJECT`) and the others are still returned.
+ * Reads every document of a YAML or JSON text as kubectl does, and flattens `List` objects. A document that does not
+ * parse or is not an object becomes a problem; the others are still returned.
  */
 export function parseManifests(text: string, fileName: string): Manifests {
   const placed: ManifestObject[] = []

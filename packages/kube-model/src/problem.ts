@@ -28,7 +28,7 @@ export interface Position {
   readonly column?: number
 }
 
-/** A result with the problems met on the way; the value is always usable. */
+/** A result and the problems found while computing it. The value is always usable. */
 export interface WithProblems<T> {
   readonly value: T
   readonly problems: readonly Problem[]

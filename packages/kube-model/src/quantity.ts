@@ -19,7 +19,7 @@ const factors: { readonly [suffix: string]: number } = {
   Ei: 2 ** 60,
 }
 
-/** The plain number of a quantity (bytes, cores); `undefined` when the text is none. */
+/** Parses a quantity such as `500m` or `1Gi` into a number; `undefined` if it is invalid. */
 export function parseQuantity(text: string): number | undefined {
   const match = /^([+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+))(?:([eE][+-]?[0-9]+)|([numkMGTPE]|[KMGTPE]i))?$/.exec(text)
   if (!match) return undefined

@@ -103,22 +103,20 @@ async function listAll(
   values: ClusterValues,
   output: Output,
 ): Promise<readonly KubeObject[]> {
-  const { group, version, kind, isNamespaced, plural } = resource
+  const { kind, isNamespaced, plural } = resource
   const source = cluster.source(resource, {
     retries: true,
     ...(isNamespaced && values.namespace !== '' ? { namespace: values.namespace } : {}),
     // Secrets of other types are read by name, and only if something references them.
     ...(kind === 'Secret' ? { fieldSelector: 'type=kubernetes.io/tls' } : {}),
   })
-  const apiVersion = group === '' ? version : `${group}/${version}`
   const objects: KubeObject[] = []
   const signal = AbortSignal.timeout(300_000)
   try {
     let token: string | undefined
     do {
       const page = await source.list({ limit: 500, ...(token === undefined ? {} : { continue: token }) }, signal)
-      // Lists do not repeat what their items are.
-      for await (const object of page.items) objects.push({ ...object, kind, apiVersion })
+      for await (const object of page.items) objects.push(object)
       output.progress?.(`listing ${plural}: ${objects.length}`)
       token = page.continue
     } while (token !== undefined && token !== '')

@@ -1,14 +1,14 @@
 // The input of a command: files as kubectl's `-f` and `-k` name them, or a cluster.
 
-import { clusterInput, type Input, readManifests } from '@kubewire/analysis'
+import { clusterInput, type Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
 import { groupBy, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
-import { InputError, UsageError } from '../exit-code.ts'
+import { type FileValues, isDirectory, loadFiles } from '@kubewire/testing/internal'
+import { UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
-import { type FileValues, findFiles } from './find-files.ts'
-import { validateObject } from './object-faults.ts'
+import { readText } from './read-text.ts'
 
 /** How directories and charts are read. */
 export const directoryFlags = {
@@ -75,30 +75,14 @@ export async function readInput(values: InputValues, output: Output): Promise<In
   return selectInput(input, values)
 }
 
-// Beyond these a step may take seconds, during which nothing can be written.
+// Beyond this a step may take seconds, during which nothing can be written.
 const manyObjects = 2000
-const manyBytes = 1_000_000
 
 /** Reads every path of `-f` and `-k`. */
 export async function readFiles(values: FileValues, output: Output): Promise<Input> {
-  const found = await findFiles(values, output)
-  const input = readManifests(found.files, {
-    namespace: values.namespace ?? '',
-    validate: validateObject,
-    onFile: ({ name, text }) => output.progress?.(`reading ${name}`, text.length > manyBytes),
-  })
-  const skipped = [...found.skipped, ...(input.skipped ?? [])]
-  if (
-    input.objects.length === 0 &&
-    input.problems.length === 0 &&
-    !skipped.some(({ reason }) => reason === 'release' || reason === 'encrypted')
-  ) {
-    const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
-    throw new InputError(
-      [`expected Kubernetes objects in ${pathsOf(values).join(', ')}, found none`, ...hints].join('; '),
-    )
-  }
-  return { ...input, skipped }
+  const texts = new Map<string, string>()
+  for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
+  return loadFiles(values, { texts, progress: (text, isSlow) => output.progress?.(text, isSlow) })
 }
 
 // A kind that another group also has is named with its version, so that it is not taken for the one that is read.

@@ -3,9 +3,10 @@
 import { createReadStream } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { decodeText } from '@kubewire/kube-model/manifest'
+import { checkSize, unreadable } from '@kubewire/testing/internal'
 import { InputError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { checkSize, readStream } from '../read-stream.ts'
+import { readStream } from '../read-stream.ts'
 
 /**
  * The text of a file, or of standard input for `-`.
@@ -22,11 +23,4 @@ export async function readText(path: string, output: Output): Promise<string> {
   } catch (cause) {
     throw cause instanceof InputError ? cause : unreadable(path, cause)
   }
-}
-
-/** The error for a path that the system does not let us read. */
-export function unreadable(path: string, cause: unknown): InputError {
-  const { code } = cause as NodeJS.ErrnoException
-  const why = code === 'ENOENT' ? 'it does not exist' : code === 'EACCES' ? 'permission denied' : String(cause)
-  return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
 }

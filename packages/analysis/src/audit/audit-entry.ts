@@ -24,7 +24,7 @@ export interface AuditEntry {
   /** As written; the host for `server-block`; absent for other behaviours. */
   readonly value?: string
   readonly here: HereStatus
-  /** How much whoever may write it can do, in the words of ingress-nginx: Low, Medium, High, Critical. */
+  /** ingress-nginx's risk level for the feature: Low, Medium, High or Critical. */
   readonly risk?: string
   /** What it does, or what differs. */
   readonly detail: string

@@ -9,10 +9,10 @@ import { type Source, toInput } from '../input/to-input.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { buildAudit } from './build-audit.ts'
 
-/** The inventory and its gaps. */
+/** The result of `audit`: the ingress-nginx features in use, and what could not be audited. */
 export interface AuditResult {
   readonly entries: readonly AuditEntry[]
-  /** What may use more than the entries show, for people. */
+  /** Descriptions of input that could not be audited and may use further features. */
   readonly notAudited: readonly string[]
   /** What could not be read. */
   readonly problems: readonly Problem[]

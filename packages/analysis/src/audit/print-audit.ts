@@ -4,7 +4,7 @@ import { groupBy, printRef, quoteFound } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
 
-/** One document. */
+/** Prints the result of `audit` in one of the command line's formats. */
 export function printAudit(
   entries: readonly AuditEntry[],
   format: 'markdown' | 'json',

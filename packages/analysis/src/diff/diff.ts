@@ -18,7 +18,7 @@ import { proxyChanges } from './proxy-effects.ts'
 /** The outcome of a comparison. */
 export interface DiffResult {
   readonly changes: readonly EffectChange[]
-  /** What may differ unseen, for people. */
+  /** Descriptions of input that could not be compared and may differ. */
   readonly notCompared: readonly string[]
   /** What could not be read, on either side. */
   readonly problems: readonly Problem[]

@@ -21,7 +21,7 @@ export interface Effect {
   readonly because?: () => readonly string[]
 }
 
-/** One question whose answer differs; an answer is absent where the question did not exist. */
+/** A query, packet or request whose result differs. `before` or `after` is absent if it does not apply to that side. */
 export interface EffectChange {
   readonly subject: string
   readonly question: string

@@ -9,7 +9,7 @@ import { aliasHints, nameHints } from './hints/name-hints.ts'
 import { assumedAddressNote } from './proxy-place.ts'
 import { resolvePlace } from './resolve-place.ts'
 
-/** What is looked up. */
+/** The DNS lookup that `explainDns` traces. */
 export interface DnsLookup {
   readonly name: string
   /** Default `A`. */

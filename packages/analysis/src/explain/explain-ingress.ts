@@ -16,7 +16,7 @@ import { parsePlace } from './proxy-place.ts'
 import { resolvePlace } from './resolve-place.ts'
 import { simulateIngress } from './simulate-ingress.ts'
 
-/** A request. */
+/** The HTTP request that `explainIngress` traces. */
 export interface HttpRequest {
   readonly url: string
   /** Default `GET`. */

@@ -26,7 +26,7 @@ export interface Connection extends ProxySettings, NodeDetails {
   readonly namespace?: string
 }
 
-/** Traces the packet. */
+/** Traces the first packet of a connection through kube-proxy's rules on one node. */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
   const input = toInput(source)
   const { namespace, protocol = '', rules } = connection

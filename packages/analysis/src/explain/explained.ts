@@ -2,7 +2,7 @@
 
 import type { Explanation, Problem } from '@kubewire/kube-model'
 
-/** An answer and how it came about. */
+/** The result of a trace, with its steps and assumptions. */
 export interface Explained {
   /** `what` is the answer in one line; `printExplanation` of kube-model prints the steps. */
   readonly explanation: Explanation

@@ -1,105 +1,15 @@
-// kubectl's ways to name an object, such as `svc/tea` or `deploy/shop/tea`, in the form that `parsePlace` reads.
+// kubectl's ways to name an object, resolved against an input.
 
-import {
-  type ClusterSnapshot,
-  type KubeObject,
-  keyOf,
-  type Pod,
-  printRef,
-  refOf,
-  snapshotOf,
-} from '@kubewire/kube-model'
-import { appliedObjects, assumedPods, podTemplateOf, workloadKinds } from '@kubewire/kube-model/infer'
-import { ArgumentError } from '../errors.ts'
+import { type ResolvedPlace, resolvePlace as resolve } from '@kubewire/kube-model/internal'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
+import { asArgument } from './proxy-place.ts'
 
-/** A place in full. */
-export interface ResolvedPlace {
-  readonly text: string
-  /** With the Pod that stands for a workload, if the input lacks it. */
-  readonly snapshot: ClusterSnapshot
-  readonly notes: readonly string[]
-}
-
-const kinds: ReadonlyMap<string, string> = new Map([
-  ...['Service', 'Pod', ...workloadKinds].flatMap(
-    (kind) =>
-      [
-        [kind.toLowerCase(), kind],
-        [`${kind.toLowerCase()}s`, kind],
-      ] as const,
-  ),
-  ...Object.entries({
-    svc: 'Service',
-    po: 'Pod',
-    deploy: 'Deployment',
-    sts: 'StatefulSet',
-    ds: 'DaemonSet',
-    rs: 'ReplicaSet',
-    rc: 'ReplicationController',
-  }),
-])
-
-/**
- * Without a namespace, a name means the object in `preferred`, or else the only one of that name.
- *
- * @throws ArgumentError when a name is ambiguous, or a workload is not in the input
- */
+/** @throws ArgumentError when a name is ambiguous, or a workload is not in the input */
 export function resolvePlace(
   text: string,
-  input: Pick<Input, 'objects' | 'snapshot'>,
+  { objects, snapshot }: Pick<Input, 'objects' | 'snapshot'>,
   preferred?: string,
 ): ResolvedPlace {
-  const { snapshot } = input
-  const [, word = '', written, name = '', port = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
-  const kind = kinds.get(word.toLowerCase())
-  if (kind === undefined) return { text, snapshot, notes: [] }
-  const choose = <T extends KubeObject>(all: readonly T[]): T | undefined => {
-    const found = all.find(({ metadata }) => metadata?.namespace === (written ?? (preferred || 'default')))
-    if (found !== undefined || written !== undefined) return found
-    const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
-    if (namespaces.size > 1)
-      throw new ArgumentError(
-        `${text} is in the namespaces ${[...namespaces].join(', ')}; write ${word}/NAMESPACE/${name}`,
-      )
-    return all[0]
-  }
-  const asWritten = `${written ?? (preferred || 'default')}/${name}`
-  if (kind === 'Service') {
-    const service = choose([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
-    return { text: `service/${service === undefined ? asWritten : keyOf(service)}${port}`, snapshot, notes: [] }
-  }
-  const pod = choose(podsNamed(kind, name, appliedObjects(input.objects.filter(isReadKind))))
-  if (pod === undefined && kind !== 'Pod')
-    throw new ArgumentError(`${kind} ${asWritten} is not in the input, or has no Pod`)
-  const place = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
-  if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
-    return { text: place, snapshot, notes: [] }
-  return {
-    text: place,
-    snapshot: { ...snapshot, pods: snapshotOf([...snapshot.pods, pod]).pods },
-    notes: [`${text} has no address yet; ${pod.status?.podIP} is assumed`],
-  }
-}
-
-/** The Pods of that name, or else of the workload of that name; `pod/NAME` may name a workload of any kind. */
-function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
-  const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
-  const pods = assumedPods(objects)
-  const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
-  const owned = pods.filter(({ origin, labels }) => {
-    const source = byRef.get(origin) ?? {}
-    const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
-    // A Deployment names its ReplicaSets after itself and the hash of the template.
-    const isOfDeployment =
-      kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
-    return isOfDeployment || owners.some((owner) => owner.name === name && (kind === 'Pod' || owner.kind === kind))
-  })
-  return [...exact, ...owned].map(({ name: podName, namespace, labels, origin, nodeName, ipv4, ipv6 }) => ({
-    kind: 'Pod',
-    metadata: { name: podName, namespace, labels },
-    spec: { ...podTemplateOf(byRef.get(origin) ?? {})?.spec, ...(nodeName === undefined ? {} : { nodeName }) },
-    status: { podIP: ipv4 ?? ipv6 ?? '' },
-  }))
+  return asArgument(() => resolve(text, { objects: objects.filter(isReadKind), snapshot }, preferred))
 }

@@ -22,6 +22,8 @@ export interface Controller {
   /** With the controller's IngressClass, if the files lack it. */
   readonly snapshot: ClusterSnapshot
   readonly translation: Translation
+  /** The options that the translation was made with. */
+  readonly options: IngressOptions
   /** The Ingresses that it leaves to other controllers. */
   readonly others: readonly Ingress[]
 }
@@ -37,24 +39,25 @@ export function findController(input: Input, given: IngressOptions = {}): Contro
     installed.find(
       ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
     )
-  const options = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...given }
+  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...given }
   const { ingressClasses } = input.isCluster
     ? input.snapshot
-    : snapshotOf([...classes, ...assumeClasses(objects, options)])
+    : snapshotOf([...classes, ...assumeClasses(objects, flags)])
   const snapshot = { ...input.snapshot, ingressClasses }
-  const translation = translateInput(snapshot, {
-    ...options,
+  const options = {
+    ...flags,
     gateway: {
       ...offlineGatewayOptions,
       assumesCertificates: !input.isCluster || input.selected !== undefined,
-      ...options.gateway,
+      ...flags.gateway,
     },
-    configMap: options.configMap ?? findConfigMap(snapshot, options.ingressClass),
-  })
+    configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass),
+  }
+  const translation = translateInput(snapshot, options)
   const others = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, others }
+  return { snapshot, translation, options, others }
 }
 
 /** The classes among these Ingresses that look like ingress-nginx's, by controller, name or annotations. */

@@ -4,7 +4,7 @@ import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sorted
 import { classOf } from '@kubewire/kube-model/infer'
 import { type ControllerOptions, imageModules, type Translation, translateIngresses } from '@kubewire/nginx-gen'
 
-/** What the controller's flags decide. */
+/** The flags of the ingress controller, such as `ingressClass` and `configMap`. */
 export type IngressOptions = Partial<ControllerOptions>
 
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */

@@ -7,9 +7,12 @@ export interface Input {
   readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
   readonly problems: readonly Problem[]
-  /** Where each object stands, by `printRef`; empty for a cluster. */
+  /** The file position of each object, keyed by `printRef`; empty for a cluster. */
   readonly positions: ReadonlyMap<string, Position>
-  /** Where a field of an object stands, as `printRef` and findings spell them; absent for a cluster. */
+  /**
+   * The file position of a field, given an object's `printRef` and a path such as `spec.ports[0]`; absent for a
+   * cluster.
+   */
   readonly positionOf?: (ref: string, path: string) => Position | undefined
   /** Read from a running cluster. */
   readonly isCluster?: boolean

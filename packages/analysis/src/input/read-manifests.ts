@@ -12,6 +12,7 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
 import { isReadKind, typeFault } from './api-versions.ts'
 import { parseFieldPath } from './field-path.ts'
@@ -82,12 +83,12 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
   if (!isTemplate) for (const problem of problems) reading.problems.push(problem)
 }
 
-function checkObject(placed: ManifestObject, { validate = withoutNulls }: ReadOptions): CheckedObject {
+function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
   const { object, positionOf } = placed
-  const checked = isReadKind(object) ? validate(placed) : { object, problems: [] }
+  const checked = isReadKind(object) && validate ? validate(placed) : { object: withoutNulls(object), problems: [] }
   const gatewayKind = gatewayKindOf(object)
   if (gatewayKind !== undefined && checked.object !== undefined)
-    return checkGatewayObject(gatewayKind, withoutNulls(placed).object ?? object, positionOf)
+    return checkGatewayObject(gatewayKind, withoutNulls(object), positionOf)
   const fault = typeFault(object)
   if (fault === undefined) return checked
   const problems: Problem[] = [
@@ -102,13 +103,6 @@ function checkObject(placed: ManifestObject, { validate = withoutNulls }: ReadOp
   ]
   // If only the version is old, the object still says what was meant.
   return isReadKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
-}
-
-function withoutNulls({ object }: ManifestObject): CheckedObject {
-  return {
-    object: JSON.parse(JSON.stringify(object, (_key, value: unknown) => value ?? undefined)) as KubeObject,
-    problems: [],
-  }
 }
 
 function inNamespace(object: KubeObject, namespace: string | undefined): KubeObject {

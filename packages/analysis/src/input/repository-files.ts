@@ -9,7 +9,7 @@ export interface ManifestFile {
   /** Its path, with `/` between directories. */
   readonly name: string
   readonly text: string
-  /** Found in a directory instead of named by the user: it is skipped if it is no manifest. */
+  /** The file was found in a directory instead of named by the user, so it is skipped if it is not a manifest. */
   readonly isDiscovered?: boolean
 }
 

@@ -1,7 +1,8 @@
 // What the functions of the main entry take.
 
-import { type AnyObject, type KubeObject, snapshotOf } from '@kubewire/kube-model'
+import { type AnyObject, printRef, snapshotOf } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { receivedObjects } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import { isReadKind } from './api-versions.ts'
 import type { Input } from './input.ts'
@@ -13,17 +14,23 @@ export type Source = string | readonly AnyObject[] | Input
 /**
  * Reads a source.
  *
- * @throws ArgumentError when an object has no `kind`, as the items of client-node's lists do
+ * @throws ArgumentError when an object has no `kind`
  */
 export function toInput(source: Source): Input {
   if (typeof source === 'string') return readManifests(source)
   if ('snapshot' in source) return source
-  const untyped = source.findIndex(({ kind }) => !kind)
-  if (untyped >= 0) throw new ArgumentError(`object ${untyped} has no kind; set it, or pass files to readManifests`)
-  return { objects: source, ...manifestSnapshot(source.filter(isReadKind)), positions: new Map() }
+  const { objects, problems } = receivedObjects(source)
+  const [untyped] = problems
+  if (untyped !== undefined)
+    throw new ArgumentError(`${printRef(untyped.object)} has no kind; set it, or pass files to readManifests`)
+  return { objects, ...manifestSnapshot(objects.filter(isReadKind)), positions: new Map() }
 }
 
-/** The objects of a running cluster: nothing is inferred, and what is absent does not exist. */
-export function clusterInput(objects: readonly KubeObject[]): Input {
-  return { objects, snapshot: snapshotOf(objects), problems: [], positions: new Map(), isCluster: true }
+/**
+ * Wraps the objects of a running cluster: nothing is inferred, and what is absent does not exist. An object without a
+ * `kind` is reported in `problems`.
+ */
+export function clusterInput(given: readonly AnyObject[]): Input {
+  const { objects, problems } = receivedObjects(given)
+  return { objects, snapshot: snapshotOf(objects.filter(isReadKind)), problems, positions: new Map(), isCluster: true }
 }

@@ -28,7 +28,7 @@ import { suppressionProblems } from './suppress-findings.ts'
 import { setTranslation } from './translation-of.ts'
 import { isUnread } from './unread-findings.ts'
 
-/** What is checked. */
+/** Options of `lint`. */
 export interface LintOptions {
   /** Names of the rules to run; default: all. */
   readonly only?: readonly string[]
@@ -42,14 +42,14 @@ export interface LintOptions {
   readonly onRule?: (id: string) => void
 }
 
-/** The outcome. */
+/** The result of `lint`. */
 export interface LintResult {
   /** No finding and no problem that should fail a CI run. */
   readonly isClean: boolean
   readonly findings: readonly RuleFinding[]
   /** What could not be read, or would be rejected by the API server. */
   readonly problems: readonly Problem[]
-  /** What was checked and what was not, for people. */
+  /** Sentences that say what was checked and what was not. */
   readonly notes: readonly string[]
 }
 

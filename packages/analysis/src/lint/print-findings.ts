@@ -24,7 +24,7 @@ export function isFindingsFormat(word: string): word is FindingsFormat {
   return Object.hasOwn(printers, word)
 }
 
-/** One line each, or one document. Text and GitHub leave out what is set aside, the others say so. */
+/** Prints findings in one of lint's formats. Text and GitHub output omit suppressed findings; the others mark them. */
 export function printFindings(findings: readonly RuleFinding[], format: FindingsFormat, version?: string): string {
   return printers[format](findings, version)
 }

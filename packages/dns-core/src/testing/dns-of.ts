@@ -1,21 +1,14 @@
 // Cluster DNS of some objects for tests: ask, and get what a client would see.
 
-import type { AnyObject } from '@kubewire/kube-model'
+import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
+import { objectsUnderTest, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
 import type { CaseServer } from '../cases/case-server.ts'
-import type { SeenReply } from '../cases/compare-reply.ts'
-import { type DnsCaseQuery, readDnsCase } from '../cases/dns-case.ts'
+import { readDnsCase } from '../cases/dns-case.ts'
 import { createLibraryBench } from '../cases/library-bench.ts'
+import type { DnsUnderTest } from './match-answer.ts'
 
-/** Answers questions as the cluster's DNS would; no network, no clock. */
-export interface DnsUnderTest {
-  /**
-   * The reply to `NAME TYPE`, or undefined when there is none.
-   *
-   * @throws Error when the Corefile or the question cannot be read
-   */
-  ask(question: string, more?: Pick<DnsCaseQuery, 'transport' | 'edns' | 'client'>): Promise<SeenReply | undefined>
-}
+export { type DnsUnderTest, dnsMatchers } from './match-answer.ts'
 
 /**
  * DNS over objects, with the Corefile of a cluster (`errors`, and `kubernetes` for cluster.local) unless another is given.
@@ -29,10 +22,24 @@ export function dnsOf(
   options: { readonly corefile?: string; readonly files?: { readonly [name: string]: string } } = {},
 ): DnsUnderTest {
   let server: Promise<CaseServer> | undefined
+  const given = objectsUnderTest(objects)
   return {
+    addressesOf: (name) => addressesOf(name, given),
     async ask(question, more = {}) {
       server ??= createLibraryBench().start(readDnsCase({ cluster: manifestObjects(objects), ...options }))
       return (await server).ask({ q: question, ...more, expect: {} })
     },
   }
+}
+
+function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
+  const { text, snapshot, pods = [] } = resolvePlace(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
+  if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs?.flatMap(({ ip }) => ip ?? []) ?? [])
+  const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
+  const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
+  if (clusterIP !== 'None') return [...new Set([parsePlace(text, snapshot).ip.text, ...clusterIPs])]
+  return [...snapshot.endpointSlices]
+    .filter(({ metadata }) => metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === service)
+    .flatMap(({ endpoints = [] }) => endpoints.filter(({ conditions }) => conditions?.ready !== false))
+    .flatMap(({ addresses = [] }) => addresses)
 }

@@ -1,29 +1,16 @@
 // Packet tables: rows of "from, to, lands on, source rewritten, why", run against the rules of some objects. For our
 // tests and for users' own: it takes the test functions as an argument and so runs under vitest, jest or node:test.
 
-import {
-  type AnyObject,
-  type Cidr,
-  familyBits,
-  type Ip,
-  joinHostPort,
-  type Node,
-  parseCidr,
-  parseIp,
-  printExplanation,
-  zoneLabel,
-} from '@kubewire/kube-model'
-import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { explainPacket } from '../explain.ts'
-import { buildRuleset } from '../proxy/build-ruleset.ts'
-import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
-import { simulatePacket } from '../simulate/run.ts'
+import { matchPacket } from './match-packet.ts'
+import type { PacketSetup } from './packet-setup.ts'
+
+export { packetMatchers } from './match-packet.ts'
+export type { PacketSetup } from './packet-setup.ts'
 
 /**
- * One packet: source address (`node` in front for one that this machine sends), `address:port` with an optional
- * `/udp` or `/sctp`, where it lands (`untouched`, `rejected`, `dropped`, or targets separated by blanks), whether its
- * source is rewritten, and what that means.
+ * One test: the client, the destination, where the packet lands, whether its source is rewritten, and the test's name.
+ * The first three are spelled as for the matcher `toDeliver`.
  */
 export type PacketRow = readonly [
   from: string,
@@ -32,18 +19,6 @@ export type PacketRow = readonly [
   isSourceRewritten: boolean,
   because: string,
 ]
-
-/** The objects and the node that a table is about. */
-export interface PacketSetup {
-  readonly objects: readonly AnyObject[]
-  /** Name of this node. */
-  readonly node: string
-  /** Its own addresses; `192.0.2.11` unless given. */
-  readonly nodeAddresses?: readonly string[]
-  /** Addresses of pods, of which the detector knows; `10.244.0.0/16` unless given, empty for no detector. */
-  readonly podCidr?: string
-  readonly options?: Partial<ProxyOptions>
-}
 
 /** The two functions of a test runner. */
 export interface TestRunner {
@@ -77,8 +52,9 @@ export function createDescribePackets(
 }
 
 /**
- * Why a row is wrong, with the trace that explains it; undefined when it is right. An undefined `isSourceRewritten`
- * compares nothing.
+ * Returns why a row does not hold, or `undefined` if it does. An undefined `isSourceRewritten` is not compared.
+ *
+ * @throws Error when the row is malformed or names an object that does not exist
  */
 export function checkPacket(
   setup: PacketSetup,
@@ -86,62 +62,6 @@ export function checkPacket(
   rules?: Ruleset,
 ): string | undefined {
   const [from, to, landsOn, isSourceRewritten] = row
-  const [, address = '', port = '', protocol = 'tcp'] = /^\[?([^\]]*?)\]?:([0-9]+)(?:\/(.*))?$/.exec(to) ?? []
-  const source = parseIp(from.replace(/^node */, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11')) as Ip
-  const destination = parseIp(address) as Ip
-  const ruleset =
-    rules ?? buildRuleset(manifestSnapshot(setup.objects).snapshot, optionsOf(setup, destination.family)).ruleset
-  const trace = simulatePacket(
-    ruleset,
-    {
-      entry: from.startsWith('node') ? 'local' : 'arriving',
-      protocol,
-      source,
-      destination,
-      sourcePort: 40_000,
-      destinationPort: Number(port),
-      inInterface: 'eth0',
-    },
-    { localAddresses: localPrefixes(setup) },
-  )
-  const found = [...new Set(trace.outcomes.map(({ verdict, packet }) => placeOf(verdict, packet)))].sort().join(' ')
-  const wanted = landsOn.split(' ').sort().join(' ')
-  const rewritten = trace.outcomes.some((outcome) => outcome.packet.isSnat && outcome.verdict === 'accept')
-  if (found === wanted && rewritten === (isSourceRewritten ?? rewritten)) return undefined
-  const source2 = rewritten ? 'with its source rewritten' : 'with its own source'
-  return `wanted ${landsOn}, found ${found} ${source2}\n${printExplanation(explainPacket(trace))}`
-}
-
-function placeOf(
-  verdict: 'accept' | 'drop' | 'reject',
-  packet: { readonly isDnat: boolean; readonly destination: Ip; readonly destinationPort: number | undefined },
-): string {
-  if (verdict === 'drop') return 'dropped'
-  if (verdict === 'reject') return 'rejected'
-  return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
-}
-
-function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
-  const detector = parseCidr(setup.podCidr ?? (family === 4 ? '10.244.0.0/16' : '2001:db8:244::/48'))
-  const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
-    | Node
-    | undefined
-  const zone = node?.metadata?.labels?.[zoneLabel]
-  const nodeIp = (setup.nodeAddresses ?? ['192.0.2.11'])
-    .flatMap((text) => parseIp(text) ?? [])
-    .find((ip) => ip.family === family)
-  return proxyOptions({
-    family,
-    nodeName: setup.node,
-    ...(detector === undefined || setup.podCidr === '' ? {} : { detector: { kind: 'cidr', cidr: detector } }),
-    ...(zone === undefined ? {} : { zone }),
-    ...(nodeIp === undefined ? {} : { nodeIp }),
-    ...setup.options,
-  })
-}
-
-function localPrefixes(setup: PacketSetup): readonly Cidr[] {
-  const texts = [...(setup.nodeAddresses ?? ['192.0.2.11']), '::1']
-  const addresses = texts.flatMap((text) => parseIp(text) ?? []).map((ip) => `${ip.text}/${familyBits(ip.family)}`)
-  return [...addresses, '127.0.0.0/8'].flatMap((text) => parseCidr(text) ?? [])
+  const { pass, message } = matchPacket(setup, { from, to, landsOn, isSourceRewritten }, rules)
+  return pass ? undefined : message()
 }

@@ -35,7 +35,7 @@ describe('toDeliver', () => {
   it('can be turned round', () => {
     expect(shop).not.toDeliver('10.244.1.9', '10.96.4.4:80', 'dropped')
     expect(() => expect(shop).not.toDeliver('10.244.1.9', '10.96.4.5:80', 'rejected')).toThrow(
-      /expected not to land on rejected/,
+      /wanted anything but rejected/,
     )
   })
 })

@@ -1,16 +1,19 @@
 // Vitest matchers for packets. Importing this file adds them: `import '@kubewire/iptables-gen/testing/vitest'`.
 
 import { expect } from 'vitest'
-import { checkPacket, type PacketSetup } from './describe-packets.ts'
+import { packetMatchers } from './match-packet.ts'
 
 /** What the matchers look like on `expect(…)`. */
 export interface PacketMatchers {
   /**
-   * Whether the rules of `{ objects, node }` send a new connection there. Both ends and the goal are spelled as in
-   * `PacketRow`: `10.244.1.9` or `node`, `10.96.4.4:80/udp`, and `untouched`, `rejected`, `dropped` or all targets.
+   * Asserts where the Service rules of `{ objects, node }` send a new connection. NetworkPolicy is not considered.
+   * A malformed argument or an unknown name throws, under `.not` too.
    *
+   * @param from - an address, `node`, or a Pod or workload such as `deploy/shop/web`
+   * @param to - `svc/shop/api:80` or `10.96.4.4:80`, optionally followed by `/udp` or `/sctp`
+   * @param landsOn - `untouched`, `rejected`, `dropped`, or all targets: workloads or `ADDRESS:PORT`, separated by spaces
    * @example
-   * expect({ objects, node: 'node-1' }).toDeliver('10.244.1.9', '10.96.4.4:80', '10.244.1.11:8080 10.244.1.12:8080')
+   * expect({ objects, node: 'node-1' }).toDeliver('deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api:8080')
    * expect({ objects, node: 'node-1' }).toDeliver('192.0.2.99', '203.0.113.20:80', 'dropped')
    */
   toDeliver(from: string, to: string, landsOn: string, options?: { readonly isSourceRewritten?: boolean }): void
@@ -21,19 +24,4 @@ declare module 'vitest' {
   interface Matchers<T = any> extends PacketMatchers {}
 }
 
-expect.extend({
-  toDeliver(
-    setup: PacketSetup,
-    from: string,
-    to: string,
-    landsOn: string,
-    options: { readonly isSourceRewritten?: boolean } = {},
-  ) {
-    const { isSourceRewritten } = options
-    const complaint = checkPacket(setup, [from, to, landsOn, isSourceRewritten, ''])
-    return {
-      pass: complaint === undefined,
-      message: () => `${from} → ${to}: ${complaint ?? `expected not to land on ${landsOn}`}`,
-    }
-  },
-})
+expect.extend(packetMatchers)

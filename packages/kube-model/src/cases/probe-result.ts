@@ -4,7 +4,7 @@
 export interface CaseFile {
   /** Where it was found. */
   readonly path: string
-  /** Folder of the file, the name of its suite in tables. */
+  /** The name of the file's directory, used as the name of its suite. */
   readonly suite: string
   /** File name without its ending. */
   readonly name: string

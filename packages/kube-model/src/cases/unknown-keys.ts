@@ -9,7 +9,7 @@ export type CaseKeys = 'any' | { readonly [key: string]: CaseKeys }
 /** Steps from the top of a file to a value: names of keys and indexes of lists. */
 export type CasePath = readonly (string | number)[]
 
-/** Names that lead to anything, from one line of text. */
+/** Builds a key table from space-separated names, each of which may hold any value. */
 export function anyOf(names: string): { readonly [key: string]: CaseKeys } {
   return Object.fromEntries(names.split(' ').map((name) => [name, 'any' as const]))
 }
@@ -24,7 +24,7 @@ export function unknownKeys(value: unknown, known: CaseKeys): readonly CasePath[
   })
 }
 
-/** `steps[0].queries[2].expect.rcod`. */
+/** Prints a path such as `steps[0].queries[2].expect.rcod`. */
 export function printCasePath(path: CasePath): string {
   const text = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`)).join('')
   return text.startsWith('.') ? text.slice(1) : text

@@ -1,6 +1,6 @@
 // What the YAML and JSON readers return, and the limits they share.
 
-/** The way to a value: keys, and numbers for list elements. */
+/** The path to a value: keys, and indexes of list elements. */
 export type FieldPath = readonly (string | number)[]
 
 /** One document of a text, or why it cannot be read. Offsets count from the start of the text. */

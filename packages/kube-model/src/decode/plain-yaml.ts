@@ -3,10 +3,10 @@
 import { type Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, stringify } from 'yaml'
 import type { FieldPath } from './document.ts'
 
-/** One YAML or JSON document and where its values stand. */
+/** One YAML or JSON document, with the positions of its values. */
 export interface YamlDocument {
   readonly value: unknown
-  /** The line (from 1) of a key or list element, by the way to it; that of the nearest one above where there is none. */
+  /** The line (from 1) of the key or list element at a path, or of its nearest existing parent. */
   lineOf(path: FieldPath): number
 }
 

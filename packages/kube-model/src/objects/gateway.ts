@@ -16,12 +16,12 @@ export interface GatewayReference {
   readonly port?: number
 }
 
-/** GatewayClass. */
+/** A GatewayClass of Gateway API. */
 export interface GatewayClass extends KubeObject {
   readonly spec?: { readonly controllerName: string; readonly parametersRef?: GatewayReference }
 }
 
-/** Gateway. */
+/** A Gateway of Gateway API. */
 export interface Gateway extends KubeObject {
   readonly spec?: {
     readonly gatewayClassName: string

@@ -7,7 +7,7 @@ export interface Pod extends KubeObject {
     readonly hostname?: string
     readonly subdomain?: string
     readonly hostNetwork?: boolean
-    /** `ClusterFirst` where nothing stands; with `hostNetwork` that means `Default`. */
+    /** Default `ClusterFirst`, which with `hostNetwork` acts as `Default`. */
     readonly dnsPolicy?: string
     readonly dnsConfig?: PodDnsConfig
     readonly containers?: readonly PodContainer[]

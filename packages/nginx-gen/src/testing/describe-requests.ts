@@ -1,7 +1,6 @@
 // Request tables for tests: what a configuration does with a request, one row each. A failing row prints the trace.
 
 import { printExplanation } from '@kubewire/kube-model'
-import { describe, it } from 'vitest'
 import type { ConfigTree } from '../config/node.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
@@ -12,7 +11,7 @@ import type { RequestRow } from './request-row.ts'
 export type TreeUnderTest = ConfigTree | (() => ConfigTree)
 
 /**
- * Defines one test per row with vitest.
+ * Defines one test per row. Vitest and jest are found by themselves; for node:test, pass `{ describe, test }` as `runner`.
  *
  * @example
  * describeRequests('the shop', parseConfig(text).value, [
@@ -23,14 +22,30 @@ export function describeRequests(
   what: string,
   tree: TreeUnderTest,
   rows: readonly RequestRow[],
-  options: SimulateOptions = {},
+  options: SimulateOptions & { readonly runner?: TestRunner } = {},
 ): void {
+  const { describe, test } = options.runner ?? currentRunner()
   describe(what, () => {
-    it.each(rows.map(([request, answer, fact]) => ({ fact, request, answer })))('$fact', ({ request, answer }) => {
-      const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
-      const found = answersOf(trace.outcome)
-      if (found.includes(answer)) return
-      throw new Error(`expected ${answer}, found ${found[0]}\n${printExplanation(explainRequest(trace))}`)
-    })
+    for (const [request, answer, fact] of rows) {
+      test(fact, () => {
+        const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
+        const found = answersOf(trace.outcome)
+        if (found.includes(answer)) return
+        throw new Error(`expected ${answer}, found ${found[0]}\n${printExplanation(explainRequest(trace))}`)
+      })
+    }
   })
+}
+
+interface TestRunner {
+  readonly describe: (name: string, body: () => void) => void
+  readonly test: (name: string, body: () => void) => void
+}
+
+// Importing vitest would break every other runner. Its workers publish its API under this name, for in-source tests.
+function currentRunner(): TestRunner {
+  const scope = globalThis as Partial<TestRunner> & { readonly __vitest_index__?: TestRunner }
+  const { describe, test } = scope.__vitest_index__ ?? scope
+  if (describe === undefined || test === undefined) throw new Error('expected the option runner: { describe, test }')
+  return { describe, test }
 }

@@ -1,8 +1,8 @@
-// Requests of objects
+// Tests of requests, under any test runner.
 
-// Tables of requests (under vitest)
 export { describeRequests, type TreeUnderTest } from './describe-requests.ts'
 export { type IngressUnderTest, ingressOf } from './ingress-of.ts'
+export { requestMatchers } from './match-request.ts'
 export { readRequest } from './read-request.ts'
 export type { ExpectedAnswer, RequestRow } from './request-row.ts'
 export { type RequestTable, requestTables } from './request-tables.ts'

@@ -1,7 +1,8 @@
 // The front of some objects for tests: the configuration of their Ingresses, and what it does with a request.
 
-import type { AnyObject, Problem } from '@kubewire/kube-model'
+import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { objectsUnderTest } from '@kubewire/kube-model/internal'
 import type { Model } from '../model/model.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { offlineGatewayOptions } from '../options/gateway-options.ts'
@@ -20,18 +21,20 @@ export interface IngressUnderTest {
   readonly model: Model
   /** What is wrong with the objects, and what was inferred. */
   readonly problems?: readonly Problem[]
-  /** What becomes of `[METHOD ][http[s]://]host/path`. Of the weighted backends of a route, the first is taken. */
+  /** For each Service port, its names: `namespace/name:number` and `namespace/name:port-name`. */
+  readonly servicePorts?: readonly (readonly string[])[]
+  /** Traces `[METHOD ][http[s]://]host/path`. Of the weighted backends of a route, the first is taken. */
   request(request: string | SimulatedRequest): Trace
 }
 
 /**
- * The controller over objects. Endpoints and an IngressClass that they lack are inferred, as by the command line.
+ * Simulates an ingress controller with these objects. Endpoints and an IngressClass that they lack are inferred, as by the command line.
  *
  * @example
  * const trace = ingressOf(objects).request('GET https://shop.example.org/tea')
  */
 export function ingressOf(objects: readonly AnyObject[], options: Partial<ControllerOptions> = {}): IngressUnderTest {
-  const inferred = manifestSnapshot(objects, options)
+  const inferred = manifestSnapshot(objectsUnderTest(objects), options)
   const { value: model, problems } = translateIngresses(inferred.snapshot, {
     gateway: offlineGatewayOptions,
     ...options,
@@ -41,6 +44,11 @@ export function ingressOf(objects: readonly AnyObject[], options: Partial<Contro
   return {
     model,
     problems: [...problems, ...inferred.problems],
+    servicePorts: [...inferred.snapshot.services].flatMap((service) =>
+      (service.spec?.ports ?? []).map(({ port, name }) =>
+        [port, name ?? port].map((one) => `${keyOf(service)}:${one}`),
+      ),
+    ),
     request: (request) =>
       simulateGateway(model, readRequest(request))?.branches[0].trace ??
       simulateSource(tree, readRequest(request), { lua }),

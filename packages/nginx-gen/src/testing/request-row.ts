@@ -8,5 +8,5 @@ import type { SimulatedRequest } from '../simulate/request.ts'
  */
 export type ExpectedAnswer = string
 
-/** One row: the request (`GET shop.example.org/tea`, `https://…`), what happens, and the fact in words. */
+/** One test: the request (`GET shop.example.org/tea`), the expected result, and the test's name. */
 export type RequestRow = readonly [request: string | SimulatedRequest, answer: ExpectedAnswer, fact: string]

@@ -39,8 +39,8 @@ describe('toServe', () => {
   })
 
   it('fails with the way of the request', () => {
-    expect(() => expect(front).toServe('shop.example.org/tea/cups', 'backend shop/coffee')).toThrow(
-      /expected backend shop\/coffee, found backend shop\/tea or backend shop\/tea \/cups\n.*location/s,
+    expect(() => expect(front).toServe('shop.example.org/tea/cups', '404')).toThrow(
+      /expected 404, found backend shop\/tea or backend shop\/tea \/cups\n.*location/s,
     )
   })
 

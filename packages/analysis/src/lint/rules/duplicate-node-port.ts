@@ -1,6 +1,6 @@
 // Two Services that want one node port: the API server refuses the second, whichever that is.
 
-import { type ObjectRef, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
+import { printRef, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 /** The rule. */
@@ -8,7 +8,7 @@ export const duplicateNodePort: LintRule = {
   id: 'duplicate-node-port',
   severity: 'error',
   summary: 'two Services request the same node port',
-  docs: 'A node port must be unique in the cluster. Omit `nodePort` so that the API server allocates one, or choose another port.',
+  docs: 'A node port must be unique in the cluster, whatever its protocol. Omit `nodePort` so that the API server allocates one, or choose another port.',
   example: `apiVersion: v1
 kind: Service
 metadata: {name: milk, namespace: shop}
@@ -20,17 +20,29 @@ metadata: {name: tea, namespace: shop}
 spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}]}
 `,
   check: (snapshot) => {
-    const owners = new Map<string, ObjectRef>()
+    const owners = new Map<number, Service>()
     const findings: LintFinding[] = []
     for (const service of sortedObjects(snapshot.services)) {
-      for (const [i, { nodePort, protocol = 'TCP' }] of (service.spec?.ports ?? []).entries()) {
+      // The allocator knows numbers only; within one Service, two protocols may share a number.
+      const own = new Set<string>()
+      const { ports = [], healthCheckNodePort } = service.spec ?? {}
+      const requests = [
+        ...ports.map(({ nodePort, protocol = 'TCP' }, i) => ({
+          nodePort,
+          protocol,
+          path: `spec.ports[${i}].nodePort`,
+        })),
+        { nodePort: healthCheckNodePort, protocol: 'TCP', path: 'spec.healthCheckNodePort' },
+      ]
+      for (const { nodePort, protocol, path } of requests) {
         if (nodePort === undefined) continue
-        const owner = owners.get(`${protocol} ${nodePort}`)
-        if (owner === undefined) owners.set(`${protocol} ${nodePort}`, refOf(service))
-        else {
-          const message = `node port ${nodePort} is also used by ${printRef(owner)}: the API server rejects one of them`
-          findings.push(finding(service, `spec.ports[${i}].nodePort`, message))
+        const owner = owners.get(nodePort) ?? service
+        if (owner !== service || own.has(`${protocol} ${nodePort}`)) {
+          const message = `node port ${nodePort} is also used by ${printRef(refOf(owner))}: the API server rejects one of them`
+          findings.push(finding(service, path, message))
         }
+        owners.set(nodePort, owner)
+        own.add(`${protocol} ${nodePort}`)
       }
     }
     return findings

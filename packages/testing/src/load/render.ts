@@ -2,10 +2,9 @@
 
 import { spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
-import type { ManifestFile } from '@kubewire/analysis'
+import { InputError, type ManifestFile } from '@kubewire/analysis'
 import { currentApis } from '@kubewire/analysis/internal'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
-import { InputError } from '../exit-code.ts'
 
 /** What is passed to `helm template`. */
 export interface ChartValues {

@@ -1,0 +1,94 @@
+// One query against an expectation. The expectation is read in full first, so a typo always throws.
+
+import { quoteFound } from '@kubewire/kube-model'
+import type { MatchResult } from '@kubewire/kube-model/internal'
+import { compareReply, type SeenReply } from '../cases/compare-reply.ts'
+import type { DnsCaseQuery, ExpectedReply } from '../cases/dns-case.ts'
+import { rcodeName, rcodeNumber } from '../message/record-types.ts'
+import { printRecord } from '../zone/print-record.ts'
+
+/** Answers DNS queries as the cluster's DNS would, with no network. */
+export interface DnsUnderTest {
+  /**
+   * The reply to `NAME TYPE`, or undefined when there is none.
+   *
+   * @throws Error when the Corefile or the query cannot be read
+   */
+  ask(question: string, more?: Pick<DnsCaseQuery, 'transport' | 'edns' | 'client'>): Promise<SeenReply | undefined>
+  /**
+   * The addresses behind a name such as `svc/shop/api` or `sts/shop/db`.
+   *
+   * @throws Error when there is no such object
+   */
+  addressesOf?(name: string): readonly string[]
+}
+
+type Expected = string | readonly string[] | ExpectedReply
+
+/** The matcher `toAnswer`, for `expect.extend` of jest or vitest. */
+export const dnsMatchers: { readonly toAnswer: typeof toAnswer } = { toAnswer }
+
+async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected): Promise<MatchResult> {
+  if (typeof dns?.ask !== 'function') throw new Error('expected the result of dnsOf or loadCluster')
+  const compare = comparison(dns, expected)
+  const seen = await dns.ask(question)
+  const differences = compare(seen)
+  const found =
+    seen === undefined ? 'no reply' : [seen.rcode, ...seen.answer.map((record) => printRecord(record))].join('\n  ')
+  return {
+    pass: differences.length === 0,
+    message: () =>
+      differences.length === 0
+        ? `${question}: expected a different answer, found\n  ${found}`
+        : `${question}: ${differences.join('; ')}\nfound ${found}`,
+  }
+}
+
+function comparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
+  if (typeof expected === 'string' && expected.includes('/') && dns.addressesOf !== undefined) {
+    const wanted = dns.addressesOf(expected)
+    return (seen) => {
+      const records = (seen?.answer ?? []).map((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
+      const found = records.flat()
+      const ofFamily = wanted.filter((one) => one.includes(':') === found[0]?.includes(':'))
+      const isSame =
+        found.length > 0 && new Set([...found, ...ofFamily]).size === Math.min(found.length, ofFamily.length)
+      return isSame ? [] : [`expected the addresses of ${expected} (${wanted.join(', ')})`]
+    }
+  }
+  const reply = checked(
+    typeof expected === 'string'
+      ? { rcode: expected }
+      : isRecords(expected)
+        ? { rcode: 'NOERROR', answer: expected }
+        : expected,
+  )
+  return (seen) => compareReply(reply, seen)
+}
+
+const types: { readonly [key: string]: string } = {
+  rcode: 'string',
+  aa: 'boolean',
+  tc: 'boolean',
+  answer: 'array',
+  authority: 'array',
+  additional: 'array',
+  ordered: 'boolean',
+  answerCount: 'number',
+  serial: 'string',
+}
+
+function checked(reply: ExpectedReply): ExpectedReply {
+  const fields = Object.entries(reply ?? {}).filter(([, value]) => value !== undefined)
+  const isWellTyped = fields.every(([key, value]) => types[key] === (Array.isArray(value) ? 'array' : typeof value))
+  if (!isWellTyped || fields.every(([key]) => key === 'ordered' || key === 'serial'))
+    throw new Error(`expected records, or an object with ${Object.keys(types).join(', ')}, found ${quoteFound(reply)}`)
+  const { rcode } = reply
+  if (rcode !== undefined && rcodeName(rcodeNumber(rcode) ?? -1) !== rcode && !/^RCODE\d+$/.test(rcode))
+    throw new Error(`expected svc/NAMESPACE/NAME or a response code such as NXDOMAIN, found ${quoteFound(rcode)}`)
+  return reply
+}
+
+function isRecords(expected: readonly string[] | ExpectedReply): expected is readonly string[] {
+  return Array.isArray(expected)
+}

@@ -1,0 +1,34 @@
+// The rules for objects that may not have been through an API server. The daemon's builder never meets such objects.
+
+import { type Problem, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
+import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
+import type { ProxyOptions } from './proxy/options.ts'
+
+/**
+ * Builds the iptables rules that kube-proxy writes for these Services and EndpointSlices, in one address family.
+ * It never throws: `problems` names what got no rule, such as a Service without a cluster IP.
+ *
+ * @example
+ * buildRuleset(manifestSnapshot(objects).snapshot, proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset
+ */
+export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): BuiltRuleset {
+  const built = createRulesetBuilder().build(snapshot, options)
+  const unaddressed = [...snapshot.services].some(lacksAddress)
+    ? sortedObjects(snapshot.services).filter(lacksAddress)
+    : []
+  const problems = unaddressed.map(
+    (service): Problem => ({
+      code: 'IPT_SERVICE_NO_ADDRESS',
+      severity: 'warning',
+      object: refOf(service, 'Service'),
+      path: 'spec.clusterIP',
+      message: 'no cluster IP is set; manifestSnapshot of @kubewire/kube-model/infer assumes one',
+      fallback: 'the Service gets no rules',
+    }),
+  )
+  return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
+}
+
+function lacksAddress({ spec }: Service): boolean {
+  return !spec?.clusterIP && spec?.type !== 'ExternalName'
+}

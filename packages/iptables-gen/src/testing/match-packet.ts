@@ -1,0 +1,155 @@
+// One packet against an expectation. Both are read in full before anything is compared, so a typo always throws.
+
+import {
+  type ClusterSnapshot,
+  contains,
+  type Explanation,
+  familyBits,
+  joinHostPort,
+  type KubeObject,
+  parseCidr,
+  printExplanation,
+  printProblem,
+  printRef,
+  quoteFound,
+} from '@kubewire/kube-model'
+import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { type MatchResult, objectsUnderTest, type Place, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
+import { explainPacket } from '../explain.ts'
+import { buildRuleset } from '../proxy/build-ruleset.ts'
+import type { Ruleset } from '../ruleset/ruleset.ts'
+import { simulatePacket } from '../simulate/run.ts'
+import { localPrefixes, optionsOf, type PacketSetup } from './packet-setup.ts'
+
+interface Expectation {
+  readonly from: string
+  readonly to: string
+  readonly landsOn: string
+  readonly isSourceRewritten: boolean | undefined
+}
+
+interface Objects {
+  readonly objects: readonly KubeObject[]
+  readonly snapshot: ClusterSnapshot
+}
+
+/** The matcher `toDeliver`, for `expect.extend` of jest or vitest. */
+export const packetMatchers: { readonly toDeliver: typeof toDeliver } = { toDeliver }
+
+function toDeliver(
+  setup: PacketSetup,
+  from: string,
+  to: string,
+  landsOn: string,
+  options: { readonly isSourceRewritten?: boolean } = {},
+): MatchResult {
+  const { isSourceRewritten, ...others } = options
+  if (typeof options !== 'object' || Object.keys(others).length > 0)
+    throw new Error(`expected options such as { isSourceRewritten: true }, found ${quoteFound(options)}`)
+  const { pass, message } = matchPacket(setup, { from, to, landsOn, isSourceRewritten })
+  return { pass, message: () => `${from} → ${to}: ${message()}` }
+}
+
+/** Traces the packet through `rules`, or else through the rules of the objects. */
+export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?: Ruleset): MatchResult {
+  const { from, to, landsOn, isSourceRewritten } = expectation
+  if ([from, to, landsOn].some((text) => typeof text !== 'string' || text.trim() === ''))
+    throw new Error('expected three strings: the client, the destination and where the packet lands')
+  if (!['boolean', 'undefined'].includes(typeof isSourceRewritten))
+    throw new Error(`expected true or false for isSourceRewritten, found ${quoteFound(isSourceRewritten)}`)
+  const objects = objectsUnderTest(setup?.objects)
+  const { snapshot, problems } = manifestSnapshot(objects)
+  const input = { objects, snapshot }
+  const source = placeOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
+  if (/^(?:svc|services?)\//i.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
+  const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
+  const destination = placeOf(target, input)
+  if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
+  if (destination.ip.family !== source.family)
+    throw new Error(`expected two addresses of one family, found ${source.text} and ${destination.ip.text}`)
+  const wanted = landsOn
+    .trim()
+    .split(/\s+/)
+    .map((word) => landingOf(word, input))
+  // A Pod that is named is in the Pod network, whichever address it has.
+  const network = parseCidr('10.244.0.0/16')
+  const isPodElsewhere = /^(?!node)\w+\//.test(from) && network !== undefined && !contains(network, source)
+  const podCidr = isPodElsewhere ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
+  const trace = simulatePacket(
+    rules ?? buildRuleset(snapshot, optionsOf({ ...podCidr, ...setup }, source.family)).ruleset,
+    {
+      entry: from.startsWith('node') ? 'local' : 'arriving',
+      protocol: protocol?.toLowerCase() ?? destination.protocol ?? 'tcp',
+      source,
+      destination: destination.ip,
+      sourcePort: 40_000,
+      destinationPort: destination.port,
+      inInterface: 'eth0',
+    },
+    { localAddresses: localPrefixes(withNodeAddresses(setup, snapshot)) },
+  )
+  const ends = trace.outcomes.map(({ verdict, packet }) => {
+    if (verdict !== 'accept') return verdict === 'drop' ? 'dropped' : 'rejected'
+    return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
+  })
+  const found = [...new Set(ends)].sort()
+  const rewritten = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
+  const pass =
+    found.every((end) => wanted.some((fits) => fits(end))) &&
+    wanted.every((fits) => found.some(fits)) &&
+    rewritten === (isSourceRewritten ?? rewritten)
+  const message = (): string => {
+    const steps = serviceSteps(explainPacket(trace))
+    const about = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
+    const named = found.map((end) => withPodName(end, snapshot)).join(' ')
+    return [
+      `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${rewritten ? 'source rewritten' : 'own source'}\n`,
+      ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),
+      ...problems
+        .filter(({ code, object }) => code === 'CLI_NO_PODS' && about.has(printRef(object)))
+        .map((problem) => `  ${printProblem(problem)}\n`),
+    ]
+      .join('')
+      .trimEnd()
+  }
+  return { pass, message }
+}
+
+function placeOf(text: string, input: Objects): Place {
+  const resolved = resolvePlace(text, input)
+  return parsePlace(resolved.text, resolved.snapshot)
+}
+
+function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): PacketSetup {
+  const own = (nodes.get(setup.node)?.status?.addresses ?? []).map(({ address }) => address ?? '')
+  return { ...setup, nodeAddresses: setup.nodeAddresses ?? ['192.0.2.11', ...own] }
+}
+
+/** Whether an end of the trace is what the word names. */
+function landingOf(word: string, input: Objects): (end: string) => boolean {
+  if (['untouched', 'rejected', 'dropped'].includes(word)) return (end) => end === word
+  const resolved = resolvePlace(word, input)
+  const isAddress = /^[^/]+:\d+$/.test(word)
+  if (resolved.pods === undefined && !isAddress)
+    throw new Error(
+      `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(word)}`,
+    )
+  const { ip, port } = parsePlace(resolved.text, resolved.snapshot)
+  const addresses = [ip.text, ...(resolved.pods ?? []).flatMap(({ status }) => status?.podIPs?.map((one) => one.ip))]
+  return (end) => {
+    const [, address, number] = /^\[?(.*?)\]?:(\d+)$/.exec(end) ?? []
+    return address !== undefined && addresses.includes(address) && (port === undefined || port === Number(number))
+  }
+}
+
+function withPodName(end: string, { endpointSlices }: ClusterSnapshot): string {
+  const address = end.replace(/^\[|\]?:\d+$/g, '')
+  const { name, namespace } =
+    [...endpointSlices].flatMap(({ endpoints = [] }) => endpoints).find(({ addresses }) => addresses?.includes(address))
+      ?.targetRef ?? {}
+  return name === undefined ? end : `${end} (pod/${namespace}/${name})`
+}
+
+function serviceSteps(step: Explanation): readonly Explanation[] {
+  return [...(step.origin?.length ? [step] : []), ...(step.steps ?? []).flatMap(serviceSteps)]
+}

@@ -1,0 +1,43 @@
+// The node of a packet test, with the defaults of a small cluster.
+
+import { type AnyObject, type Cidr, familyBits, type Node, parseCidr, parseIp, zoneLabel } from '@kubewire/kube-model'
+import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
+
+/** The objects of a packet test, and the node whose rules are tested. */
+export interface PacketSetup {
+  readonly objects: readonly AnyObject[]
+  /** The name of the node. */
+  readonly node: string
+  /** The node's own addresses; default `192.0.2.11`. */
+  readonly nodeAddresses?: readonly string[]
+  /** The Pod network, as kube-proxy's `clusterCIDR`; default `10.244.0.0/16`, empty for none. */
+  readonly podCidr?: string
+  readonly options?: Partial<ProxyOptions>
+}
+
+/** The options of the node's proxy. */
+export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
+  const detector = parseCidr(setup.podCidr ?? (family === 4 ? '10.244.0.0/16' : '2001:db8:244::/48'))
+  const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
+    | Node
+    | undefined
+  const zone = node?.metadata?.labels?.[zoneLabel]
+  const nodeIp = (setup.nodeAddresses ?? ['192.0.2.11'])
+    .flatMap((text) => parseIp(text) ?? [])
+    .find((ip) => ip.family === family)
+  return proxyOptions({
+    family,
+    nodeName: setup.node,
+    ...(detector === undefined || setup.podCidr === '' ? {} : { detector: { kind: 'cidr', cidr: detector } }),
+    ...(zone === undefined ? {} : { zone }),
+    ...(nodeIp === undefined ? {} : { nodeIp }),
+    ...setup.options,
+  })
+}
+
+/** The node's own addresses. */
+export function localPrefixes(setup: PacketSetup): readonly Cidr[] {
+  const texts = [...(setup.nodeAddresses ?? ['192.0.2.11']), '::1']
+  const addresses = texts.flatMap((text) => parseIp(text) ?? []).map((ip) => `${ip.text}/${familyBits(ip.family)}`)
+  return [...addresses, '127.0.0.0/8'].flatMap((text) => parseCidr(text) ?? [])
+}

@@ -1,0 +1,99 @@
+// One request against an expectation. The expectation is read in full first, so a typo always throws.
+
+import { type Explanation, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
+import type { MatchResult } from '@kubewire/kube-model/internal'
+import type { Backend } from '../model/backend.ts'
+import { servingBackends } from '../simulate/canary.ts'
+import { explainRequest } from '../simulate/explain.ts'
+import { simulateGateway } from '../simulate/gateway.ts'
+import type { SimulatedRequest } from '../simulate/request.ts'
+import type { Trace } from '../simulate/trace.ts'
+import type { IngressUnderTest } from './ingress-of.ts'
+import { answersOf, readRequest } from './read-request.ts'
+import type { ExpectedAnswer } from './request-row.ts'
+
+/** The matcher `toServe`, for `expect.extend` of jest or vitest. */
+export const requestMatchers: { readonly toServe: typeof toServe } = { toServe }
+
+function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answer: ExpectedAnswer): MatchResult {
+  if (typeof front?.request !== 'function') throw new Error('expected the result of ingressOf or loadCluster')
+  const request = readRequest(asked)
+  if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
+    throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(asked)}`)
+  const wanted = readAnswer(front, answer)
+  const first = front.request(request)
+  const traces = simulateGateway(front.model, request)?.branches.map(({ trace }) => trace) ?? [first]
+  const found = traces.flatMap((trace) => spellings(front, request, trace))
+  const pass = found.some((names) => names.includes(wanted))
+  const message = (): string => {
+    const { steps = [] } = explainRequest(first)
+    const { namespace, ingress_name: name } = first.variables
+    const problems = (front.problems ?? []).filter(
+      ({ code, object }) =>
+        !code.startsWith('CLI_ASSUMED') &&
+        (!name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)),
+    )
+    return [
+      `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => names.slice(0, 2).join(' or ')).join('; ')}\n`,
+      ...steps
+        .filter(isDecisive)
+        .slice(-4)
+        .map((step) => printExplanation(step, 1)),
+      ...problems.slice(0, 3).map((problem) => `  ${printProblem(problem)}\n`),
+    ]
+      .join('')
+      .trimEnd()
+  }
+  return { pass, message }
+}
+
+function isDecisive({ where }: Explanation): boolean {
+  return !/^(?:request header|response header|unknown|listen)\b/.test(where)
+}
+
+/** The expectation in the spelling of `spellings`. */
+function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: ExpectedAnswer): string {
+  if (
+    typeof answer === 'string' &&
+    /^(?:refused|[1-5]\d\d(?: \S+)?|static files|try_files|stub_status|content_by_lua\w*)$/.test(answer)
+  )
+    return answer
+  const [, name, port = '', path = ''] =
+    /^(?:backend |(?:svc|service)\/)([^\s:]+)(:[\w-]+)?( \/\S*)?$/.exec(String(answer)) ?? []
+  if (name === undefined)
+    throw new Error(
+      `expected svc/NAMESPACE/NAME[:PORT] [/PATH], a status such as '404', '301 URL' or 'refused', found ${quoteFound(answer)}`,
+    )
+  const known = [
+    ...servicePorts.flat().flatMap((one) => [one, one.replace(/:.*/, '')]),
+    ...model.backends.flatMap(namesOf),
+  ]
+  if (known.includes(`${name}${port}`)) return `backend ${name}${port}${path}`
+  const own = known.filter((one) => one.startsWith(`${name}:`))
+  const there = [...new Set(own.length > 0 ? own : known.filter((one) => /^[^:]+\/[^:]+$/.test(one)))].sort()
+  throw new Error(`Service ${name}${port} is not in the input; there is ${there.slice(0, 8).join(', ') || 'none'}`)
+}
+
+function namesOf({ name, service, port, servicePort }: Backend): readonly string[] {
+  if (service === undefined) return [name]
+  const key = `${service.namespace}/${service.name}`
+  return [key, `${key}:${servicePort?.port ?? port}`, name]
+}
+
+/** For each backend that may get the request, all the ways to name it. */
+function spellings(
+  front: IngressUnderTest,
+  request: SimulatedRequest,
+  { outcome }: Trace,
+): readonly (readonly string[])[] {
+  const serving = outcome.kind === 'proxy' ? servingBackends(front.model, outcome.upstream, request) : []
+  if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
+  return serving.map(({ backend }) => {
+    const names = namesOf(backend)
+    return [
+      ...names,
+      ...(front.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
+      outcome.upstream,
+    ].flatMap((name) => [`backend ${name}`, `backend ${name} ${outcome.path}`])
+  })
+}

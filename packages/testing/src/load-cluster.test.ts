@@ -1,0 +1,97 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buildRuleset, proxyOptions } from '@kubewire/iptables-gen'
+import { snapshotOf } from '@kubewire/kube-model'
+import { afterAll, describe, expect, it, vi } from 'vitest'
+import { assertThat, loadCluster } from './index.ts'
+import './vitest.ts'
+
+const manifests = new URL('../../../examples/ci/manifests', import.meta.url)
+const cluster = loadCluster(manifests)
+const url = 'https://shop.example.org/api/cups'
+const name = 'api.shop.svc.cluster.local. A'
+const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
+afterAll(() => rmSync(scratch, { recursive: true }))
+
+describe.each([
+  ['expect', expect],
+  ['assertThat', assertThat],
+])('%s', (_, that) => {
+  it.each([
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api:8080'],
+    ['toDeliver', 'deploy/web', 'svc/api:http/tcp', 'pod/shop/api-0 pod/shop/api-1'],
+    ['toServe', url, 'svc/shop/api:80 /cups'],
+    ['toServe', url, 'svc/shop/api:http'],
+    ['toServe', url, 'backend shop/api'],
+    ['toAnswer', name, 'svc/shop/api'],
+    ['toAnswer', 'apy.shop.svc.cluster.local. A', 'NXDOMAIN'],
+  ])('holds: %s %s %s', async (matcher, ...args) => {
+    await that(cluster)[matcher](...args)
+    await expect(async () => that(cluster).not[matcher](...args)).rejects.toThrow(/anything but|different/)
+  })
+
+  it.each([
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api:80'],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'pod/shop/api-0'],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'deploy/shop/api deploy/shop/web'],
+    ['toServe', url, 'svc/shop/web'],
+    ['toAnswer', name, 'svc/shop/web'],
+  ])('does not hold, and says so briefly: %s %s %s %s', async (matcher, ...args) => {
+    await that(cluster).not[matcher](...args)
+    const { message } = await (async () => that(cluster)[matcher](...args))().catch((error) => error)
+    expect(message.split('\n')[0]).toMatch(/wanted|expected/)
+    expect(message.split('\n').length).toBeLessThan(7)
+  })
+
+  it.each([
+    ['toDeliver', '10.244.1.9', '10.96.0.1:80', 'droped'],
+    ['toDeliver', '10.244.1.9', '10.96.0.1', 'dropped'],
+    ['toDeliver', '10.244.1.9', '10.96.0.1:80/tpc', 'dropped'],
+    ['toDeliver', '10.244.1.9', '10.96.0.1:80', '10.244.1.300:80'],
+    ['toDeliver', 'deploy/shop/wbe', 'svc/shop/api:80', 'dropped'],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:81', 'dropped'],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'pod/shop/apy'],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80', 'dropped', { isSourceRewriten: true }],
+    ['toDeliver', 'deploy/shop/web', 'svc/shop/api:80'],
+    ['toServe', url, 'shop/api'],
+    ['toServe', url, 'backend shop/apy'],
+    ['toServe', url, 'svc/shop/api:81'],
+    ['toServe', url, 404],
+    ['toServe', 'htps://shop.example.org/', '404'],
+    ['toAnswer', name, { rcode: 'NXDOMIAN' }],
+    ['toAnswer', name, { rcod: 'NXDOMAIN' }],
+    ['toAnswer', name, {}],
+    ['toAnswer', name, ['10.96.0.1']],
+    ['toAnswer', name, 'svc/shop/apy'],
+  ])('throws with and without not: %s %j %j %j', async (matcher, ...args) => {
+    for (const side of [that(cluster), that(cluster).not])
+      await expect(async () => side[matcher](...args)).rejects.toThrow(/^expected|not in the input/)
+  })
+})
+
+it('snapshots have names for assumed addresses, and do not depend on the time', () => {
+  const print = (one) => [one.rules(), one.zone(), one.nginxConfig()]
+  const [rules, zone, nginx] = print(cluster)
+  expect(rules).toContain('--to-destination <pod/shop/api-0>:8080')
+  expect(zone).toMatch(/^api\.shop\.svc\.cluster\.local\.\s.*A\s<svc\/shop\/api>$/m)
+  expect(nginx).toContain('shop.example.org')
+  vi.setSystemTime('2031-01-01')
+  expect(print(loadCluster(manifests))).toEqual([rules, zone, nginx])
+  vi.useRealTimers()
+  expect(() => cluster.nginxConfig({ host: 'shop.example.com' })).toThrow('expected a host among')
+})
+
+it('files that cannot be understood throw', () => {
+  expect(() => loadCluster(scratch)).toThrow('found none')
+  writeFileSync(join(scratch, 'a.yaml'), 'apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {ports: 80}\n')
+  expect(() => loadCluster(scratch)).toThrow('spec.ports')
+})
+
+it('a Service that gets no rule for lack of an address is reported', () => {
+  const { problems } = buildRuleset(snapshotOf(cluster.objects), proxyOptions({ family: 4, nodeName: 'a' }))
+  expect(problems.map(({ code, object }) => `${code} ${object.name}`)).toEqual([
+    'IPT_SERVICE_NO_ADDRESS api',
+    'IPT_SERVICE_NO_ADDRESS web',
+  ])
+})

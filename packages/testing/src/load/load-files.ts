@@ -1,0 +1,34 @@
+// From paths to an `Input`, for the command line and for tests alike.
+
+import { type Input, InputError, readManifests } from '@kubewire/analysis'
+import { describeSkipped } from '@kubewire/analysis/internal'
+import { type FileValues, findFiles, type ReadHooks } from './find-files.ts'
+import { validateObject } from './object-faults.ts'
+
+// Beyond this a file may take seconds, during which no progress can be written.
+const manyBytes = 1_000_000
+
+/** @throws InputError when a path cannot be read or rendered, or nothing holds an object */
+export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
+  const found = findFiles(values, hooks)
+  const input = readManifests(found.files, {
+    namespace: values.namespace ?? '',
+    validate: validateObject,
+    onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > manyBytes),
+  })
+  const skipped = [...found.skipped, ...(input.skipped ?? [])]
+  if (
+    input.objects.length === 0 &&
+    input.problems.length === 0 &&
+    !skipped.some(({ reason }) => reason === 'release' || reason === 'encrypted')
+  ) {
+    const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
+    throw new InputError(
+      [
+        `expected Kubernetes objects in ${[...values.filename, ...(values.kustomize ?? [])].join(', ')}, found none`,
+        ...hints,
+      ].join('; '),
+    )
+  }
+  return { ...input, skipped }
+}

@@ -1,0 +1,32 @@
+// One manifest file as text, up to the size limit.
+
+import { readFileSync, statSync } from 'node:fs'
+import { InputError } from '@kubewire/analysis/errors'
+import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
+
+/** @throws InputError when the file cannot be read or is too large */
+export function readFileText(path: string): string {
+  try {
+    const info = statSync(path)
+    if (!info.isFile()) throw new InputError(`expected a regular file at ${path}`)
+    checkSize(info.size, path)
+    return decodeText(readFileSync(path))
+  } catch (cause) {
+    throw cause instanceof InputError ? cause : unreadable(path, cause)
+  }
+}
+
+/** @throws InputError when an input is beyond the limit */
+export function checkSize(bytes: number, name: string): void {
+  if (bytes > manifestLimits.maxBytes)
+    throw new InputError(
+      `${name} is larger than the limit of ${manifestLimits.maxBytes / 2 ** 20} MiB; split it, for example by namespace`,
+    )
+}
+
+/** The error for a path that the system does not let us read. */
+export function unreadable(path: string, cause: unknown): InputError {
+  const { code } = cause as NodeJS.ErrnoException
+  const why = code === 'ENOENT' ? 'it does not exist' : code === 'EACCES' ? 'permission denied' : String(cause)
+  return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
+}

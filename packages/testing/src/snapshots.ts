@@ -1,0 +1,56 @@
+// Generated configuration as text for snapshot tests: the same on every run, and with names for assumed addresses.
+
+import { ArgumentError, type Input } from '@kubewire/analysis'
+import { forwardZones, isReadKind, proxyOptionsOf, startClusterDns } from '@kubewire/analysis/internal'
+import { printZone } from '@kubewire/dns-core'
+import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
+import { type IpFamily, keyOf } from '@kubewire/kube-model'
+import { appliedObjects, assumedPods } from '@kubewire/kube-model/infer'
+import { type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
+
+/** The input of iptables-restore. */
+export function printRules(input: Input, node: string, family: IpFamily): string {
+  const { ruleset } = buildRuleset(input.snapshot, proxyOptionsOf(input.snapshot, { node }, family))
+  return withNames(printRestore(ruleset), input)
+}
+
+/** The zone files, without the serial number, which is a time. */
+export function printZones(input: Input, corefile: string): string {
+  const { snapshot } = input
+  const { server } = startClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
+  try {
+    const text = forwardZones(server).map(printZone).join('\n')
+    return withNames(text.replaceAll(/(\sSOA\s+\S+\s+\S+\s+)\d+/g, '$1<serial>'), input)
+  } finally {
+    server.close()
+  }
+}
+
+/** The server blocks of the hosts. */
+export function printNginx(model: Model, host: string | undefined): string {
+  const hosts = model.servers.map((server) => server.host)
+  if (host !== undefined && !hosts.includes(host))
+    throw new ArgumentError(`expected a host among ${hosts.join(', ')}, found ${host}`)
+  const wanted = host === undefined ? hosts : [host]
+  const servers = renderConfig(model)
+    .flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
+    .filter((node) => {
+      if (node.kind !== 'block' || node.name !== 'server') return false
+      const names = printConfig(node.children.filter((one) => one.kind === 'directive' && one.name === 'server_name'))
+      return names.split(/[\s;"]+/).some((name) => wanted.includes(name))
+    })
+  return printConfig(servers)
+}
+
+function withNames(text: string, { objects, snapshot, problems }: Input): string {
+  const names = new Map<string | undefined, string>()
+  for (const pod of assumedPods(appliedObjects(objects.filter(isReadKind))))
+    for (const ip of pod.isAddressAssumed ? [pod.ipv4, pod.ipv6] : []) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
+  for (const { object } of problems.filter(({ code }) => code === 'CLI_ASSUMED_ADDRESS')) {
+    const service = snapshot.services.get(object.name, object.namespace) ?? {}
+    for (const ip of service.spec?.clusterIPs ?? []) names.set(ip, `svc/${keyOf(service)}`)
+  }
+  return text.replaceAll(/\b(?:\d+\.){3}\d+\b|\bfd00:10:[\da-f:]+/g, (ip) =>
+    names.has(ip) ? `<${names.get(ip)}>` : ip,
+  )
+}
