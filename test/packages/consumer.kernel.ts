@@ -27,19 +27,7 @@ function run(program: string, args: readonly string[], cwd = dir): Ran {
 
 /** `@kubewire/kube-model` → the path of its tarball. */
 function tarballs(): Readonly<Record<string, string>> {
-  const build = run(
-    join(root, 'node_modules/.bin/tsc'),
-    [
-      '-b',
-      'packages/analysis',
-      'packages/daemon-kit',
-      'packages/dns-core',
-      'packages/iptables-gen',
-      'packages/nginx-gen',
-      'packages/mini-apiserver',
-    ],
-    root,
-  )
+  const build = run(join(root, 'node_modules/.bin/tsc'), ['-b', 'packages/testing', 'packages/daemon-kit'], root)
   if (build.status !== 0) throw new Error(build.text)
   return Object.fromEntries(
     packPackages(join(dir, 'tarballs')).map((path) => [
@@ -60,9 +48,7 @@ function installConsumer(files: Readonly<Record<string, string>>): string | unde
     name: 'consumer',
     private: true,
     type: 'module',
-    dependencies: own,
-    // Inside the tarballs stand versions that no registry has yet.
-    pnpm: { overrides: own },
+    dependencies: { ...own, typescript: '5', jest: '30' },
   }
   writeFileSync(join(dir, 'package.json'), JSON.stringify(manifest))
   const { program, args } = pnpmCommand(['install', '--prefer-offline', '--ignore-scripts', '--ignore-workspace'])
@@ -92,10 +78,19 @@ describe.skipIf(unreachable !== undefined)('the installed packages', () => {
     })
   })
 
+  it('test rules under node:test and jest, without vitest', () => {
+    cpSync(join(root, 'examples/ci/manifests'), join(dir, 'manifests'), { recursive: true })
+    expect(run(process.execPath, ['--test', '--test-reporter=tap', 'node-rules.mjs']).text).toMatch(
+      /# pass 2\n# fail 0/,
+    )
+    const jest = run(join(dir, 'node_modules/.bin/jest'), ['--testMatch', '**/jest-rules.cjs', '--no-colors'])
+    expect(jest.text).toMatch(/Tests: +1 passed, 1 total/)
+  })
+
   it.each([
     ['node16', { module: 'node16', moduleResolution: 'node16' }],
     ['bundler', { module: 'esnext', moduleResolution: 'bundler' }],
-  ])('type-check under moduleResolution %s, declarations included', (name, resolution) => {
+  ])('type-check with TypeScript 5 under moduleResolution %s, declarations included', (name, resolution) => {
     const compilerOptions = {
       ...resolution,
       target: 'es2023',
@@ -106,8 +101,16 @@ describe.skipIf(unreachable !== undefined)('the installed packages', () => {
       types: ['node'],
       typeRoots: [join(root, 'node_modules/@types')],
     }
-    writeFileSync(join(dir, `tsconfig.${name}.json`), JSON.stringify({ compilerOptions, files: ['use.ts'] }))
-    expect(run(join(root, 'node_modules/.bin/tsc'), ['-p', `tsconfig.${name}.json`])).toEqual({ status: 0, text: '' })
+    const entries = Object.keys(files)
+      .filter((one) => one.startsWith('@') && !one.endsWith('-ts'))
+      .flatMap((one) => {
+        const { exports } = JSON.parse(readFileSync(join(dir, 'node_modules', one, 'package.json'), 'utf8'))
+        return Object.keys(exports).map((subpath) => one + subpath.slice(1))
+      })
+      .filter((entry) => !/vitest$|\.json$/.test(entry))
+    writeFileSync(join(dir, 'all.ts'), entries.map((entry, at) => `export * as m${at} from '${entry}'\n`).join(''))
+    writeFileSync(join(dir, `tsconfig.${name}.json`), JSON.stringify({ compilerOptions, files: ['use.ts', 'all.ts'] }))
+    expect(run(join(dir, 'node_modules/.bin/tsc'), ['-p', `tsconfig.${name}.json`])).toEqual({ status: 0, text: '' })
   })
 })
 

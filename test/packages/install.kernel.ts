@@ -1,6 +1,8 @@
 // The two documented ways to install outside the checkout. The git route installs the last commit.
 
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -36,7 +38,8 @@ it('npm installs the command line and the daemons from git', { timeout: timeoutM
 const usersTest = `
 import { lint } from '@kubewire/analysis'
 import { dnsOf } from '@kubewire/dns-core/testing'
-import { ingressOf } from '@kubewire/nginx-gen/testing'
+import { parseConfig } from '@kubewire/nginx-gen'
+import { describeRequests, ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
 import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
@@ -54,11 +57,40 @@ it('infers what the objects lack', async () => {
   expect(ingressOf(objects)).toServe('http://example.org/', 'backend default/tea')
   expect(lint(objects).findings).toEqual([])
 })
+const { value } = parseConfig('http { server { listen 80; return 418; } }', 'nginx.conf')
+describeRequests('a table', value, [['example.org/', '418', 'finds vitest']])
 `
 
 describe('the packed libraries', () => {
   const packed = join(dir, 'packed')
   beforeAll(() => run(root, 'npm', 'run', 'pack', '--', packed), timeoutMs)
+
+  it.each([
+    ['npm', ['npm']],
+    ['pnpm', ['npx', '--yes', 'pnpm@10.34.8']],
+    ['yarn', ['npx', '--yes', 'yarn@1.22.22']],
+  ])('install with %s, which asks no registry for them', { timeout: timeoutMs }, async (name, manager) => {
+    const asked = []
+    const registry = createServer((request, response) => {
+      asked.push(request.url)
+      response.writeHead(404).end()
+    }).listen(0, '127.0.0.1')
+    await once(registry, 'listening')
+    const cwd = join(dir, name)
+    cpSync(packed, join(cwd, 'vendor'), { recursive: true })
+    cpSync(join(root, 'examples/ci/manifests'), join(cwd, 'manifests'), { recursive: true })
+    cpSync(join(root, 'test/packages/consumer'), cwd, { recursive: true })
+    writeFileSync(join(cwd, 'package.json'), '{"private":true}')
+    writeFileSync(join(cwd, '.npmrc'), `@kubewire:registry=http://127.0.0.1:${registry.address().port}/\n`)
+    // Yarn 1 does not take the default registry from npm's configuration.
+    writeFileSync(join(cwd, '.yarnrc'), `registry "${(await run(cwd, 'npm', 'config', 'get', 'registry')).trim()}"\n`)
+    const tarballs = readdirSync(packed).map((file) => `./vendor/${file}`)
+    await run(cwd, ...manager, 'add', '-D', ...tarballs).finally(() => registry.close())
+    expect(asked).toEqual([])
+    expect(await run(cwd, process.execPath, 'esm.mjs')).toContain('NOERROR true true')
+    expect(await run(cwd, process.execPath, '--test', '--test-reporter=tap', 'node-rules.mjs')).toContain('# pass 2')
+    expect(await run(cwd, 'node_modules/.bin/kubewire', 'dns', 'render', '-f', 'manifests')).toContain('api.shop.svc')
+  })
 
   it.each([3, 4, 5])('work beside vitest %i', { timeout: timeoutMs }, async (major) => {
     const cwd = await project(
@@ -68,6 +100,6 @@ describe('the packed libraries', () => {
       ...readdirSync(packed).map((name) => join(packed, name)),
     )
     writeFileSync(join(cwd, 'own.test.js'), usersTest)
-    expect(await run(cwd, 'node_modules/.bin/vitest', 'run', '--no-color')).toMatch(/Tests +1 passed/)
+    expect(await run(cwd, 'node_modules/.bin/vitest', 'run', '--no-color')).toMatch(/Tests +2 passed/)
   })
 })

@@ -1,10 +1,11 @@
 // What each package offers, as reports that are reviewed like code: `docs/api/<package>.api.md`, one for each entry, made
 // by api-extractor from the declarations in `dist`. `tsx tools/docs/write-api-reports.ts [--check]`.
 
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Extractor, ExtractorConfig, type ExtractorLogLevel, type IConfigFile } from '@microsoft/api-extractor'
+import { printExportsPage } from '../reference/exports-page.ts'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const reportFolder = join(root, 'docs/api')
@@ -27,8 +28,11 @@ const changed = entries.filter(writeReport).map(({ name }) => name)
 const wanted = new Set(entries.map(({ name }) => `${name}.api.md`))
 const left = readdirSync(reportFolder).filter((file) => file.endsWith('.api.md') && !wanted.has(file))
 if (!isCheck) for (const file of left) rmSync(join(reportFolder, file))
+const exportsPage = join(root, 'docs/reference/exports.md')
+if (!isCheck) writeFileSync(exportsPage, printExportsPage(root))
+else if (readFileSync(exportsPage, 'utf8') !== printExportsPage(root)) changed.push('../reference/exports')
 if (isCheck) {
-  for (const name of changed) console.log(`docs/api/${name}.api.md is not what the package offers`)
+  for (const name of changed) console.log(`the report ${name} is not what the package offers`)
   for (const file of left) console.log(`docs/api/${file} belongs to no entry`)
   if (changed.length + left.length > 0) console.log('pnpm run api writes the reports; review what changes')
   process.exitCode = changed.length + left.length > 0 ? 1 : 0

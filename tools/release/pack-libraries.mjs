@@ -1,4 +1,4 @@
-// `npm run pack -- DIRECTORY`: builds the libraries and writes their tarballs there, for use in another project.
+// `npm run pack -- DIRECTORY`: builds the libraries and the executables and writes their tarballs there, for use in another project.
 // Plain Node without dependencies, so that it works in a fresh clone.
 
 import { execFileSync } from 'node:child_process'
@@ -20,7 +20,7 @@ execFileSync(
 )
 // `packPackages` empties its directory, and the user's may hold other files.
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-pack-'))
-packPackages(scratch, { filters: ['./packages/*'] })
+packPackages(scratch)
 cpSync(scratch, target, { recursive: true })
 rmSync(scratch, { recursive: true })
-console.log(`In your project, install them together:\n  npm install --save-dev ${target}/kubewire-*.tgz`)
+console.log(`In your project, install them together, with npm, pnpm or yarn:\n  npm add -D ${target}/kubewire-*.tgz`)

@@ -1,7 +1,7 @@
 // Packs what is published, as it would be published. Needs the builds of `pnpm build`.
 
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -22,10 +22,31 @@ export function packPackages(outDir, { workspace = root, filters = ['./packages/
   const { program, args } = pnpmCommand(words)
   const run = spawnSync(program, args, { cwd: workspace, encoding: 'utf8' })
   if (run.status !== 0) throw new Error(`pnpm pack ended with ${run.status}\n${run.stdout}${run.stderr}`)
-  return readdirSync(outDir)
+  const tarballs = readdirSync(outDir)
     .filter((name) => name.endsWith('.tgz'))
     .sort()
     .map((name) => join(outDir, name))
+  for (const path of tarballs) unlinkFromRegistry(path, join(outDir, 'unpacked'))
+  return tarballs
+}
+
+// Nobody owns the @kubewire names in a registry. An optional peer is the one kind of dependency that npm, pnpm and yarn
+// all take from the project and never look up.
+function unlinkFromRegistry(tarball, scratch) {
+  const manifest = JSON.parse(execFileSync('tar', ['-xzOf', tarball, 'package/package.json'], { encoding: 'utf8' }))
+  const siblings = Object.entries(manifest.dependencies ?? {}).filter(([name]) => name.startsWith('@kubewire/'))
+  if (siblings.length === 0) return
+  for (const [name, range] of siblings) {
+    delete manifest.dependencies[name]
+    manifest.peerDependencies = { ...manifest.peerDependencies, [name]: range }
+    manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } }
+  }
+  const files = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' })
+  mkdirSync(scratch)
+  execFileSync('tar', ['-xzf', tarball, '-C', scratch])
+  writeFileSync(join(scratch, 'package/package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
+  execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files })
+  rmSync(scratch, { recursive: true })
 }
 
 /** The pnpm that runs this script, else one that npx brings: only npm is there for sure. */

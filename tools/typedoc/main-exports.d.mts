@@ -1,0 +1,1 @@
+export function mainExports(folder: string): Set<string>
