@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
+import { GivenOrder, stageOptions } from './tools/test/stage-options.ts'
 
 // Everything runs from source: the condition below maps `@kubewire/*` to `src/*.ts`, so no test needs a build.
 const conditions = ['@kubewire/source', 'node', 'import', 'module', 'default']
@@ -12,6 +13,7 @@ export default defineConfig({
       process.env['KUBEWIRE_COUNTS'] === undefined ? ['default'] : ['default', './tools/check/count-reporter.ts'],
     // Some suites mostly wait (for API servers, for clocks), so one worker more than there are cores.
     maxWorkers: availableParallelism() + 1,
+    sequence: { sequencer: GivenOrder },
     globalSetup: './tools/setup/known-programs.ts',
     coverage: {
       provider: 'v8',
@@ -33,6 +35,7 @@ export default defineConfig({
             'examples/*/*.test.ts',
           ],
           exclude: ['**/node_modules/**', '**/dist/**'],
+          ...stageOptions,
         },
       },
       {
@@ -41,10 +44,11 @@ export default defineConfig({
           name: 'kernel',
           include: ['test/**/*.kernel.ts'],
           pool: 'forks',
-          fileParallelism: false,
           maxWorkers: 1,
           testTimeout: 60_000,
           hookTimeout: 120_000,
+          sequence: { groupOrder: 1 },
+          ...stageOptions,
         },
       },
     ],

@@ -1,62 +1,64 @@
 // `npm test`: sets up a fresh machine, runs the checks and every suite, and ends with one plain line that counts them
 // all: `N passed, N failed, N skipped`. Plain Node without dependencies.
+//   npm test -- --require-programs   also gets the upstream programs; a skipped test is then a failure
+//   npm test -- PATH…                only the test files whose path contains one of these, and no checks
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { quietEnv, root, setUp } from './setup/set-up.mjs'
+import { root, setUp } from './setup/set-up.mjs'
 import { systemPackages, testPackages } from './setup/system-packages.mjs'
+import { missingUpstreamPrograms, provideUpstreamPrograms, removeSubstitutes } from './setup/upstream-programs.mjs'
+import { runCounted, runStages } from './test/run-stages.mjs'
 
-process.exitCode = main()
+const requiresPrograms = process.argv.includes('--require-programs')
+const filters = process.argv.slice(2).filter((word) => !word.startsWith('--'))
+const sums = { passed: 0, failed: 0, skipped: 0 }
 
-function main() {
+try {
+  await main()
+} finally {
+  if (requiresPrograms) removeSubstitutes()
+}
+console.log(`${sums.passed} passed, ${sums.failed} failed, ${sums.skipped} skipped`)
+process.exitCode = sums.failed > 0 ? 1 : 0
+
+async function main() {
+  // Runs beside the set-up and the checks.
+  const upstream = requiresPrograms ? provideUpstreamPrograms() : undefined
   const { ok, missing } = setUp(console.log, new Map([...systemPackages, ...testPackages]))
-  const sums = { passed: 0, failed: 0, skipped: 0 }
-  if (ok) {
-    const kubeTools = spawnSync('node_modules/.bin/tsx', ['tools/setup/kube-tools.ts'], { cwd: root, stdio: 'inherit' })
-    // In CI a missing program must not turn into skipped tests.
-    if (process.argv.includes('--require-programs') && (missing.length > 0 || kubeTools.status !== 0)) {
-      console.log('not ok set-up: programs that the tests need are missing')
-      sums.failed += 1
-    }
-    const suites = [
-      ['checks', process.execPath, ['tools/check/check.mjs']],
-      ['unit', 'node_modules/.bin/vitest', ['run', '--project', 'unit']],
-      ['kernel', 'node_modules/.bin/vitest', ['run', '--project', 'kernel']],
-    ]
-    for (const [name, program, args] of suites) add(sums, runSuite(name, program, args))
-  } else {
-    console.log('not ok set-up: the dependencies could not be installed')
-    sums.failed += 1
-  }
-  console.log(printCounts(sums))
-  return sums.failed > 0 ? 1 : 0
+  if (ok && filters.length === 0) await runChecks()
+  await upstream
+  if (!ok) return fail('set-up: the dependencies could not be installed')
+  spawnSync('node_modules/.bin/tsx', ['tools/setup/kube-tools.ts'], { cwd: root, stdio: 'inherit' })
+  const lacking = [...missing, ...missingUpstreamPrograms()]
+  if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
+  const files = await runStages(filters)
+  files.forEach(add)
+  console.log()
+  for (const { file, failed, isRepeated } of files)
+    if (failed > 0) console.log(`not ok ${file}`)
+    else if (isRepeated) console.log(`unstable: ${file} failed beside other files and passed by itself`)
+  reportSkips(files.filter(({ skipped }) => skipped > 0))
 }
 
-/** Runs one suite, which writes its counts to the file named in KUBEWIRE_COUNTS. */
-function runSuite(name, program, args) {
-  const dir = mkdtempSync(join(tmpdir(), 'counts-'))
-  const file = join(dir, 'counts.json')
-  console.log(`\n== ${name}`)
-  const startMs = Date.now()
-  const run = spawnSync(program, args, {
-    cwd: root,
-    env: { ...quietEnv, KUBEWIRE_COUNTS: file },
-    stdio: ['ignore', 'inherit', 'inherit'],
-  })
-  const counts = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : { passed: 0, failed: 0, skipped: 0 }
-  rmSync(dir, { recursive: true })
-  // A suite that ended badly without naming a failure (a crash, no counts) is one failure.
-  if (run.status !== 0 && counts.failed === 0) counts.failed = 1
-  console.log(`== ${name}: ${printCounts(counts)} (${Math.round((Date.now() - startMs) / 1000)} s)`)
-  return counts
+async function runChecks() {
+  const { status, report } = await runCounted('checks', process.execPath, ['tools/check/check.mjs'])
+  if (report !== undefined) add(report)
+  if (status !== 0 && !report?.failed) fail('checks: they ended without a report')
 }
 
-function add(sums, counts) {
-  for (const key of ['passed', 'failed', 'skipped']) sums[key] += counts[key]
+function reportSkips(files) {
+  if (files.length === 0) return
+  const list = files.map(({ file, skipped }) => `${file} (${skipped})`).join(', ')
+  const hint = missingUpstreamPrograms().length > 0 ? '; `pnpm originals` builds the upstream programs' : ''
+  if (requiresPrograms) fail(`no test may be skipped here: ${list}`)
+  else console.log(`skipped: ${list}${hint}`)
 }
 
-function printCounts({ passed, failed, skipped }) {
-  return `${passed} passed, ${failed} failed, ${skipped} skipped`
+function fail(message) {
+  console.log(`not ok ${message}`)
+  sums.failed += 1
+}
+
+function add(counts) {
+  for (const key of Object.keys(sums)) sums[key] += counts[key]
 }

@@ -11,7 +11,26 @@ permissions:
   contents: read
 
 jobs:
+  upstream-programs:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+      - id: cache
+        uses: actions/cache@v4
+        with:
+          path: upstream-programs.tar
+          key: upstream-${{ hashFiles('test/originals/go.*', 'tools/setup/originals.mjs') }}
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/setup-go@v5
+        with: { go-version-file: test/originals/go.mod, cache: false }
+      - if: steps.cache.outputs.cache-hit != 'true'
+        run: CGO_ENABLED=0 node tools/setup/originals.mjs && tar -cf upstream-programs.tar test/originals/bin
+      - uses: actions/upload-artifact@v4
+        with: { name: upstream-programs, path: upstream-programs.tar, retention-days: 1 }
+
   test:
+    needs: upstream-programs
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
@@ -24,8 +43,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # The chart tests need these two, and .ci/run fails without them.
-      - uses: azure/setup-helm@v4
-      - uses: azure/setup-kubectl@v4
+      - uses: actions/download-artifact@v4
+        with: { name: upstream-programs }
+      - run: tar -xf upstream-programs.tar && rm upstream-programs.tar
       - run: .ci/run
       - run: npm run soak -- --minutes 3

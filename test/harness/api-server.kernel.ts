@@ -17,7 +17,9 @@ describe.skipIf(reason !== undefined)('a real API server in a namespace', () => 
       expect((await server.request('GET', '/api/v1/namespaces/shop')).body).toMatchObject({ kind: 'Namespace' })
       expect((await server.request('GET', '/api/v1/namespaces', { as: 'plain' })).status).toBe(403)
       expect((await server.request('GET', '/api/v1/namespaces', { as: 'stranger' })).status).toBe(401)
-      expect((await server.request('GET', '/version')).body).toMatchObject({ gitVersion: 'v1.37.2' })
+      expect((await server.request('GET', '/version')).body).toMatchObject({
+        gitVersion: expect.stringMatching(/^v1\.3\d\./),
+      })
     } finally {
       await server.close()
       await netns.close()

@@ -56,7 +56,7 @@ export function whyNoOriginals(...names: Parameters<typeof originalBinary>[0][])
   }
 }
 
-/** Starts etcd and kube-apiserver 1.37 inside a namespace, on 127.0.0.1:6443. */
+/** Starts etcd and kube-apiserver inside a namespace, on 127.0.0.1:6443. */
 export async function startRealApiServer(netns: Netns): Promise<RealApiServer> {
   const [etcdBinary, apiBinary] = [originalBinary('server'), originalBinary('kube-apiserver')]
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-api-'))
@@ -82,6 +82,8 @@ export async function startRealApiServer(netns: Netns): Promise<RealApiServer> {
       ...['--service-account-key-file', join(dir, 'sa.key'), '--service-account-signing-key-file', join(dir, 'sa.key')],
       ...['--service-account-issuer', 'https://kubernetes.default.svc'],
       ...['--service-cluster-ip-range', '10.96.0.0/12,fd00:10:96::/112'],
+      // Always on in 1.37, but not in the 1.34 that `.ci/run` may take.
+      ...['--feature-gates', 'RelaxedServiceNameValidation=true'],
     ],
   })
   const socketPath = join(dir, 'api.sock')

@@ -1,10 +1,12 @@
 // `npm run check`: everything that can be said about the sources without running a suite, one `ok` line per check.
 // `npm run check NAME…` runs some. Counts go to KUBEWIRE_COUNTS for `npm test`.
 
-import { spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { runInOrder } from '../test/run-in-order.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const bin = (name) => join(root, 'node_modules/.bin', name)
@@ -32,24 +34,48 @@ const checks = [
   ['examples', 'examples and code in Markdown compile, run and print what they say', tool('docs/check-examples.ts')],
 ]
 
-const wanted = process.argv.slice(2)
-const counts = { passed: 0, failed: 0, skipped: 0 }
-for (const [name, meaning, [program, ...args]] of checks) {
-  if (wanted.length > 0 && !wanted.includes(name)) continue
-  const startMs = Date.now()
-  const run = spawnSync(program, args, { cwd: root, encoding: 'utf8', maxBuffer: 1e8, timeout: 900_000 })
-  const seconds = ((Date.now() - startMs) / 1000).toFixed(1)
-  if (run.status === 0) {
-    const skipped = /^skipped: (.*)/m.exec(run.stdout)?.[1]
-    counts[skipped === undefined ? 'passed' : 'skipped'] += 1
-    console.log(skipped === undefined ? `ok ${name}: ${meaning} (${seconds} s)` : `skipped ${name}: ${skipped}`)
-  } else {
-    counts.failed += 1
-    const output = `${run.error?.message ?? ''}${run.stdout ?? ''}${run.stderr ?? ''}`
-    console.log(`not ok ${name}: ${meaning} (${seconds} s)\n${output.replaceAll(/^/gm, '    ')}`)
-  }
+/** Name → the checks that write what it reads. Packing rebuilds the bundles, so it also waits for their readers. */
+const after = {
+  bundles: ['types'],
+  licences: ['bundles'],
+  api: ['types'],
+  released: ['bundles'],
+  reference: ['types'],
+  examples: ['types'],
+  packages: ['types', 'bundles', 'licences', 'api', 'released', 'reference', 'examples', 'exports'],
 }
+/** These start first when they can, because `packages` waits longest for them. */
+const first = ['types', 'examples', 'bundles', 'api', 'released', 'licences', 'reference', 'exports', 'packages']
+const rank = ([name]) => (first.includes(name) ? first.indexOf(name) : first.length)
+
+const wanted = process.argv.slice(2)
+const unknown = wanted.find((name) => !checks.some(([known]) => known === name))
+if (unknown !== undefined) throw new Error(`no check ${unknown}; there are ${checks.map(([name]) => name).join(', ')}`)
+const counts = { passed: 0, failed: 0, skipped: 0 }
+const jobs = checks
+  .filter(([name]) => wanted.length === 0 || wanted.includes(name))
+  .sort((a, b) => rank(a) - rank(b))
+  .map((check) => ({ name: check[0], after: after[check[0]], run: () => runCheck(check) }))
+await runInOrder(jobs, Math.min(availableParallelism(), 4))
 const file = process.env['KUBEWIRE_COUNTS']
 if (file !== undefined) writeFileSync(file, JSON.stringify(counts))
 console.log(`${counts.passed} checks passed, ${counts.failed} failed, ${counts.skipped} skipped`)
 process.exitCode = counts.failed > 0 ? 1 : 0
+
+async function runCheck([name, meaning, [program, ...args]]) {
+  const startMs = Date.now()
+  const [error, stdout, stderr] = await new Promise((resolve) => {
+    const options = { cwd: root, maxBuffer: 1e8, timeout: 900_000 }
+    execFile(program, args, options, (...result) => resolve(result)).stdin.end()
+  })
+  const seconds = ((Date.now() - startMs) / 1000).toFixed(1)
+  if (error === null) {
+    const skipped = /^skipped: (.*)/m.exec(stdout)?.[1]
+    counts[skipped === undefined ? 'passed' : 'skipped'] += 1
+    console.log(skipped === undefined ? `ok ${name}: ${meaning} (${seconds} s)` : `skipped ${name}: ${skipped}`)
+  } else {
+    counts.failed += 1
+    const output = `${stdout}${stderr}` || error.message
+    console.log(`not ok ${name}: ${meaning} (${seconds} s)\n${output.replaceAll(/^/gm, '    ')}`)
+  }
+}

@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { removeSubstitutes } from './upstream-programs.mjs'
 
 const dir = join(dirname(dirname(dirname(fileURLToPath(import.meta.url)))), 'test/originals')
 /** ingress-nginx refuses an API server that calls itself v0.0.0-master. */
@@ -17,9 +18,9 @@ function main() {
   const reason = whyNoGo()
   if (reason !== undefined) {
     console.log(`the upstream programs are not built: ${reason}`)
-    console.log('nothing but `--target original` and `--api real` of pnpm conformance needs them')
     return 1
   }
+  removeSubstitutes()
   console.log('building the upstream programs into test/originals/bin')
   const build = spawnSync('go', ['build', '-ldflags', linkerFlags, '-o', 'bin/', 'tool'], {
     cwd: dir,

@@ -1,0 +1,63 @@
+// The upstream programs for a test run that has no time for `pnpm originals`: Kubernetes, etcd and helm from conda-forge,
+// and a CoreDNS with fewer plugins from Go. Plain Node without dependencies, so that it runs during the set-up.
+
+import { spawn } from 'node:child_process'
+import { existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const originals = fileURLToPath(new URL('../../test/originals', import.meta.url))
+const cache = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kubewire')
+const conda = join(cache, 'upstream-1.34')
+const coredns = join(cache, 'coredns-core')
+const condaPackages = [
+  'kubernetes-server=1.34',
+  'kubernetes-node=1.34',
+  'kubernetes-client=1.34',
+  'kubernetes-helm=4.2',
+  'etcd',
+]
+
+/** The name in test/originals/bin → the program that may take its place. */
+const substitutes = new Map([
+  ['coredns', coredns],
+  ['server', join(conda, 'bin/etcd')],
+  ...['helm', 'kube-apiserver', 'kube-proxy', 'kubectl'].map((name) => [name, join(conda, 'bin', name)]),
+])
+
+const place = (name) => join(originals, 'bin', name)
+
+/** The programs that test/originals/bin lacks. */
+export function missingUpstreamPrograms() {
+  return [...substitutes.keys()].filter((name) => !existsSync(place(name)))
+}
+
+/** Starts the downloads and the build at once, and links the results into test/originals/bin. */
+export async function provideUpstreamPrograms() {
+  removeSubstitutes()
+  const missing = missingUpstreamPrograms()
+  const channel = ['--override-channels', '--channel', 'conda-forge']
+  const needsConda = missing.some((name) => name !== 'coredns' && !existsSync(substitutes.get(name)))
+  await Promise.all([
+    needsConda && runTwice('micromamba', ['create', '-qy', '-p', conda, ...channel, ...condaPackages]),
+    // Without optimization and debug information, the build is faster.
+    missing.includes('coredns') &&
+      runTwice('go', ['build', '-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-o', coredns, './coredns-core']),
+  ])
+  mkdirSync(join(originals, 'bin'), { recursive: true })
+  for (const name of missing) if (existsSync(substitutes.get(name))) symlinkSync(substitutes.get(name), place(name))
+}
+
+/** Benchmarks and conformance runs must not take the substitutes for the versions in go.mod. */
+export function removeSubstitutes() {
+  for (const name of substitutes.keys())
+    if (lstatSync(place(name), { throwIfNoEntry: false })?.isSymbolicLink()) rmSync(place(name))
+}
+
+/** A download may fail once. The shell repeats it, because this process is blocked during the set-up. */
+function runTwice(program, args) {
+  const stdio = ['ignore', 'inherit', 'inherit']
+  const child = spawn('sh', ['-c', '"$@" || "$@"', 'sh', program, ...args], { cwd: originals, stdio })
+  return new Promise((resolve) => child.once('close', resolve).once('error', resolve))
+}

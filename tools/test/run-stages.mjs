@@ -1,0 +1,73 @@
+// Runs the vitest stages of `npm test` and counts their tests. Plain Node without dependencies.
+
+import { execFileSync, spawn } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { quietEnv, root } from '../setup/set-up.mjs'
+import { runInOrder } from './run-in-order.mjs'
+import { planStages } from './stages.mjs'
+
+const vitest = join(root, 'node_modules/.bin/vitest')
+
+/**
+ * Runs the test files whose path contains one of `filters`, or all of them.
+ *
+ * A file that fails in the company of others is run once more by itself, and that result counts.
+ *
+ * @returns {Promise<{ file: string, passed: number, failed: number, skipped: number, isRepeated?: boolean }[]>}
+ */
+export async function runStages(filters) {
+  const read = (file) => readFileSync(join(root, file), 'utf8')
+  const stages = planStages(listFiles(filters), read, availableParallelism())
+  const results = new Map()
+  const jobs = stages.map((stage) => ({ ...stage, run: async () => results.set(stage, await runStage(stage)) }))
+  await runInOrder(jobs, stages.length)
+  const counts = []
+  for (const [stage, files] of results) {
+    const failed = files.filter((file) => file.failed > 0).map(({ file }) => file)
+    if (failed.length === 0 || stage.name === 'alone') {
+      counts.push(...files)
+      continue
+    }
+    // An error outside of any test may come from any file.
+    const include = failed.includes(stage.name) ? stage.include : failed
+    const again = await runStage({ ...stage, name: `${stage.name}, repeated`, include, maxWorkers: 1, isolate: true })
+    counts.push(...files.filter(({ file }) => file !== stage.name && !include.includes(file)))
+    counts.push(...again.map((one) => ({ ...one, isRepeated: failed.includes(one.file) })))
+  }
+  return counts
+}
+
+function listFiles(filters) {
+  const listing = execFileSync(vitest, ['list', ...filters, '--filesOnly', '--json'], { cwd: root, env: quietEnv })
+  const all = JSON.parse(listing)
+  if (all.length === 0) throw new Error(`no test file matches ${filters.join(' ')}`)
+  const of = (project) => all.filter((one) => one.projectName === project).map(({ file }) => relative(root, file))
+  return { unit: of('unit'), kernel: of('kernel') }
+}
+
+async function runStage({ name, project, include, maxWorkers, isolate }) {
+  if (include.length === 0) return []
+  const env = { KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, isolate }) }
+  const { status, report } = await runCounted(name, vitest, ['run', '--project', project], env)
+  const oneFailure = (file) => ({ file, passed: 0, failed: 1, skipped: 0 })
+  const files = include.map((file) => report?.files.find((one) => one.file === file) ?? oneFailure(file))
+  const isUnexplained = report?.errors > 0 || (status !== 0 && files.every(({ failed }) => failed === 0))
+  return isUnexplained ? [...files, oneFailure(name)] : files
+}
+
+/** Runs a program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
+export async function runCounted(name, program, args, env = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'counts-'))
+  const file = join(directory, 'counts.json')
+  console.log(`\n== ${name}`)
+  const startMs = Date.now()
+  const stdio = ['ignore', 'inherit', 'inherit']
+  const child = spawn(program, args, { cwd: root, env: { ...quietEnv, ...env, KUBEWIRE_COUNTS: file }, stdio })
+  const status = await new Promise((resolve) => child.once('close', resolve).once('error', resolve))
+  const report = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined
+  rmSync(directory, { recursive: true })
+  console.log(`== ${name}: ${status === 0 ? 'ok' : 'not ok'} (${Math.round((Date.now() - startMs) / 1000)} s)`)
+  return { status, report }
+}
