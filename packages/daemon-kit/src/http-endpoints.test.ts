@@ -1,4 +1,5 @@
 import { connect } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import { afterEach, expect, test } from 'vitest'
 import { type EndpointOptions, type Endpoints, serveEndpoints } from './http-endpoints.ts'
 
@@ -86,3 +87,21 @@ test('a body of 100 MB is given up after the limit, not swallowed', async () => 
   expect(socket.bytesWritten).toBeLessThan(32 * 1024 * 1024)
   expect((await fetch(`${url.origin}/healthz`)).status).toBe(200)
 }, 20_000)
+
+const hasIpv6 = Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === '::1'))
+
+test.each([
+  ['0.0.0.0', false, [true, hasIpv6]],
+  ['::', false, [true, hasIpv6]],
+  ['', false, [true, hasIpv6]],
+  ['0.0.0.0', true, [true, false]],
+  ['127.0.0.1', false, [true, false]],
+])('%j, own family alone: %s, answers over IPv4 and IPv6: %j', async (address, isIpv6Only, expected) => {
+  await serve({ address, isIpv6Only })
+  const answers = (host) =>
+    fetch(`http://${host}:${open.port}/healthz`).then(
+      ({ ok }) => ok,
+      () => false,
+    )
+  expect([await answers('127.0.0.1'), await answers('[::1]')]).toEqual(expected)
+})

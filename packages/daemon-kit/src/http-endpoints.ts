@@ -30,11 +30,11 @@ export type EndpointHandler = (request: EndpointRequest) => EndpointReply | Prom
 
 /** Where to listen and what to answer. */
 export interface EndpointOptions {
-  /** Empty or `::`: all addresses, both families. */
+  /** Empty, `0.0.0.0` or `::`: all addresses of both families, as in Go; only IPv4 on a host without IPv6. */
   readonly address: string
   /** 0: any free port. */
   readonly port: number
-  /** `::` leaves the IPv4 addresses to others. */
+  /** A wildcard address stands for its own family alone. */
   readonly isIpv6Only?: boolean
   readonly routes: { readonly [path: string]: EndpointHandler }
   readonly log?: Pick<Log, 'warn' | 'error'>
@@ -76,9 +76,10 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
   tlsServer?.on('tlsClientError', (_error, socket) => socket.destroy())
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    const address = options.address === '' ? undefined : options.address
-    const { isIpv6Only: ipv6Only = false } = options
-    server.listen({ port: options.port, ipv6Only, ...(address === undefined ? {} : { host: address }) }, resolve)
+    const { address, port, isIpv6Only: ipv6Only = false } = options
+    // Without a host, Node listens on `::` and falls back to `0.0.0.0`.
+    const isWildcard = address === '' || (!ipv6Only && /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address))
+    server.listen({ port, ipv6Only, ...(isWildcard ? {} : { host: address }) }, resolve)
   })
   server.on('error', (error) => options.log?.error(`http endpoint: ${error.message}`))
   return {

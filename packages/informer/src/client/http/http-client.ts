@@ -18,6 +18,7 @@ import { asWatchError, errorOfStatus, WatchError, type WatchStep } from '../../a
 import { type Clock, systemClock } from '../../clock.ts'
 import type { Credentials, Login, TlsMaterial } from './login.ts'
 import { parseRetryAfter } from './retry-after.ts'
+import { withSystemAuthorities } from './system-authorities.ts'
 
 /** One HTTP request. */
 export interface HttpRequest {
@@ -76,7 +77,9 @@ export function createHttpClient(login: Login, options: HttpClientOptions = {}):
     for (const old of agents.values())
       for (const list of Object.values(old.freeSockets)) list?.forEach((s) => void s.destroy())
     agents.clear()
-    const agent = isTls ? new HttpsAgent({ keepAlive: true, ...tls }) : new HttpAgent({ keepAlive: true })
+    const agent = isTls
+      ? new HttpsAgent({ keepAlive: true, ...withSystemAuthorities(tls) })
+      : new HttpAgent({ keepAlive: true })
     agents.set(identity, agent)
     return agent
   }
