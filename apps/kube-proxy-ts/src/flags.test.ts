@@ -41,14 +41,22 @@ describe('the command line', () => {
     expect(configuration?.verbosity).toBe(4)
   })
 
-  it('is refused with a reason: unknown flags and gates, wrong values, arguments, a blank node name', async () => {
+  it.each(['SidecarContainers=true', 'ExecProbeTimeout=false', 'MinimizeIPTablesRestore=true', 'Nonsense=true'])(
+    'warns about the gate %s, which Kubernetes 1.37 rejects, and starts',
+    async (gate) => {
+      const { configuration, problems } = await load([`--feature-gates=${gate}`])
+      expect(configuration).toBeDefined()
+      expect(problems).toMatchObject([{ severity: 'warning', message: expect.stringContaining(gate.split('=')[0]) }])
+    },
+  )
+
+  it('is refused with a reason: unknown flags, wrong values, arguments, a blank node name', async () => {
     for (const argv of [
       ['--nonsense'],
       ['--bind-address=here'],
       ['--hostname-override=  '],
       ['--oom-score-adj=5000'],
       ['--metrics-port=0'],
-      ['--feature-gates=Nonsense=true'],
       ['start'],
     ]) {
       const { configuration, problems } = await load(argv)

@@ -1,4 +1,4 @@
-// The feature gates of Kubernetes 1.37.2. kube-proxy validates all of them, though few have an effect on it.
+// The feature gates of Kubernetes 1.37.2. Few have an effect on kube-proxy.
 
 // biome-ignore format: a table of names
 const settable: ReadonlySet<string> = new Set([
@@ -86,7 +86,7 @@ const lockedOff: ReadonlySet<string> = new Set([
   'SeparateCacheWatchRPC',
 ])
 
-/** kube-proxy's error for each gate that is unknown, or locked to the other value. */
+/** kube-proxy 1.37's error for each gate that is unknown to it, or locked to the other value. */
 export function gateErrors(gates: Readonly<Record<string, unknown>>): readonly string[] {
   return Object.entries(gates).flatMap(([name, value]) => {
     if (settable.has(name) || (value ? lockedOn : lockedOff).has(name)) return []

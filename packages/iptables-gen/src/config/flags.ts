@@ -2,7 +2,6 @@
 
 import { type Problem, parseIpSloppy } from '@kubewire/kube-model'
 import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
-import { gateErrors } from './feature-gates.ts'
 import { type Field, type FieldValue, fields } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
@@ -146,8 +145,6 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   const hostname = given('hostname-override')
   if (typeof hostname === 'string' && hostname.trim() === '' && hostname !== '')
     problems.push(flagProblem('hostname-override', 'empty hostname-override is invalid'))
-  for (const message of gateErrors((values.get('featureGates') ?? {}) as Readonly<Record<string, unknown>>))
-    problems.push(flagProblem('feature-gates', message))
   if (parsed.args.some((argument) => argument !== ''))
     problems.push(flagProblem('', `"kube-proxy" does not take any arguments, got ${JSON.stringify(parsed.args)}`))
   return {

@@ -56,9 +56,10 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
 }
 
 function checked(configuration: ProxyConfiguration, before: readonly Problem[]): LoadedConfiguration {
-  const gates = gateErrors(configuration.featureGates).map(gateProblem)
-  const faults = [...gates, ...checkConfiguration(configuration), ...loggingFaults(configuration)]
-  const problems = [...before, ...faults, ...gatesWithoutEffect(configuration)]
+  // Not an error as in kube-proxy 1.37: the gate may be valid in the cluster's own version.
+  const gates = gateErrors(configuration.featureGates).map((message) => gateWarning(message, 'the gate is ignored'))
+  const faults = [...checkConfiguration(configuration), ...loggingFaults(configuration)]
+  const problems = [...before, ...faults, ...gates, ...gatesWithoutEffect(configuration)]
   return faults.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
@@ -67,17 +68,17 @@ function gatesWithoutEffect({ featureGates, mode }: ProxyConfiguration): readonl
   const name = 'KubeProxyNFTablesLocalhostNodePorts'
   if (featureGates[name] !== true || mode !== 'nftables') return []
   const message = `feature gate ${name} is not supported`
-  return [{ ...gateProblem(message), severity: 'warning', fallback: 'NodePorts are not served on localhost' }]
+  return [gateWarning(message, 'NodePorts are not served on localhost')]
 }
 
-function gateProblem(message: string): Problem {
+function gateWarning(message: string, fallback: string): Problem {
   return {
     code: 'IPT_CONFIG_VALUE',
-    severity: 'error',
+    severity: 'warning',
     object: { kind: 'File', name: 'KubeProxyConfiguration' },
     path: 'featureGates',
     message,
-    fallback: '',
+    fallback,
   }
 }
 
