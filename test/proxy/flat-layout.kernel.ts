@@ -1,6 +1,7 @@
 // The daemon with `--nftables-layout=flat`, and real connections.
 
 import { existsSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -34,6 +35,15 @@ describe.skipIf(reason !== undefined)('the flat nftables layout', { timeout: 240
     const address = `10.244.9.${++markers}`
     await put(endpointSlice('shop/marker', [address]))
     await proxy.waitUntil(async () => (await listing()).includes(address), 60_000)
+  }
+  const openConnection = () => {
+    const script = "process.stdin.pipe(net.connect(80, '10.96.4.4')).pipe(process.stdout)"
+    const established = netns.start({ program: process.execPath, args: ['-e', script] })
+    onTestFinished(() => established.stop('SIGKILL'))
+    return (word: string) => {
+      established.write(`${word}\n`)
+      return established.waitUntil(() => established.output().includes(word), 60_000)
+    }
   }
   const start = async (layoutOrProgram: string) => {
     const args = [
@@ -105,17 +115,31 @@ describe.skipIf(reason !== undefined)('the flat nftables layout', { timeout: 240
     expect(await dial('10.96.4.4')).toBe('10.244.1.9:8080')
   })
 
+  // The file is what release 4d7ba9f loads for shop/web with these 20 endpoints.
+  it('takes over the table of an earlier release without losing a connection', async () => {
+    const input = gunzipSync(readFileSync(new URL('flat-table-4d7ba9f.nft.gz', import.meta.url))).toString()
+    await netns.mustRun('sh', ['-c', 'cat | nft -f -'], { input })
+    await put(endpointSlice('shop/web', pods(20)))
+    const exchange = openConnection()
+    await exchange('before')
+    const answers: string[] = []
+    let isTakenOver = false
+    const starting = start('flat').finally(() => {
+      isTakenOver = true
+    })
+    while (!isTakenOver) answers.push(await dial('10.96.4.4'))
+    const proxy = await starting
+    await exchange('after')
+    expect([...answers, await dial('10.96.4.4')].filter((answer) => !answer.startsWith('10.244.1.'))).toEqual([])
+    expect(await listing()).not.toContain('large')
+    expect(proxy.output()).not.toContain('Failed to sync')
+  })
+
   const others = [{ name: 'the default layout', other: 'kube-proxy' }]
   if (existsSync(kubeProxy)) others.push({ name: 'kube-proxy', other: kubeProxy })
   it.each(others)('keeps connections and affinity on the way to $name and back', async ({ other }) => {
     await (await start('flat')).stop('SIGKILL')
-    const script = "process.stdin.pipe(net.connect(80, '10.96.4.4')).pipe(process.stdout)"
-    const established = netns.start({ program: process.execPath, args: ['-e', script] })
-    onTestFinished(() => established.stop('SIGKILL'))
-    const exchange = (word: string) => {
-      established.write(`${word}\n`)
-      return established.waitUntil(() => established.output().includes(word), 60_000)
-    }
+    const exchange = openConnection()
     await exchange('before')
     const sticky = await dial('10.96.4.5')
     for (const [next, pod] of [

@@ -2,7 +2,7 @@
 // other's table in one transaction. kube-proxy deletes the chains that it does not need if their name has a slash.
 
 import type { NftContainer } from './changes.ts'
-import { longLadder, shortLadder } from './flat-ladder.ts'
+import { bitsBelow, classLadder, sizeBits, sizeClasses, smallLadder } from './flat-ladder.ts'
 import type { NftOptions } from './nft-options.ts'
 import { clusterPolicyRules, gotoRule, localPolicyRules } from './service-chains.ts'
 import { frontEnd, jump, nodePort, staticChains } from './static-chains.ts'
@@ -18,13 +18,18 @@ const addressings: readonly Addressing[] = ['ips', 'nodeports']
 const pools: readonly Pool[] = ['endpoints', 'local']
 // nft 1.0.6 cannot use `meta l4proto` in the key of a DNAT map or an interval set, so each protocol has its own.
 const protocols = ['tcp', 'udp', 'sctp']
-const traits = ['external', 'external-local', 'large', 'rejected'] as const
+const traits = ['external', 'external-local', 'rejected'] as const
 const keyFields = { ips: frontEnd, nodeports: nodePort }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
 /** The set of the destinations that have a trait. */
 export function traitSet(trait: (typeof traits)[number], addressing: Addressing): string {
   return `flat/${trait}-${addressing}`
+}
+
+/** The set of the destinations that have a size class in this pool or, with `bit`, whose class has that bit. */
+export function sizeSet(pool: Pool, addressing: Addressing, bit?: number): string {
+  return `flat/size-${pool}-${addressing}${bit === undefined ? '' : `-${bit}`}`
 }
 
 /** The map from slots to endpoints. */
@@ -59,7 +64,10 @@ export function flatContainers(): readonly NftContainer[] {
     })),
     ...addressings.flatMap((addressing) => [
       ...traits.map((trait) => set(traitSet(trait, addressing), keyFields[addressing])),
-      ...pools.flatMap((pool) => maps(pool, addressing)),
+      ...pools.flatMap((pool) => [
+        ...[undefined, ...sizeBits].map((bit) => set(sizeSet(pool, addressing, bit), keyFields[addressing])),
+        ...maps(pool, addressing),
+      ]),
     ]),
   ]
 }
@@ -129,16 +137,28 @@ function pickChain(pool: Pool, addressing: Addressing): string {
 
 function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
   const name = pickChain(pool, addressing)
+  const hasSize = (bit?: number): Condition => ({
+    kind: 'in-set',
+    fields: keyFields[addressing],
+    set: sizeSet(pool, addressing, bit),
+  })
   const ladders = protocols.flatMap((protocol) => {
     const map = endpointMap(pool, addressing, protocol)
     const draw = (slots: number): NftRule => ({
       when: [],
       action: { kind: 'draw', protocol, fields: slotFields[addressing], slots, map },
     })
-    const large = { name: `${name}-${protocol}-large`, rules: longLadder.map(draw) }
+    const chainOf = (sizeClass: number): string => `${name}-${protocol}-${sizeClass}`
     return [
-      { name: `${name}-${protocol}`, rules: [jump(large.name, has('large', addressing)), ...shortLadder.map(draw)] },
-      large,
+      { name: `${name}-${protocol}`, rules: [gotoRule(chainOf(0), hasSize()), ...smallLadder.map(draw)] },
+      // A binomial tree: on its way to the chain of its class, a packet tests each bit once.
+      ...sizeClasses.map((sizeClass) => ({
+        name: chainOf(sizeClass),
+        rules: [
+          ...bitsBelow(sizeClass).map((bit) => gotoRule(chainOf(sizeClass + bit), hasSize(bit))),
+          ...classLadder(sizeClass).map(draw),
+        ],
+      })),
     ]
   })
   return [

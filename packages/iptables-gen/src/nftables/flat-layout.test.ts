@@ -7,14 +7,16 @@ import { ChangingCluster, changeCount, changeOf } from '../testing/changing-clus
 import { applyNftLoad, emptyNftLoadModel, printNftLoadModel } from '../testing/nft-load-model.ts'
 import { buildNftTable } from './build-table.ts'
 import { diffFromNothing } from './diff-listing.ts'
-import { longLadder, shortLadder } from './flat-ladder.ts'
+import { classLadder, sizeClassOf } from './flat-ladder.ts'
 import { planNft, planNftLoad } from './plan-load.ts'
 import { simulateNftPacket } from './simulate.ts'
 import type { NftTable } from './table.ts'
 
 const options = { ...proxyOptions({ family: 4, nodeName: 'edge-1' }), serviceCidrs: [], layout: 'flat' } as const
-const withEndpoints = (count: number) => {
-  const addresses = Array.from({ length: count }, (_, i) => `10.244.${i >> 8}.${i & 255}`)
+const withEndpoints = (count: number, missing = -1) => {
+  const addresses = Array.from({ length: count }, (_, i) => `10.244.${i >> 8}.${i & 255}`).filter(
+    (_, i) => i !== missing,
+  )
   const objects = [service('shop/web', { clusterIP: '10.96.4.4' }), endpointSlice('shop/web', addresses)]
   return buildNftTable(buildRuleset(snapshotOf(objects), options).ports, options)
 }
@@ -32,17 +34,32 @@ const send = (table: NftTable, to: string) =>
   )
 
 describe('the flat layout', () => {
-  it.each([1, 2, 7, 16, 17, 33, 257, 1000])('gives each of %i endpoints an even share', (count) => {
-    const outcomes = send(withEndpoints(count), '10.96.4.4')
-    expect(new Set(outcomes.map(({ packet }) => packet.destination.text)).size).toBe(count)
-    for (const { probability } of outcomes) expect(probability * count).toBeCloseTo(1, count <= 16 ? 12 : 3)
-  })
+  it.each([1, 2, 4, 5, 7, 16, 17, 32, 33, 65, 129, 257, 1000, 2049, 4097])(
+    'gives each of %i endpoints an even share',
+    (count) => {
+      const outcomes = send(withEndpoints(count), '10.96.4.4')
+      expect(new Set(outcomes.map(({ packet }) => packet.destination.text)).size).toBe(count)
+      for (const { probability } of outcomes) expect(probability * count).toBeCloseTo(1, count <= 16 ? 12 : 3)
+    },
+  )
 
   it('misses every even draw for fewer than 0.05% of packets, at any count up to 150,000', () => {
-    const rungs = [...longLadder, ...shortLadder]
-    // The worst counts are just above a rung.
-    for (const count of rungs.map((slots) => slots + 1).filter((count) => count <= 150_000))
+    // The worst counts are just above a power of two.
+    for (const count of Array.from({ length: 14 }, (_, i) => 2 ** (i + 4) + 1)) {
+      const rungs = classLadder(sizeClassOf(count))
       expect(rungs.reduce((miss, slots) => (slots < count ? miss : miss * (1 - count / slots)), 1)).toBeLessThan(0.0005)
+      expect(rungs.at(-1)).toBeLessThan(count)
+    }
+  })
+
+  it.each([
+    [3000, 0],
+    [3000, 1500],
+    [3000, 2999],
+    [2049, 0],
+  ])('moves few of %i endpoints when number %i is removed', (count, missing) => {
+    const moved = planNftLoad(withEndpoints(count), withEndpoints(count, missing)).match(/^delete element/gm)
+    expect(moved.length).toBeLessThan(50)
   })
 
   it('changes only elements, none of them a jump, for Services without affinity', () => {

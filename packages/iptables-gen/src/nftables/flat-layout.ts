@@ -10,10 +10,12 @@ import {
   flatContainers,
   type Pool,
   restrictedSet,
+  sizeSet,
   sourceRangeSet,
   traitSet,
 } from './flat-frame.ts'
-import { shortLadderSlots } from './flat-ladder.ts'
+import { sizeBits, sizeClassOf } from './flat-ladder.ts'
+import { inSlotOrder } from './flat-slots.ts'
 import { claimOf, kubeProxyLayout } from './kube-proxy-layout.ts'
 import type { Claim, Entry, Layout } from './layout.ts'
 import { listDisjointPrefixes } from './list-ranges.ts'
@@ -90,15 +92,19 @@ function slotEntries(
   endpoints: readonly EndpointFacts[],
   local: readonly EndpointFacts[],
 ): readonly Entry[] {
-  const entries = [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
-  if (Math.max(endpoints.length, local.length) > shortLadderSlots)
-    entries.push([traitSet('large', to.addressing), to.key])
-  return entries
+  return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
 }
 
 function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[]): readonly Entry[] {
   const map = endpointMap(pool, to.addressing, to.protocol)
-  return endpoints.map(({ ip, port }, slot) => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }])
+  const entries = inSlotOrder(endpoints).map(
+    ({ ip, port }, slot): Entry => [map, { key: `${to.shortKey} . ${slot}`, address: ip.text, port }],
+  )
+  const sizeClass = sizeClassOf(endpoints.length)
+  if (sizeClass !== undefined)
+    for (const bit of [undefined, ...sizeBits.filter((one) => sizeClass & one)])
+      entries.push([sizeSet(pool, to.addressing, bit), to.key])
+  return entries
 }
 
 function noEndpointClaims(port: PortView): readonly Claim[] {

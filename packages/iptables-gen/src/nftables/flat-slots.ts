@@ -1,0 +1,52 @@
+// Which endpoint gets which slot in the flat layout. The order depends only on the endpoints, so a restart changes
+// nothing, and one endpoint more or less among N moves about 2 ln N of the others.
+
+import type { EndpointFacts } from '../proxy/endpoint.ts'
+import { exactSlots } from './flat-ladder.ts'
+
+// All destinations of a Service port share one list.
+const orders = new WeakMap<readonly EndpointFacts[], readonly EndpointFacts[]>()
+
+/** A few endpoints keep their order. Of many, each takes the first free slot of its own pseudo-random sequence. */
+export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly EndpointFacts[] {
+  if (endpoints.length <= exactSlots) return endpoints
+  const known = orders.get(endpoints)
+  if (known !== undefined) return known
+  const slots = new Array<EndpointFacts>(endpoints.length)
+  for (const endpoint of endpoints) {
+    let key = hashText(endpoint.text)
+    let slot = consistentSlot(key, slots.length)
+    while (slots[slot] !== undefined) {
+      key = (key + 0x9e3779b9) | 0
+      slot = consistentSlot(key, slots.length)
+    }
+    slots[slot] = endpoint
+  }
+  orders.set(endpoints, slots)
+  return slots
+}
+
+/** An even choice below `count`. When `count` grows by one, a key keeps its slot or moves to the new one. */
+function consistentSlot(key: number, count: number): number {
+  const seed = mix(key)
+  for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
+    let slot = count
+    for (let round = 0; slot >= count; round++) slot = mix(seed + bits + (round << 5)) >>> (32 - bits)
+    if (slot >= 1 << (bits - 1)) return slot
+  }
+  return 0
+}
+
+// FNV-1a.
+function hashText(text: string): number {
+  let hash = 0x811c9dc5 | 0
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
+  return hash
+}
+
+// The finalizer of MurmurHash3.
+function mix(value: number): number {
+  const a = Math.imul(value ^ (value >>> 16), 0x85ebca6b)
+  const b = Math.imul(a ^ (a >>> 13), 0xc2b2ae35)
+  return b ^ (b >>> 16)
+}
