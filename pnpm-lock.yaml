@@ -205,6 +205,10 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+    optionalDependencies:
+      koffi:
+        specifier: 'catalog:'
+        version: 3.3.4
 
   apps/kubewire:
     devDependencies:

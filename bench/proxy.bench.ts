@@ -3,11 +3,13 @@
 // `pnpm bench:proxy [kernel [iptables-nft|iptables-legacy|nftables|nftables-flat …] [ours]] [services x endpoints …]`; `ours` leaves
 // kube-proxy out, which does not come to an end with 10,000x5. Read the ratios.
 // `pnpm bench:proxy conntrack [flows]` compares the deletion of stale UDP conntrack entries.
+// `pnpm bench:proxy flat` compares the first packet of a flow, and the removal of one of 3,000 endpoints.
 
 import { execFileSync } from 'node:child_process'
 import { bundleDaemon } from '../test/harness/daemon.ts'
-import { measureConntrack } from './proxy/conntrack.ts'
+import { measureManyEndpoints, measureManyFlows } from './proxy/conntrack.ts'
 import { type KernelBackend, type KernelCosts, measureKernel } from './proxy/kernel.ts'
+import { compareLargeServices } from './proxy/large-service.ts'
 import type { LibraryCosts } from './proxy/library.ts'
 
 // Those of the daemon: of the image, and what it sets itself.
@@ -21,6 +23,7 @@ const sizes = words.flatMap((word) => {
 })
 
 if (words[0] === 'conntrack') await compareConntrack(Number(words[1] ?? 100_000))
+else if (words[0] === 'flat') await compareLargeServices()
 else if (words.includes('kernel')) await compareKernels(sizes.length > 0 ? sizes : [[1000, 3] as const])
 else
   await compareLibraries(
@@ -33,9 +36,14 @@ else
   )
 
 async function compareConntrack(flows: number): Promise<void> {
-  const ours = await measureConntrack('kube-proxy-ts', flows)
-  console.log(`${flows} stale flows, ms`)
-  console.table({ 'kube-proxy-ts': ours, 'kube-proxy': await measureConntrack('kube-proxy', flows) })
+  for (const [title, measure] of [
+    ['200 replaced endpoints among 20,000 flows', measureManyEndpoints],
+    [`${flows} stale flows`, measureManyFlows],
+  ] as const) {
+    const ours = await measure('kube-proxy-ts', flows)
+    console.log(`${title}, ms`)
+    console.table({ 'kube-proxy-ts': ours, 'kube-proxy': await measure('kube-proxy', flows) })
+  }
 }
 
 async function compareLibraries(all: readonly (readonly [number, number])[]): Promise<void> {

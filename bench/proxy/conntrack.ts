@@ -1,73 +1,91 @@
-// Replaces the endpoint of a UDP Service that has many conntrack entries, and changes an unrelated Service meanwhile.
+// The deletion of stale UDP conntrack entries: very many flows to one endpoint, and many endpoints among other flows.
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Manifest } from '@kubewire/iptables-gen/cases'
-import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
-import { createMiniCluster } from '../../test/conformance/proxy/cluster.ts'
-import { originalBinary } from '../../test/harness/api-server.ts'
-import { startDaemon } from '../../test/harness/daemon.ts'
-import { createNetns } from '../../test/harness/netns.ts'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { type ProxyProgram, type ProxyScene, startProxyScene, until } from './scene.ts'
+
+type Row = Readonly<Record<string, number>>
 
 const ports = [{ name: 'dns', port: 53, protocol: 'UDP' as const }]
+const services = [
+  service('shop/web', { clusterIP: '10.96.4.4' }),
+  service('shop/dns', { clusterIP: '10.96.0.10', ports }),
+  service('shop/logs', { clusterIP: '10.96.0.20', ports }),
+]
 
 /** Milliseconds from each API write to its effect in the kernel. `flows` has to be below `nf_conntrack_max`. */
-export async function measureConntrack(
-  program: 'kube-proxy' | 'kube-proxy-ts',
-  flows: number,
-): Promise<Readonly<Record<string, number>>> {
-  const netns = await createNetns('flows')
-  const cluster = await createMiniCluster(netns)
-  const put = (...objects: readonly object[]): Promise<void> => cluster.put(objects as readonly Manifest[])
-  const move = async (name: string, address: string): Promise<number> => {
+export function measureManyFlows(program: ProxyProgram, flows: number): Promise<Row> {
+  return withScene(program, async (scene) => {
+    const idle = await move(scene, 'shop/web', ['10.244.2.2'])
+    await insert(scene, flows, '10.96.0.10', ['10.244.1.5'])
     const startMs = Date.now()
-    await put(endpointSlice(name, [address], name === 'shop/dns' ? { ports } : {}))
-    await until(async () => (await netns.mustRun('iptables-save', ['-t', 'nat'])).includes(`${address}:`))
-    return Date.now() - startMs
-  }
-  // Other entries are the few TCP connections to the API server.
-  const entries = async (): Promise<number> => Number(await netns.mustRun('conntrack', ['-C']))
-  await put(
-    node('edge-1', ['192.0.2.11']),
-    service('shop/web', { clusterIP: '10.96.4.4' }),
-    service('shop/dns', { clusterIP: '10.96.0.10', ports }),
-  )
-  const args = `--kubeconfig=${cluster.kubeconfig} --kube-api-content-type=application/json --hostname-override=edge-1
-    --proxy-mode=iptables --conntrack-max-per-core=0 --iptables-min-sync-period=1ms`.split(/\s+/)
-  const proxy =
-    program === 'kube-proxy'
-      ? netns.start({ program: originalBinary(program), args })
-      : await startDaemon({ daemon: program, netns, args })
-  try {
-    await move('shop/web', '10.244.2.1')
-    await move('shop/dns', '10.244.1.4')
-    await delay(2000)
-    await move('shop/dns', '10.244.1.5')
-    const idle = await move('shop/web', '10.244.2.2')
-    // conntrack opens /dev/stdin, which fails on the socket that Node.js gives it.
-    await netns.mustRun('sh', ['-c', 'cat | conntrack -R -'], {
-      input: Array.from({ length: flows }, insertion).join(''),
-      timeoutMs: 300_000,
-    })
-    if ((await entries()) < flows) throw new Error(`the kernel did not take ${flows} entries; see nf_conntrack_max`)
-    const startMs = Date.now()
-    await move('shop/dns', '10.244.1.6')
-    const busy = await move('shop/web', '10.244.2.3')
-    await until(async () => (await entries()) < 50)
+    await move(scene, 'shop/dns', ['10.244.1.6'])
+    const busy = await move(scene, 'shop/web', ['10.244.2.3'])
+    await until(async () => (await entries(scene)) < fewEntries)
     return { 'change without flows': idle, 'change with flows': busy, 'flows deleted': Date.now() - startMs }
+  })
+}
+
+/** Replaces 200 endpoints with five flows each, among 20,000 unrelated flows, and then the endpoint of another Service. */
+export function measureManyEndpoints(program: ProxyProgram): Promise<Row> {
+  const pods = (network: number): string[] => Array.from({ length: 200 }, (_, i) => `10.244.${network}.${i + 1}`)
+  return withScene(program, async (scene) => {
+    await move(scene, 'shop/logs', pods(10))
+    await delay(1000)
+    await insert(scene, 20_000, '198.51.100.1', ['198.51.100.1'])
+    await insert(scene, 1000, '10.96.0.20', pods(10))
+    await insert(scene, 100, '10.96.0.10', ['10.244.1.5'])
+    const [startMs, cpuMs] = [Date.now(), scene.cpuMs()]
+    await move(scene, 'shop/logs', pods(11))
+    await move(scene, 'shop/dns', ['10.244.1.6'])
+    await until(async () => (await entries(scene)) < 20_000 + fewEntries)
+    const deletedMs = Date.now() - startMs
+    await delay(1000)
+    return { 'flows deleted': deletedMs, CPU: scene.cpuMs() - cpuMs }
+  })
+}
+
+// More than the TCP connections to the API server.
+const fewEntries = 50
+
+async function withScene(program: ProxyProgram, measure: (scene: ProxyScene) => Promise<Row>): Promise<Row> {
+  const scene = await startProxyScene(program, ['--proxy-mode=iptables'], services)
+  try {
+    await move(scene, 'shop/web', ['10.244.2.1'])
+    await move(scene, 'shop/dns', ['10.244.1.4'])
+    await move(scene, 'shop/dns', ['10.244.1.5'])
+    await delay(2000)
+    return await measure(scene)
   } finally {
-    await proxy.stop('SIGKILL')
-    await cluster.close()
-    await netns.close()
+    await scene.close()
   }
 }
 
-function insertion(_: unknown, i: number): string {
-  const [client, port] = [`10.245.0.${1 + (i >> 15)}`, 1024 + (i % 32_768)]
-  return `-I -p udp -t 1200 -s ${client} -d 10.96.0.10 --sport ${port} --dport 53 -r 10.244.1.5 -q ${client} --reply-port-src 53 --reply-port-dst ${port}\n`
+async function move({ netns, put }: ProxyScene, name: string, addresses: string[]): Promise<number> {
+  const startMs = Date.now()
+  await put(endpointSlice(name, addresses, name === 'shop/web' ? {} : { ports }))
+  await until(async () => (await netns.mustRun('iptables-save', ['-t', 'nat'])).includes(`${addresses[0]}:`))
+  return Date.now() - startMs
 }
 
-// The pause grows with the wait, so that polling neither blurs a short time nor slows a long one.
-async function until(isDone: () => Promise<boolean>): Promise<void> {
-  for (const startMs = Date.now(); !(await isDone()); await delay((Date.now() - startMs) / 30))
-    if (Date.now() - startMs > 600_000) throw new Error('no effect in ten minutes')
+async function entries({ netns }: ProxyScene): Promise<number> {
+  return Number(await netns.mustRun('conntrack', ['-C']))
+}
+
+async function insert(
+  scene: ProxyScene,
+  flows: number,
+  destination: string,
+  endpoints: readonly string[],
+): Promise<void> {
+  const before = await entries(scene)
+  const lines = Array.from({ length: flows }, (_, i) => {
+    const [client, port] = [`10.245.0.${1 + (i >> 15)}`, 1024 + (i % 32_768)]
+    const reply = `-r ${endpoints[i % endpoints.length]} -q ${client} --reply-port-src 53 --reply-port-dst ${port}`
+    return `-I -p udp -t 1200 -s ${client} -d ${destination} --sport ${port} --dport 53 ${reply}\n`
+  })
+  // conntrack opens /dev/stdin, which fails on the socket that Node.js gives it.
+  await scene.netns.mustRun('sh', ['-c', 'cat | conntrack -R -'], { input: lines.join(''), timeoutMs: 300_000 })
+  if ((await entries(scene)) < before + flows - fewEntries)
+    throw new Error(`the kernel did not take ${flows} entries; see nf_conntrack_max`)
 }

@@ -90,7 +90,8 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'apps/kube-proxy-ts': {
     ours: ['kube-model', 'iptables-gen', 'informer', 'daemon-kit'],
-    thirdParty: ['rxjs', 'yaml'],
+    thirdParty: ['rxjs', 'yaml', 'koffi'],
+    lazy: ['koffi'],
     node: true,
   },
   'apps/ingress-ts': {

@@ -1,6 +1,7 @@
 import { createLog, systemClock } from '@kubewire/daemon-kit'
 import { detectNodeIps, familyOptions, withDefaults } from '@kubewire/iptables-gen/config'
 import { snapshotOf } from '@kubewire/kube-model'
+import { service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
 import { createFamilyProxier } from './family-proxier.ts'
 import { createProxyMetrics } from './metrics.ts'
@@ -10,12 +11,12 @@ function proxierWith(list, apply = async () => undefined) {
   const proxier = createFamilyProxier({
     family: 4,
     backend: { prepare() {}, apply },
-    conntrack: { list, remove: async () => {} },
+    conntrack: { list, remove: async () => [] },
     healthPorts: { setServices() {}, setCounts() {} },
     metrics: createProxyMetrics([]),
     clock: systemClock,
     log: createLog({ format: 'json', write() {} }),
-    snapshot: () => snapshotOf([]),
+    snapshot: () => snapshotOf([service('a/dns', { clusterIP: '10.96.0.10', ports: [{ port: 53, protocol: 'UDP' }] })]),
     options: () => familyOptions(withDefaults(new Map()), facts, 4),
     onSuccess() {},
   })
@@ -56,4 +57,12 @@ it('keeps a request for a full sync that arrives during a sync', async () => {
   await proxier.sync()
   await proxier.sync()
   expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, true, false])
+})
+
+it('cleans up after the sync that follows a failed one', async () => {
+  const list = vi.fn(async () => [])
+  const proxier = proxierWith(list, vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined))
+  expect([await proxier.sync(), await proxier.sync()]).toEqual([false, true])
+  await proxier.cleaner.idle()
+  expect(list).toHaveBeenCalledOnce()
 })

@@ -11,6 +11,7 @@ import {
   type ProxyOptions,
   type ProxySnapshot,
 } from '@kubewire/iptables-gen'
+import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import type { EndpointSlice, IpFamily, Service } from '@kubewire/kube-model'
 import { createFlowCleaner } from './flow-cleaner.ts'
 import { countsOf, type HealthPorts } from './health/health-ports.ts'
@@ -63,8 +64,9 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const triggers = createTriggerTimes(clock.nowMs())
   const builder = createRulesetBuilder()
   const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
-  let installed: Promise<BuiltRuleset | undefined> = Promise.resolve(undefined)
-  const cleaner = createFlowCleaner(options, async () => (await installed)?.ports ?? [])
+  const flows = createUdpFlowTracker()
+  let settled: Promise<unknown> = Promise.resolve()
+  const cleaner = createFlowCleaner(options, flows, () => settled)
   return {
     cleaner,
     serviceChanged(service, isDeleted) {
@@ -90,9 +92,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       const startMs = clock.nowMs()
       const isHourly = startMs - state.lastFullMs >= fullEveryMs && !state.isLargeCluster
       const isFull = !state.hasSynced || isHourly
-      // COMPAT: taken before the kernel accepted, so that a cleanup of tracked flows is not made up for after a failure.
       const changedServices = services.accept()
-      const { services: withChangedSlices, touchesUdp } = slices.accept()
+      const { services: withChangedSlices } = slices.accept()
       const changed = { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }
       metrics.serviceChangesPending.set(0)
       metrics.endpointChangesPending.set(0)
@@ -104,10 +105,9 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         // Set before the wait, so that a `forceFull` during it is kept.
         state.hasSynced = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
-        const before = installed
-        installed = applying.then(
-          () => built,
-          () => before,
+        settled = applying.then(
+          () => flows.installed(built, isFull) && cleaner.markDirty(),
+          () => {},
         )
         const written = await applying
         state.isLargeCluster = built.isLargeCluster
@@ -116,7 +116,6 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         for (const ms of triggers.take())
           metrics.programmingSeconds.observe({ ip_family }, Math.max(0, clock.nowMs() - ms) / 1000)
         await updateHealthPorts(built, options)
-        if (touchesUdp) cleaner.markDirty()
         return true
       } catch (error) {
         tellFailure(error, isFull, ip_family, options)

@@ -1,7 +1,7 @@
 // Deletes stale UDP conntrack entries in a loop of its own, so that a large table never delays a sync.
 
 import { type Clock, createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
-import { type BuiltRuleset, staleFlows } from '@kubewire/iptables-gen'
+import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Conntrack } from './kernel/conntrack.ts'
 import type { ProxyMetrics } from './metrics.ts'
@@ -14,30 +14,37 @@ interface FlowCleanerOptions {
   readonly log: Log
 }
 
-/** Creates the loop. `installedPorts` is called after each listing, because endpoints may change while it runs. */
+/** Creates the loop. `settled` resolves when `tracker` knows every rule that the kernel may have. */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
-  installedPorts: () => Promise<BuiltRuleset['ports']>,
+  tracker: UdpFlowTracker,
+  settled: () => Promise<unknown>,
 ): SyncLoop {
   const ip_family = `IPv${family}`
-  return createSyncLoop({
+  const loop = createSyncLoop({
     clock,
     retriesOnChange: true,
-    snapshot: () => undefined,
-    plan: async () => staleFlows(await conntrack.list(family), await installedPorts()),
-    apply: (stale) =>
-      conntrack.remove(
-        family,
-        stale.map(({ flow }) => flow),
-      ),
-    accept(stale) {
-      const entries = stale.reduce((sum, { flow }) => sum + (flow.count ?? 1), 0)
-      const servicePorts = new Set(stale.map(({ servicePort }) => servicePort)).size
+    snapshot: () => tracker.beginCleanUp(),
+    async plan(finish) {
+      const wasStale = tracker.staleFinder()
+      const listed = await conntrack.list(family, (flow) => wasStale(flow) !== undefined)
+      // A flow to an endpoint that was added during the listing is not stale.
+      await settled()
+      const servicePortOf = tracker.staleFinder()
+      return { stale: listed.filter((flow) => servicePortOf(flow) !== undefined), servicePortOf, finish }
+    },
+    async apply({ stale, servicePortOf, finish }) {
+      const deleted = await conntrack.remove(family, stale)
+      const entries = deleted.reduce((sum, { count }) => sum + count, 0)
+      const servicePorts = new Set(deleted.map(servicePortOf)).size
       metrics.conntrackDeleted.inc({ ip_family }, entries)
       if (entries > 0) log.info('Deleted stale UDP conntrack entries', { family: ip_family, entries, servicePorts })
+      if (deleted.length < stale.length) loop.markDirty()
+      else finish()
     },
     onSuccess: ({ durationMs }) => metrics.conntrackSeconds.observe({ ip_family }, durationMs / 1000),
     onFailure: (error) =>
       log.error('Failed to delete stale UDP conntrack entries; retrying', { family: ip_family, err: String(error) }),
   })
+  return loop
 }

@@ -9,5 +9,5 @@ export const proxyProblemCodes = {
   IPT_MISSING: 'iptables is not installed.',
   IPT_NFT: 'nft rejected a transaction; the installed table is unchanged.',
   IPT_NFT_MISSING: 'nft is not installed.',
-  IPT_CONNTRACK: 'The conntrack tool failed.',
+  IPT_CONNTRACK: 'Conntrack entries could not be listed or deleted.',
 } as const

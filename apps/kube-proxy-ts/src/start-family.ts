@@ -15,8 +15,8 @@ import { recordEvent } from './events.ts'
 import { createFamilyProxier, type FamilyProxier } from './family-proxier.ts'
 import { createHealthPorts } from './health/health-ports.ts'
 import { healthQueued, healthUpdated, isHealthy } from './health/proxy-health.ts'
+import { chooseConntrack } from './kernel/choose-conntrack.ts'
 import { cleaningOtherVariant } from './kernel/cleanup.ts'
-import { createConntrack } from './kernel/conntrack.ts'
 import { interfaceAddresses } from './kernel/interface-addresses.ts'
 import { createIptablesBackend } from './kernel/iptables-backend.ts'
 import { createNftBackend } from './kernel/nft-backend.ts'
@@ -104,7 +104,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   const proxier = createFamilyProxier({
     family,
     backend,
-    conntrack: createConntrack(),
+    conntrack: chooseConntrack(log),
     healthPorts,
     metrics,
     clock,

@@ -27,7 +27,8 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
   readonly reason: 'no-serving-endpoint' | 'endpoint-gone'
 }
 
-interface FrontEnd {
+/** A destination of a UDP Service port. */
+export interface FrontEnd {
   readonly servicePort: string
   readonly serving: ReadonlySet<string>
 }
@@ -42,24 +43,33 @@ export function staleFlows<F extends TrackedFlow>(
   flows: Iterable<F>,
   ports: readonly PortView[],
 ): readonly StaleFlow<F>[] {
-  const byAddress = new Map<string, FrontEnd>()
-  const byNodePort = new Map<number, FrontEnd>()
-  for (const { facts, all } of ports) {
-    if (facts.protocol !== 'UDP') continue
-    const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
-    const frontEnd = { servicePort: facts.id, serving }
-    for (const ip of [facts.clusterIp, ...facts.vips, ...facts.externalIps])
-      byAddress.set(joinHostPort(ip.text, facts.port), frontEnd)
-    if (facts.nodePort !== undefined && serving.size > 0) byNodePort.set(facts.nodePort, frontEnd)
-  }
+  const frontEnds = frontEndsOf(ports)
   const stale: StaleFlow<F>[] = []
   for (const flow of flows) {
     if (flow.protocol !== 'udp') continue
-    const frontEnd =
-      byAddress.get(joinHostPort(flow.destination, flow.destinationPort)) ?? byNodePort.get(flow.destinationPort)
+    const frontEnd = frontEndOf(flow, frontEnds)
     if (frontEnd === undefined || frontEnd.serving.has(joinHostPort(flow.replySource, flow.replySourcePort))) continue
     const reason = frontEnd.serving.size === 0 ? 'no-serving-endpoint' : 'endpoint-gone'
     stale.push({ flow, servicePort: frontEnd.servicePort, reason })
   }
   return stale
+}
+
+/** The destinations of UDP Service ports, by `address:port` or by NodePort. */
+export function frontEndsOf(ports: Iterable<PortView>): ReadonlyMap<string | number, FrontEnd> {
+  const frontEnds = new Map<string | number, FrontEnd>()
+  for (const { facts, all } of ports) {
+    if (facts.protocol !== 'UDP') continue
+    const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
+    const frontEnd = { servicePort: facts.id, serving }
+    for (const ip of [facts.clusterIp, ...facts.vips, ...facts.externalIps])
+      frontEnds.set(joinHostPort(ip.text, facts.port), frontEnd)
+    if (facts.nodePort !== undefined && serving.size > 0) frontEnds.set(facts.nodePort, frontEnd)
+  }
+  return frontEnds
+}
+
+/** The destination that a flow's client sends to. */
+export function frontEndOf(flow: TrackedFlow, frontEnds: ReadonlyMap<string | number, FrontEnd>): FrontEnd | undefined {
+  return frontEnds.get(joinHostPort(flow.destination, flow.destinationPort)) ?? frontEnds.get(flow.destinationPort)
 }

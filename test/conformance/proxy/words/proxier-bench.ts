@@ -37,6 +37,7 @@ export function createProxierBench(
   const clock = fakeClock(Date.UTC(2026, 0, 1))
   const log = createLog({ format: 'json', write: () => {} })
   const deletedFlows: TrackedFlow[] = []
+  const table = new Set(flows.map((flow) => ({ ...flow, count: 1 })))
   let cleanups = 0
   let healthUpdates = 0
   const proxier = createFamilyProxier({
@@ -45,10 +46,12 @@ export function createProxierBench(
     conntrack: {
       async list() {
         cleanups += 1
-        return flows.filter((flow) => !deletedFlows.includes(flow))
+        return [...table]
       },
       async remove(_family, some) {
         deletedFlows.push(...some)
+        for (const flow of some) table.delete(flow)
+        return some
       },
     },
     healthPorts: { setServices: async () => {}, setCounts: () => {} },

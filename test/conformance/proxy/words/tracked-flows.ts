@@ -65,6 +65,9 @@ const changes: Readonly<Record<string, (bench: ProxierBench) => void>> = {
   'IPv6 slice of a UDP service': (bench) => void bench.put(pairOf('udp', 'UDP', 'fd00::1', udpSpec).slice),
 }
 
+/** kube-proxy 1.37 leaves stale flows after these changes. We clean up: see docs/compat/kube-proxy.md. */
+const alsoCleaned = ['node port of a UDP service', 'retry after the failure']
+
 export async function conntrackWhenCase(data: Row, checks: Checks): Promise<void> {
   let failed: ProxierBench | undefined
   for (const [i, step] of (data['steps'] as Row[]).entries()) {
@@ -83,7 +86,8 @@ export async function conntrackWhenCase(data: Row, checks: Checks): Promise<void
     if (!isDone) failed = bench
     bench.iptables.restoreExit = 0
     const isOther = step['family'] === 'IPv6 only'
-    checks.equal(`${name} cleanup`, isOther ? false : step['cleanup'], bench.cleanups() > before)
+    const isCleaned = !isOther && (alsoCleaned.includes(change) || step['cleanup'])
+    checks.equal(`${name} cleanup`, isCleaned, bench.cleanups() > before)
     if (isOther) await checkOtherFamily(name, apply, step, checks)
     if (step['deleted'] !== undefined) checkDeleted(name, String(step['deleted']), bench, checks)
   }
@@ -116,7 +120,8 @@ function checkDeleted(name: string, words: string, bench: ProxierBench, checks: 
 
 async function syncedBench(family: 4 | 6): Promise<ProxierBench> {
   const bench = createProxierBench({ flows, family })
-  for (const pair of [tcp, udp, mixed]) {
+  const udp6 = pairOf('udp', 'UDP', 'fd00::2', { spec: { clusterIP: 'fd00:10:96::2' } })
+  for (const pair of family === 4 ? [tcp, udp, mixed] : [udp6]) {
     bench.put(pair.service)
     bench.put(pair.slice)
   }

@@ -1,0 +1,26 @@
+// Netlink where koffi loads, and the `conntrack` program elsewhere.
+
+import type { Log } from '@kubewire/daemon-kit'
+import type { Conntrack } from './conntrack.ts'
+import { createConntrackNetlink } from './conntrack-netlink.ts'
+import { createConntrackProgram } from './conntrack-program.ts'
+import { loadNetlink } from './netlink.ts'
+
+/** Chooses at the first clean-up, so that a node without UDP Services never loads koffi. */
+export function chooseConntrack(log: Log): Conntrack {
+  let chosen: Conntrack | undefined
+  const choose = (): Conntrack => {
+    try {
+      chosen ??= createConntrackNetlink(loadNetlink())
+    } catch (error) {
+      const [reason] = String(error).split('\n')
+      log.info('Netlink is not available; deleting conntrack entries with the conntrack program', { reason })
+      chosen = createConntrackProgram()
+    }
+    return chosen
+  }
+  return {
+    list: (family, isStale) => choose().list(family, isStale),
+    remove: (family, groups) => choose().remove(family, groups),
+  }
+}

@@ -1,0 +1,147 @@
+// The netlink messages of connection tracking, on a little-endian machine.
+// Source: Linux include/uapi/linux/netlink.h and netfilter/nfnetlink_conntrack.h.
+
+import { getSystemErrorName } from 'node:util'
+import type { TrackedFlow } from '@kubewire/iptables-gen'
+import { type IpFamily, parseIp } from '@kubewire/kube-model'
+import { ConntrackError } from './conntrack.ts'
+
+const NLMSG_ERROR = 2
+const NLMSG_DONE = 3
+const NLM_F_REQUEST = 1
+const NLM_F_DUMP = 0x300
+const NLA_F_NESTED = 0x8000
+const CT_GET = 0x101
+const CT_DELETE = 0x102
+const CTA = { TUPLE_ORIG: 1, TUPLE_REPLY: 2, ID: 12, ZONE: 18, FILTER: 25 }
+const CTA_TUPLE = { IP: 1, PROTO: 2 }
+const CTA_PROTO = { NUM: 1, SRC_PORT: 2, DST_PORT: 3 }
+const CTA_IP = { 4: { SRC: 1, DST: 2 }, 6: { SRC: 3, DST: 4 } }
+const CTA_FILTER_ORIG_FLAGS = 1
+const CTA_FILTER_FLAG_PROTO_NUM = 8
+const IPPROTO_UDP = 17
+const ENOENT = 2
+// struct nlmsghdr and struct nfgenmsg.
+const headerBytes = 20
+
+/** A UDP entry of a dump. Its functions read the datagram, so they must be called before the next one is received. */
+export interface DumpedEntry {
+  readonly flow: TrackedFlow
+  /** The attributes that name this entry and no other, one character for each byte. */
+  identity(): string
+}
+
+/** Asks for the UDP entries of a family. Kernels before 5.8 ignore the filter and send all protocols. */
+export function encodeDump(family: IpFamily): Buffer {
+  const protocol = nested(CTA_TUPLE.PROTO, attribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
+  const flags = attribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
+  const filter = Buffer.concat([nested(CTA.TUPLE_ORIG, protocol), nested(CTA.FILTER, flags)])
+  return encodeRequests(CT_GET, NLM_F_DUMP, family, [filter.toString('latin1')])
+}
+
+/** One deletion for each identity. The kernel replies only to those that fail. */
+export function encodeDeletions(family: IpFamily, identities: readonly string[]): Buffer {
+  if (identities.includes('')) throw new Error('a deletion without a tuple would flush the table')
+  return encodeRequests(CT_DELETE, 0, family, identities)
+}
+
+/**
+ * Calls back for each UDP entry of a datagram, and returns whether it ends a dump.
+ *
+ * @throws ConntrackError for every error but a missing entry
+ */
+export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: DumpedEntry) => void): boolean {
+  for (let at = 0; at < data.length; ) {
+    const end = at + Math.max(data.readUInt32LE(at), headerBytes)
+    const type = data.readUInt16LE(at + 4)
+    if (type === NLMSG_ERROR || type === NLMSG_DONE) {
+      const code = data.readInt32LE(at + 16)
+      if (code < 0 && code !== -ENOENT) throw new ConntrackError(`netlink request failed: ${getSystemErrorName(code)}`)
+      if (type === NLMSG_DONE) return true
+    } else {
+      const entry = decodeEntry(data, at + headerBytes, end, family)
+      if (entry !== undefined) onEntry(entry)
+    }
+    at = aligned(end)
+  }
+  return false
+}
+
+function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
+  const inside = (parent: number, type: number): number =>
+    parent < 0 ? -1 : find(data, parent + 4, parent + data.readUInt16LE(parent), type)
+  const [original, reply] = [find(data, start, end, CTA.TUPLE_ORIG), find(data, start, end, CTA.TUPLE_REPLY)]
+  const ports = inside(original, CTA_TUPLE.PROTO)
+  if (reply < 0 || ports < 0 || data[inside(ports, CTA_PROTO.NUM) + 4] !== IPPROTO_UDP) return undefined
+  const port = (parent: number, type: number): number => data.readUInt16BE(inside(parent, type) + 4)
+  const address = (tuple: number, type: number): string =>
+    printAddress(data, inside(inside(tuple, CTA_TUPLE.IP), type) + 4, family)
+  const raw = (at: number): string => (at < 0 ? '' : data.toString('latin1', at, aligned(at + data.readUInt16LE(at))))
+  return {
+    flow: {
+      protocol: 'udp',
+      // No decision depends on the client.
+      source: '',
+      sourcePort: 0,
+      destination: address(original, CTA_IP[family].DST),
+      destinationPort: port(ports, CTA_PROTO.DST_PORT),
+      replySource: address(reply, CTA_IP[family].SRC),
+      replySourcePort: port(inside(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
+    },
+    // With the ID, a newer entry of the same client is not deleted.
+    identity: () => [original, find(data, start, end, CTA.ZONE), find(data, start, end, CTA.ID)].map(raw).join(''),
+  }
+}
+
+/** The offset of an attribute, or -1. */
+function find(data: Buffer, start: number, end: number, type: number): number {
+  for (let at = start; at < end; at = aligned(at + Math.max(data.readUInt16LE(at), 4)))
+    if ((data.readUInt16LE(at + 2) & ~NLA_F_NESTED) === type) return at
+  return -1
+}
+
+// Few addresses make up most of a table, and the canonical form of an IPv6 address is slow to make.
+const printed = new Map<string, string>()
+const maxPrinted = 4096
+
+function printAddress(data: Buffer, at: number, family: IpFamily): string {
+  if (family === 4) return `${data[at]}.${data[at + 1]}.${data[at + 2]}.${data[at + 3]}`
+  const hex = data.toString('hex', at, at + 16)
+  let text = printed.get(hex)
+  if (text === undefined) {
+    text = parseIp(hex.replace(/.{4}(?!$)/g, '$&:'))?.text ?? hex
+    if (printed.size >= maxPrinted) printed.clear()
+    printed.set(hex, text)
+  }
+  return text
+}
+
+function encodeRequests(type: number, flags: number, family: IpFamily, payloads: readonly string[]): Buffer {
+  const data = Buffer.alloc(payloads.reduce((sum, payload) => sum + headerBytes + payload.length, 0))
+  let at = 0
+  for (const payload of payloads) {
+    data.writeUInt32LE(headerBytes + payload.length, at)
+    data.writeUInt16LE(type, at + 4)
+    data.writeUInt16LE(NLM_F_REQUEST | flags, at + 6)
+    // AF_INET or AF_INET6.
+    data[at + 16] = family === 4 ? 2 : 10
+    at += headerBytes + data.write(payload, at + headerBytes, 'latin1')
+  }
+  return data
+}
+
+function attribute(type: number, value: Buffer): Buffer {
+  const data = Buffer.alloc(aligned(4 + value.length))
+  data.writeUInt16LE(4 + value.length, 0)
+  data.writeUInt16LE(type, 2)
+  value.copy(data, 4)
+  return data
+}
+
+function nested(type: number, value: Buffer): Buffer {
+  return attribute(type | NLA_F_NESTED, value)
+}
+
+function aligned(offset: number): number {
+  return (offset + 3) & ~3
+}

@@ -1,0 +1,136 @@
+// Conntrack entries through the `conntrack` program, where netlink is not available. Each deletion walks the whole table.
+
+import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
+import type { TrackedFlow } from '@kubewire/iptables-gen'
+import { type IpFamily, parseIp } from '@kubewire/kube-model'
+import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
+
+interface ListedGroup extends FlowGroup {
+  /** How many groups of the listing have this destination, stale or not. */
+  readonly groups: number
+}
+
+const timeoutMs = 60_000
+const dumpAttempts = 5
+// Further endpoints of one destination wait for the next round, so that other Services get their turn.
+const walksPerDestination = 4
+const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
+// conntrack prints every flow that it deletes.
+const quiet: CommandOptions = { timeoutMs, onOutputLine: () => {} }
+
+type Run = (args: readonly string[], options: CommandOptions) => Promise<CommandResult>
+
+const runConntrack: Run = (args, options) => runCommand('conntrack', args, options)
+
+/** The real tool, or what stands for it in tests. */
+export function createConntrackProgram(run: Run = runConntrack): Conntrack<ListedGroup> {
+  const runTool = async (args: readonly string[]): Promise<string> => outputOf(args, await run(args, quiet))
+  return {
+    async list(family, isStale) {
+      const args = ['-L', '-p', 'udp', '-f', familyWord(family), '-o', 'extended']
+      for (let attempt = 1; ; attempt++) {
+        const groups = new Map<string, { readonly line: string; count: number }>()
+        const onOutputLine = (line: string): void => {
+          const key = groupFields.exec(line)?.slice(1).join() ?? ''
+          const group = groups.get(key) ?? { line, count: 0 }
+          group.count += 1
+          groups.set(key, group)
+        }
+        const result = await run(args, { timeoutMs, onOutputLine })
+        // The table changed while it was read: try again, and in the end use what could be read.
+        if (isInterrupted(result) && attempt < dumpAttempts) continue
+        if (!isInterrupted(result)) outputOf(args, result)
+        const flows = [...groups.values()].flatMap(({ line, count }) =>
+          parseConntrack(line).map((flow) => ({ ...flow, count })),
+        )
+        const groupsOf = new Map([...byDestination(flows)].map(([key, list]) => [key, list.length]))
+        return flows.filter(isStale).map((flow) => ({ ...flow, groups: groupsOf.get(destinationOf(flow)) ?? 0 }))
+      }
+    },
+    async remove(family, stale) {
+      const deleted: ListedGroup[] = []
+      for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
+        const [first] = groups
+        if (groups.length > walksPerDestination && first?.groups === groups.length) {
+          // No client of this destination has a good entry, so one walk deletes them all.
+          await runTool(deletionWords(family, first))
+          deleted.push(...groups)
+          continue
+        }
+        for (const group of groups.slice(0, walksPerDestination)) {
+          const reply = ['--reply-src', group.replySource, '--reply-port-src', String(group.replySourcePort)]
+          await runTool([...deletionWords(family, group), ...reply])
+          deleted.push(group)
+        }
+      }
+      return deleted
+    },
+  }
+}
+
+function destinationOf({ destination, destinationPort }: TrackedFlow): string {
+  return `${destination} ${destinationPort}`
+}
+
+function byDestination<F extends TrackedFlow>(flows: readonly F[]): ReadonlyMap<string, readonly F[]> {
+  const lists = new Map<string, F[]>()
+  for (const flow of flows) {
+    const list = lists.get(destinationOf(flow)) ?? []
+    list.push(flow)
+    lists.set(destinationOf(flow), list)
+  }
+  return lists
+}
+
+function deletionWords(family: IpFamily, flow: TrackedFlow): string[] {
+  return [
+    '-D',
+    '-p',
+    'udp',
+    '-f',
+    familyWord(family),
+    '--orig-dst',
+    flow.destination,
+    '--dport',
+    String(flow.destinationPort),
+  ]
+}
+
+/** Reads `conntrack -L -o extended`; the first tuple of a line is the client's, the second the answer's. */
+export function parseConntrack(text: string): readonly TrackedFlow[] {
+  return text.split('\n').flatMap((line) => {
+    const protocol = /^ipv[46]\s+[0-9]+\s+([a-z0-9]+)\s/.exec(line)?.[1]
+    const tuples = [...line.matchAll(/src=(\S+) dst=(\S+) sport=([0-9]+) dport=([0-9]+)/g)]
+    const [client, answer] = tuples
+    if (protocol === undefined || client === undefined || answer === undefined) return []
+    return [
+      {
+        protocol,
+        source: canonical(client[1]),
+        sourcePort: Number(client[3]),
+        destination: canonical(client[2]),
+        destinationPort: Number(client[4]),
+        replySource: canonical(answer[1]),
+        replySourcePort: Number(answer[3]),
+      },
+    ]
+  })
+}
+
+function canonical(text: string | undefined): string {
+  return parseIp(text ?? '')?.text ?? text ?? ''
+}
+
+function familyWord(family: IpFamily): string {
+  return family === 4 ? 'ipv4' : 'ipv6'
+}
+
+function isInterrupted({ exitCode, stderr }: CommandResult): boolean {
+  return exitCode !== 0 && stderr.includes('Interrupted system call')
+}
+
+function outputOf(args: readonly string[], { exitCode, stdout, stderr }: CommandResult): string {
+  // Status 1 with this text: nothing was deleted.
+  if (exitCode === 0 || stderr.includes('0 flow entries')) return stdout
+  throw new ConntrackError(`conntrack ${args.join(' ')} exited with status ${exitCode}: ${stderr.trim().slice(0, 500)}`)
+}

@@ -1,0 +1,57 @@
+// A NETLINK_NETFILTER socket, through the optional package koffi. The kernel does the work of a request inside `send`
+// and of a dump inside `recv`, so no call waits.
+
+import { createRequire } from 'node:module'
+import { getSystemErrorName } from 'node:util'
+
+/** An open socket. */
+export interface NetlinkSocket {
+  send(messages: Buffer): void
+  /** The next datagram, which is valid until the next call; `undefined` when there is none. */
+  receive(): Buffer | undefined
+  close(): void
+}
+
+// Linux on x64 and arm64.
+const AF_NETLINK = 16
+const SOCK_RAW = 3
+const SOCK_NONBLOCK = 0x800
+const SOCK_CLOEXEC = 0x80000
+const NETLINK_NETFILTER = 12
+const EAGAIN = 11
+// The kernel fills at most 32 KiB of a dump at a time.
+const datagramBytes = 64 * 1024
+
+interface Koffi {
+  load(path: null): { func(definition: string): (...args: readonly unknown[]) => number }
+  errno(): number
+}
+
+/** Returns a function that opens sockets. Throws where koffi cannot be used. */
+export function loadNetlink(): () => NetlinkSocket {
+  const { platform, arch } = process
+  if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))
+    throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
+  const koffi = createRequire(import.meta.url)('koffi') as Koffi
+  const libc = koffi.load(null)
+  const socket = libc.func('int socket(int, int, int)')
+  const send = libc.func('long send(int, void *, size_t, int)')
+  const recv = libc.func('long recv(int, void *, size_t, int)')
+  const close = libc.func('int close(int)')
+  const checked = (call: string, result: number): number => {
+    if (result < 0) throw new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
+    return result
+  }
+  return () => {
+    const fd = checked('socket', socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER))
+    const buffer = Buffer.allocUnsafeSlow(datagramBytes)
+    return {
+      send: (messages) => void checked('send', send(fd, messages, messages.length, 0)),
+      receive() {
+        const length = recv(fd, buffer, buffer.length, 0)
+        return length < 0 && koffi.errno() === EAGAIN ? undefined : buffer.subarray(0, checked('recv', length))
+      },
+      close: () => void close(fd),
+    }
+  }
+}

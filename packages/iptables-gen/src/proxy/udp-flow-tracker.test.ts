@@ -1,0 +1,101 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { expect, it } from 'vitest'
+import { createRulesetBuilder } from './build-ruleset.ts'
+import { proxyOptions } from './options.ts'
+import { staleFlows } from './stale-flows.ts'
+import { createUdpFlowTracker } from './udp-flow-tracker.ts'
+
+const udp = [{ name: 'dns', port: 53, protocol: 'UDP' }]
+const dns = (spec = {}) => service('shop/dns', { clusterIP: '10.96.0.10', ports: udp, ...spec })
+const pods = (...addresses) => endpointSlice('shop/dns', addresses, { ports: udp })
+const withNodePort = dns({ type: 'NodePort', ports: [{ ...udp[0], nodePort: 30_053 }] })
+const pod = pods('10.244.1.5')
+const flow = (destination, destinationPort, replySource, replySourcePort = 53) => ({
+  ...{ protocol: 'udp', source: '192.0.2.9', sourcePort: 4000 },
+  ...{ destination, destinationPort, replySource, replySourcePort },
+})
+const toPod = flow('10.96.0.10', 53, '10.244.1.5')
+
+function start() {
+  const [builder, tracker] = [createRulesetBuilder(), createUdpFlowTracker()]
+  const build = (objects) => builder.build(snapshotOf(objects), proxyOptions({ family: 4, nodeName: 'edge-1' }))
+  return { tracker, build, install: (objects, isFull = false) => tracker.installed(build(objects), isFull) }
+}
+
+it.each([
+  ['the Service is deleted', [dns(), pod], [pod], toPod, true],
+  ['the Service appears late', [pod], [dns(), pod], flow('10.96.0.10', 53, '10.96.0.10'), true],
+  [
+    'an address appears late',
+    [dns(), pod],
+    [dns({ externalIPs: ['192.0.2.7'] }), pod],
+    flow('192.0.2.7', 53, '192.0.2.7'),
+    true,
+  ],
+  ['a NodePort is removed', [withNodePort, pod], [dns(), pod], flow('192.0.2.1', 30_053, '10.244.1.5'), true],
+  [
+    'another program translates that port',
+    [withNodePort, pod],
+    [dns(), pod],
+    flow('192.0.2.1', 30_053, '172.17.0.2'),
+    false,
+  ],
+  ['a removed address is reached directly', [dns(), pod], [pod], flow('10.96.0.10', 53, '10.96.0.10'), false],
+  ['the endpoint stays', [withNodePort, pod], [dns(), pod], toPod, false],
+])('when %s', (_name, before, after, one, isStale) => {
+  const { tracker, install } = start()
+  install(before, true)
+  expect(install(after)).toBe(true)
+  expect(tracker.staleFinder()(one)).toBe(isStale ? 'shop/dns:dns' : undefined)
+})
+
+it('asks for a clean-up after a full sync, but not after a change of a TCP Service', () => {
+  const { install } = start()
+  const objects = [dns(), pod]
+  const web = service('shop/web', { clusterIP: '10.96.4.4' })
+  expect([install(objects, true), install([...objects, web]), install([...objects, web], true)]).toEqual([
+    true,
+    false,
+    true,
+  ])
+})
+
+it('waits for the endpoints of a new Service', () => {
+  const { install } = start()
+  const early = dns()
+  expect([install([], true), install([early]), install([early, pod])]).toEqual([false, false, true])
+})
+
+it('forgets a removed address only after a clean-up that began later', () => {
+  const { tracker, install } = start()
+  install([dns(), pod], true)
+  const early = tracker.beginCleanUp()
+  install([])
+  early()
+  expect(tracker.staleFinder()(toPod)).toBeDefined()
+  tracker.beginCleanUp()()
+  expect(tracker.staleFinder()(toPod)).toBeUndefined()
+})
+
+it('agrees with staleFlows while objects change and syncs fail', () => {
+  const { tracker, build } = start()
+  const flows = ['10.244.1.5', '10.244.1.6'].flatMap((to) => [
+    flow('10.96.0.10', 53, to),
+    flow('192.0.2.1', 30_053, to),
+  ])
+  const [services, slices] = [
+    [[], [dns()], [withNodePort]],
+    [[], [pod], [pods('10.244.1.6')]],
+  ]
+  for (let step = 0, seed = 1, hasFailed = false; step < 200; step++) {
+    seed = (seed * 48_271) % 2_147_483_647
+    const built = build([...services[seed % 3], ...slices[(seed >> 4) % 3]])
+    const isFull = hasFailed
+    hasFailed = seed % 7 === 0
+    if (hasFailed) continue
+    tracker.installed(built, isFull)
+    tracker.beginCleanUp()()
+    expect(flows.filter(tracker.staleFinder())).toEqual(staleFlows(flows, built.ports).map((stale) => stale.flow))
+  }
+})
