@@ -1,5 +1,6 @@
 // Bytes in, bytes out: what every listener does with a question, whatever its transport.
 
+import { performance } from 'node:perf_hooks'
 import {
   type Answer,
   type Arrival,

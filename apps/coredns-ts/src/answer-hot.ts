@@ -1,5 +1,6 @@
 // The short way of a hot question: no values in between, only bytes, and counters that were looked up before.
 
+import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery } from '@kubewire/dns-core'
 import type { Answering } from './answer-bytes.ts'
 import type { Way } from './metrics/count-requests.ts'

@@ -43,7 +43,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
           routes: routesOf(route, state, wasReady, monitor),
           ...(tlsConfig === undefined ? {} : { tls: readWebConfig(tlsConfig) }),
         })
-        const stopProbing = route === 'health' ? probeHealth({ address, port }, metrics, log) : undefined
+        const stopProbing = route === 'health' ? probeHealth(metrics, log) : undefined
         open.set(key, { endpoints, stopProbing })
       }
       for (const [key, one] of [...open]) {

@@ -20,9 +20,15 @@ export interface MetricStore extends MetricsPort {
   text(): string
 }
 
+/** A slot with the start of each of its lines, so that a scrape only adds the numbers. */
+interface PrintableSlot {
+  readonly slot: MetricSlot
+  readonly heads: readonly string[]
+}
+
 interface Series {
   readonly definition: MetricDefinition
-  readonly slots: Map<string, MetricSlot>
+  readonly slots: PrintableSlot[]
   index: LabelNode
 }
 
@@ -39,7 +45,7 @@ function emptyNode(): LabelNode {
 /** A store for these metrics; a name without definition is a bug and throws. */
 export function createMetricStore(definitions: readonly MetricDefinition[]): MetricStore {
   const metrics = new Map<string, Series>(
-    definitions.map((definition) => [definition.name, { definition, slots: new Map(), index: emptyNode() }]),
+    definitions.map((definition) => [definition.name, { definition, slots: [], index: emptyNode() }]),
   )
   const seriesOf = (name: string): Series => {
     const series = metrics.get(name)
@@ -58,8 +64,9 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
       node = child
     }
     if (node.slot === undefined) {
-      node.slot = emptySlot(definition)
-      slots.set(labels.join('\0'), node.slot)
+      const made = printable(definition, labels)
+      node.slot = made.slot
+      slots.push(made)
     }
     return node.slot
   }
@@ -75,7 +82,7 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
     observe: (name, labels, value) => addObservation(slot(name, labels), value),
     forget: (names) => {
       for (const series of names.map(seriesOf)) {
-        series.slots.clear()
+        series.slots.length = 0
         series.index = emptyNode()
       }
     },
@@ -100,32 +107,29 @@ function emptySlot({ buckets = [] }: MetricDefinition): MetricSlot {
 function printSeries({ definition, slots }: Series): string {
   const { name, kind, help, labels } = definition
   // COMPAT: counters without labels are there from the start, series with labels once they were used.
-  if (slots.size === 0 && labels.length > 0) return ''
-  const entries: [string, MetricSlot][] = slots.size === 0 ? [['', emptySlot(definition)]] : [...slots]
-  const lines = entries.flatMap(([key, slot]) => {
-    const values = labels.length === 0 ? [] : key.split('\0')
-    const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
-    return kind === 'histogram' ? printHistogram(definition, pairs, slot) : [`${name}${braces(pairs)} ${slot.value}`]
-  })
-  return `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n${lines.join('\n')}\n`
+  if (slots.length === 0 && labels.length > 0) return ''
+  let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
+  for (const { slot, heads } of slots.length === 0 ? [printable(definition, [])] : slots) {
+    let line = 0
+    let sum = 0
+    for (const count of slot.counts) {
+      sum += count
+      text += `${heads[line++]}${sum}\n`
+    }
+    for (const value of kind === 'histogram' ? [slot.count, slot.value, slot.count] : [slot.value]) {
+      text += `${heads[line++]}${value}\n`
+    }
+  }
+  return text
 }
 
-function printHistogram(
-  { name, buckets = [] }: MetricDefinition,
-  pairs: readonly string[],
-  slot: MetricSlot,
-): string[] {
-  let sum = 0
-  const lines = buckets.map((bound, i) => {
-    sum += slot.counts[i] ?? 0
-    return `${name}_bucket${braces([...pairs, `le="${bound}"`])} ${sum}`
-  })
-  return [
-    ...lines,
-    `${name}_bucket${braces([...pairs, 'le="+Inf"'])} ${slot.count}`,
-    `${name}_sum${braces(pairs)} ${slot.value}`,
-    `${name}_count${braces(pairs)} ${slot.count}`,
-  ]
+function printable(definition: MetricDefinition, values: readonly string[]): PrintableSlot {
+  const { name, kind, labels, buckets = [] } = definition
+  const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
+  const bucket = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `
+  const head = (suffix: string): string => `${name}${suffix}${braces(pairs)} `
+  const heads = kind === 'histogram' ? [...[...buckets, '+Inf'].map(bucket), head('_sum'), head('_count')] : [head('')]
+  return { slot: emptySlot(definition), heads }
 }
 
 function braces(pairs: readonly string[]): string {

@@ -1,17 +1,22 @@
 // An accepted TCP connection as a plain descriptor. A `net.Socket` costs more to open and close than a query to answer.
 
-import { EventEmitter } from 'node:events'
 import { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
 import { copyOf } from './copy-of.ts'
 import { type Libc, linux } from './libc.ts'
 import type { PollSet } from './poll-set.ts'
-import type { StreamSocket } from './stream-socket.ts'
+import type { StreamEvent, StreamSocket } from './stream-socket.ts'
 
 const input = new Uint8Array(65_536)
 
-/** Reads from the first `resume` on. It is always half-open, and an error destroys it without an `error` event. */
-export class DescriptorSocket extends EventEmitter implements StreamSocket {
+type Listener = (chunk: Buffer) => void
+const noChunk = Buffer.alloc(0)
+
+/**
+ * Reads from the first `resume` on. It is always half-open, an error destroys it without an `error` event, and `close` is
+ * emitted before `destroy` returns.
+ */
+export class DescriptorSocket implements StreamSocket {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly localAddress: string
@@ -26,13 +31,20 @@ export class DescriptorSocket extends EventEmitter implements StreamSocket {
   private readonly fd: number
   private readonly unsent: Buffer[] = []
   private readonly onReady = (events: number): void => this.handle(events)
+  private readonly listeners: { [event in StreamEvent]: Listener | undefined } = {
+    data: undefined,
+    timeout: undefined,
+    error: undefined,
+    drain: undefined,
+    end: undefined,
+    close: undefined,
+  }
   private isPaused = true
   private watched = 0
   private idleTimer: NodeJS.Timeout | undefined
   private successor: Socket | undefined
 
   constructor(libc: Libc, polls: PollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
-    super()
     this.libc = libc
     this.polls = polls
     this.fd = fd
@@ -42,9 +54,20 @@ export class DescriptorSocket extends EventEmitter implements StreamSocket {
     this.localPort = local.port
   }
 
+  on(event: StreamEvent, listener: Listener): void {
+    const earlier = this.listeners[event]
+    this.listeners[event] =
+      earlier === undefined
+        ? listener
+        : (chunk) => {
+            earlier(chunk)
+            listener(chunk)
+          }
+  }
+
   setTimeout(idleMs: number): void {
     clearTimeout(this.idleTimer)
-    this.idleTimer = setTimeout(() => this.emit('timeout'), idleMs)
+    this.idleTimer = setTimeout(() => this.listeners.timeout?.(noChunk), idleMs)
   }
 
   write(bytes: Buffer): void {
@@ -77,7 +100,7 @@ export class DescriptorSocket extends EventEmitter implements StreamSocket {
     clearTimeout(this.idleTimer)
     if (this.successor === undefined) this.polls.close(this.fd)
     else this.successor.destroy()
-    process.nextTick(() => this.emit('close'))
+    this.listeners.close?.(noChunk)
   }
 
   toNodeSocket(): Socket {
@@ -96,7 +119,7 @@ export class DescriptorSocket extends EventEmitter implements StreamSocket {
   private handle(events: number): void {
     if ((events & linux.EPOLLOUT) !== 0 && this.unsent.length > 0) {
       this.sendUnsent()
-      if (this.unsent.length === 0 && !this.destroyed) this.emit('drain')
+      if (this.unsent.length === 0 && !this.destroyed) this.listeners.drain?.(noChunk)
     }
     if (this.destroyed) return
     if ((this.watched & linux.EPOLLIN) !== 0) this.receive()
@@ -108,10 +131,10 @@ export class DescriptorSocket extends EventEmitter implements StreamSocket {
     const length = this.libc.read(this.fd, input, input.length)
     if (length > 0) {
       this.idleTimer?.refresh()
-      this.emit('data', copyOf(input.subarray(0, length)))
+      this.listeners.data?.(copyOf(input.subarray(0, length)))
     } else if (length === 0) {
       this.readableEnded = true
-      this.emit('end')
+      this.listeners.end?.(noChunk)
       if (!this.writable && this.unsent.length === 0) this.destroy()
       this.watch()
     } else if (this.libc.errno() !== linux.EAGAIN) this.destroy()

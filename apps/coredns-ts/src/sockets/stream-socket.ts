@@ -3,13 +3,15 @@
 import type { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
 
+export type StreamEvent = 'data' | 'timeout' | 'error' | 'drain' | 'end' | 'close'
+
 type SocketState = 'destroyed' | 'writable' | 'writableLength' | 'readableEnded' | 'allowHalfOpen'
 
 /** An accepted connection. Members mean what they mean in `net.Socket`. */
 export interface StreamSocket
   extends Pick<Socket, SocketState | 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'> {
-  on(event: 'data', listener: (chunk: Buffer) => void): unknown
-  on(event: 'timeout' | 'error' | 'drain' | 'end' | 'close', listener: () => void): unknown
+  /** Only `data` has a chunk. */
+  on(event: StreamEvent, listener: (chunk: Buffer) => void): unknown
   setTimeout(idleMs: number): unknown
   write(bytes: Buffer): unknown
   pause(): unknown

@@ -156,6 +156,7 @@ class ClientConnection implements ReplyTarget {
     }
     this.flush()
     this.isGathering = false
+    if (socket.destroyed) return
     this.input = at === input.length ? nothing : input.subarray(at)
     this.applyLimits(at > 0)
   }
@@ -174,11 +175,14 @@ class ClientConnection implements ReplyTarget {
       this.readTimer = undefined
     }
     // A message that has begun must be whole within the read limit, however slowly it arrives (RFC 7766 §6.2.3).
-    if (!isBlocked && input.length > 0) {
+    if (!isBlocked && input.length > 0 && !socket.destroyed) {
       this.readTimer ??= setTimeout(() => socket.destroy(), this.options.timeouts.readMs ?? defaultTimeouts.readMs)
     }
     if (!isBlocked && this.pending === 0 && (socket.readableEnded || this.queriesLeft === 0)) socket.end()
-    if (!this.reserve(input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0))) {
+    if (
+      !socket.destroyed &&
+      !this.reserve(input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0))
+    ) {
       this.options.onShed()
       socket.destroy()
     }

@@ -34,9 +34,12 @@ export function parseBlockKey(text: string, defaultPort: number): readonly Block
 
 /** `10.96.in-addr.arpa.`-style name of an address. */
 export function reverseNameOf(address: string): Name | undefined {
+  if (plainIpv4.test(address)) return `${address.split('.').reverse().join('.')}.in-addr.arpa.`
   const cidr = parseCidr(`${address}/${address.includes(':') ? 128 : 32}`)
   return cidr && reverseZone(cidr, cidr.bits)
 }
+
+const plainIpv4 = /^(?:(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(?:\.(?!$)|$)){4}$/
 
 function stripScheme(text: string): { readonly scheme: Scheme; readonly rest: string } {
   const match = /^([a-z0-9]+):\/\/(.*)$/s.exec(text)

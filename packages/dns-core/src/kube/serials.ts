@@ -27,12 +27,12 @@ export function importUpdateMoves(before: ClusterService, after: ClusterService)
 
 /** Whether an update of a slice moves a serial: ready addresses, host names, ports, zones or cluster, by position. */
 export function sliceUpdateMoves(before: ClusterSlice, after: ClusterSlice): boolean {
-  const visible = (slice: ClusterSlice): unknown => [
-    slice.addresses.map(({ address, hostname, zone }) => [address, hostname, zone]),
-    slice.ports,
-    slice.cluster,
-  ]
-  return !deepEqual(visible(before), visible(after))
+  if (before.addresses.length !== after.addresses.length || before.cluster !== after.cluster) return true
+  const differs = before.addresses.some(({ address, hostname, zone }, i) => {
+    const other = after.addresses[i]
+    return address !== other?.address || hostname !== other.hostname || zone !== other.zone
+  })
+  return differs || !deepEqual(before.ports, after.ports)
 }
 
 /** Whether an update of a pod moves the serial. */

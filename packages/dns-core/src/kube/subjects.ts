@@ -32,7 +32,17 @@ export function subjectsOf({ service, addresses }: ChangedNames): readonly strin
   return subjects
 }
 
-/** The labels of a name below its zone, from right to left. */
+/** Up to three labels of a name below its zone, from right to left. */
 export function labelsInZone(name: Name, zone: Name): string[] {
-  return labelsOf(zone === '.' ? name : name.slice(0, -zone.length)).reverse()
+  if (name.includes('\\'))
+    return labelsOf(zone === '.' ? name : name.slice(0, -zone.length))
+      .reverse()
+      .slice(0, 3)
+  const labels: string[] = []
+  for (let end = name.length - (zone === '.' ? 0 : zone.length) - 1; end > 0 && labels.length < 3; ) {
+    const dot = name.lastIndexOf('.', end - 1)
+    labels.push(name.slice(dot + 1, end))
+    end = dot
+  }
+  return labels
 }

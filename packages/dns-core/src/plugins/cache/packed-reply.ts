@@ -5,13 +5,15 @@ import { type Query, queryOf } from '../../message/query.ts'
 import type { Reply } from '../../message/reply.ts'
 import { decodeMessage } from '../../wire/decode-message.ts'
 import { upstreamReply } from '../../wire/upstream-reply.ts'
-import { encodeReply } from '../../wire/writer.ts'
+import { borrowEncodedReply } from '../../wire/writer.ts'
 
 const chunkBytes = 4096
 
 /** Packs a reply; `received` is the message it was decoded from, if there is one. */
 export function packReply(query: Query, reply: Reply, received: Uint8Array | undefined): string {
-  const bytes = received ?? encodeReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, 'compressed')
+  // Compressing a few records costs more time than it saves memory.
+  const form = reply.answer.length + reply.additional.length > 2 ? 'compressed' : 'original'
+  const bytes = received ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
   let packed = ''
   for (let at = 0; at < bytes.length; at += chunkBytes) {
     packed += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + chunkBytes))

@@ -13,10 +13,12 @@ export interface HostsTable {
   readonly names: ReadonlyMap<Name, readonly Name[]>
   /** The last three labels of each name. */
   readonly endings: ReadonlySet<string>
+  readonly hasWildcards: boolean
 }
 
 /** A field over this many bytes is dropped (CoreDNS 1.15). */
 const maxFieldBytes = 1024
+const none: readonly string[] = []
 
 /** Reads lines of `ADDRESS NAME...`; names outside `zones` are left out, bad addresses skip their line. */
 export function parseHosts(text: string, zones: readonly Name[], hasReverse: boolean): HostsTable {
@@ -24,6 +26,7 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
   const v6 = new Map<Name, string[]>()
   const names = new Map<Name, Name[]>()
   const endings = new Set<string>()
+  let hasWildcards = false
   for (const line of text.split('\n')) {
     const [first = '', ...fields] = line.replace(/#.*$/s, '').trim().split(/\s+/)
     const address = first.length > maxFieldBytes ? undefined : parseGoIp(first.replace(/%.*$/, ''))
@@ -33,11 +36,12 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
       if (field.length > maxFieldBytes || longestZone(zones, name) === undefined) continue
       append(address.includes(':') ? v6 : v4, name, address)
       endings.add(endingOf(name))
+      hasWildcards ||= name.startsWith('*.')
       const reverse = hasReverse && !name.startsWith('*.') ? reverseNameOf(address) : undefined
       if (reverse !== undefined) append(names, reverse, name)
     }
   }
-  return { v4, v6, names, endings }
+  return { v4, v6, names, endings, hasWildcards }
 }
 
 /**
@@ -45,6 +49,7 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
  * others know of the name.
  */
 export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
+  if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return none
   const [first] = labelsOf(name)
   const covering = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
   return tables.flatMap((table) => {

@@ -1,0 +1,20 @@
+import { metricDefinitions } from '@kubewire/dns-core'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createMetricStore } from './metric-store.ts'
+import { probeHealth } from './probe-health.ts'
+
+it('reports a process that was blocked', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const metrics = createMetricStore(metricDefinitions)
+  const warn = vi.fn()
+  let nowMs = 0
+  onTestFinished(probeHealth(metrics, { warn }, () => nowMs))
+  for (const elapsedMs of [1000, 5000, 1000]) {
+    nowMs += elapsedMs
+    vi.advanceTimersByTime(1000)
+  }
+  expect(metrics.text()).toContain('duration_seconds_sum 4\ncoredns_health_request_duration_seconds_count 3\n')
+  expect(metrics.text()).toContain('coredns_health_request_failures_total 1\n')
+  expect(warn).toHaveBeenCalledOnce()
+})
