@@ -192,7 +192,9 @@ function printReply(reply: SeenReply | undefined, countsDown: boolean): string {
   const sections = [reply.answer, reply.authority, reply.additional].map((records) => {
     const texts = records.map((record) => {
       const data = record.data.kind === 'soa' ? { ...record.data, serial: 0 } : record.data
-      return printRecord({ ...record, data, ttlSeconds: countsDown ? 0 : record.ttlSeconds })
+      const text = printRecord({ ...record, data, ttlSeconds: countsDown ? 0 : record.ttlSeconds })
+      // A cached denial has the letter case of an earlier query, and only CoreDNS caches those of search lists.
+      return countsDown && rcode === 'NXDOMAIN' ? text.toLowerCase() : text
     })
     return [...new Set(texts)].sort().join(' | ')
   })

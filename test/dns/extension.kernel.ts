@@ -1,0 +1,43 @@
+// The plugin of docs/adding-a-dns-plugin.md in the command line and the chart.
+
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { hasHelm, one, render, root } from '../deploy/render-chart.ts'
+import { bundleDaemon } from '../harness/daemon.ts'
+
+const guide = readFileSync(join(root, 'docs/adding-a-dns-plugin.md'), 'utf8')
+const dir = mkdtempSync(join(tmpdir(), 'kwtest-extension-'))
+afterAll(() => rmSync(dir, { recursive: true }))
+writeFileSync(join(dir, 'extension.mjs'), /```js\n(.*?)```/s.exec(guide)[1])
+writeFileSync(join(dir, 'Corefile'), /```text\n(\.:53.*?)```/s.exec(guide)[1])
+const shop = join(root, 'examples/shop')
+
+it.each([
+  [
+    'explain www.ads.example -f SHOP --extension extension.mjs',
+    0,
+    'plugin sinkhole: NOERROR, www.ads.example. 60 IN A',
+  ],
+  ['render -f SHOP --extension extension.mjs', 0, 'tea.shop.svc.cluster.local.'],
+  ['diff SHOP SHOP --extension extension.mjs', 0, ''],
+  ['explain www.ads.example -f SHOP', 'failure', "Unknown directive 'sinkhole'"],
+  ['render -f SHOP --extension absent.mjs', 'failure', 'failed to load the extension absent.mjs'],
+])('kubewire dns %s', async (line, status, text) => {
+  const words = line.split(' ').map((word) => (word === 'SHOP' ? shop : word))
+  const args = [await bundleDaemon('kubewire'), 'dns', ...words, '--corefile', 'Corefile']
+  const run = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8' })
+  expect([run.status === 0 ? 0 : 'failure', run.stdout + run.stderr]).toEqual([status, expect.stringContaining(text)])
+})
+
+it.skipIf(!hasHelm)('the chart mounts the ConfigMap where the flag points, and only if one is named', () => {
+  const podOf = (values) => one(render('coredns-ts', values), 'Deployment').spec.template.spec
+  const { containers, volumes } = podOf({ extension: { configMapName: 'mine' } })
+  const { mountPath } = containers[0].volumeMounts.find(({ name }) => name === 'extension')
+  expect(containers[0].args).toContain(`-extension=${mountPath}/extension.mjs`)
+  expect(volumes).toContainEqual({ name: 'extension', configMap: { name: 'mine' } })
+  // An upgrade with --reuse-values has no such key.
+  expect(podOf({ extension: null }).containers[0].args).toEqual(['-conf', '/etc/coredns/Corefile'])
+})
