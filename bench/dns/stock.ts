@@ -17,6 +17,8 @@ import { overloads, type StockLoad, stockLoads, stockUpstream } from './stock-lo
 export interface StockScene {
   readonly dir: string
   readonly kubeconfig: string
+  /** The Node.js that runs coredns-ts. */
+  readonly node: string
   /** 0 for no limit. */
   readonly limitMiB: number
 }
@@ -31,11 +33,10 @@ interface Server {
 
 /** Prints a row for each load whose name matches. Loads share the servers, so memory adds up as it does in a cluster. */
 export async function compareStock(scene: StockScene, rounds: number, only: RegExp): Promise<void> {
-  const commands = [[process.execPath, ...imageOptions, await bundleDaemon('coredns-ts')], [originalBinary('coredns')]]
+  const commands = [[scene.node, ...imageOptions, await bundleDaemon('coredns-ts')], [originalBinary('coredns')]]
   const loads = stockLoads.filter(({ name }) => only.test(name))
-  console.log(
-    `kubeadm's Corefile, Node ${process.version}, limit ${scene.limitMiB} MiB. Pairs are coredns-ts / CoreDNS.`,
-  )
+  const version = (await mustRun({ program: scene.node, args: ['-v'] })).trim()
+  console.log(`kubeadm's Corefile, Node ${version}, limit ${scene.limitMiB} MiB. Pairs are coredns-ts / CoreDNS.`)
   console.log(
     '| load | µs of CPU a query | ratio | goal | peak RSS so far, MiB | lost or wrong |\n|---|---|---|---|---|---|',
   )
@@ -53,7 +54,7 @@ export async function soakStock(scene: StockScene, minutes: number): Promise<voi
   const loads = [...stockLoads, ...overloads]
   await withServers(
     scene,
-    [[process.execPath, ...imageOptions, await bundleDaemon('coredns-ts')]],
+    [[scene.node, ...imageOptions, await bundleDaemon('coredns-ts')]],
     directives,
     async ([server]) => {
       const endMs = Date.now() + minutes * 60_000
