@@ -9,7 +9,7 @@ export function dialStream(
   tls: UpstreamTls,
   upstream: Upstream,
   options: ExchangeOptions,
-  { onMessage, onError }: UpstreamEvents,
+  { onMessage, onError, onConnected }: UpstreamEvents,
 ): UpstreamSocket {
   const socket =
     upstream.transport === 'tls'
@@ -21,6 +21,7 @@ export function dialStream(
   socket.on('connect', () => {
     local = { address: socket.localAddress ?? '', port: socket.localPort ?? 0 }
   })
+  socket.on('secureConnect', () => onConnected?.())
   socket.on('error', onError)
   socket.on('close', () => onError('EOF'))
   socket.on('data', (chunk: Buffer) => {

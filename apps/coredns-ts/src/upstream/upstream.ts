@@ -32,6 +32,9 @@ export interface UpstreamOptions extends Pick<Ports, 'schedule'> {
   udpBackend(): UdpBackend
 }
 
+/** With little CPU, a burst of TLS handshakes would finish together, after all their queries had timed out. */
+const maxHandshakes = 8
+
 /** Half of Linux's ephemeral ports. */
 const maxUdpSockets = 14_000
 
@@ -82,6 +85,7 @@ function createPool(
       remote,
       schedule,
       maxConnections: network === 'udp' ? maxUdpSockets : limits.upstreamConnections,
+      ...(upstream.transport === 'tls' ? { maxHandshakes } : {}),
       nowMs: monotonicMs,
       randomId: () => randomInt(65_536),
       countUse: (isReused) =>
@@ -89,11 +93,11 @@ function createPool(
           isReused ? 'coredns_proxy_conn_cache_hits_total' : 'coredns_proxy_conn_cache_misses_total',
           labels,
         ),
-      dial({ onMessage, onError }) {
+      dial({ onMessage, onError, onConnected = () => {} }) {
         const events = { onMessage: boundary.guard(where, onMessage), onError: boundary.guard(where, onError) }
         return network === 'udp'
           ? udpBackend().dial(upstream, options.sourceAddress, events)
-          : dialStream(tls, upstream, options, events)
+          : dialStream(tls, upstream, options, { ...events, onConnected: boundary.guard(where, onConnected) })
       },
     },
     options,

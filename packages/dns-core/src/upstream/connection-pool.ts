@@ -23,12 +23,16 @@ export interface UpstreamEvents {
   onMessage(message: Uint8Array): void
   /** The socket failed, or the peer closed it. */
   onError(cause: unknown): void
+  /** The handshake is done. It must be called if `maxHandshakes` is set. */
+  onConnected?(): void
 }
 
 /** What a pool needs from outside. @beta */
 export interface PoolPorts extends Pick<Ports, 'nowMs' | 'schedule'>, Pick<FailedExchange, 'network' | 'remote'> {
   /** Further queries wait for a free connection (RFC 7766 §6.2.2). */
   readonly maxConnections: number
+  /** Limits the connections being set up at a time, so that a burst reuses the first ones. The default is no limit. */
+  readonly maxHandshakes?: number
   dial(events: UpstreamEvents): UpstreamSocket
   /** Sixteen unpredictable bits. */
   randomId(): number
@@ -49,7 +53,8 @@ interface Exchange {
   readonly acceptsEncoded: boolean
   readonly id: number
   readonly resolve: (result: ExchangeResult) => void
-  readonly stopTimer: () => void
+  readonly timeoutMs: number
+  stopTimer: () => void
   connection: Connection | undefined
 }
 
@@ -64,6 +69,7 @@ export class ConnectionPool {
   /** Least recently used first. */
   private idle: Connection[] = []
   private readonly waiting = new Set<Exchange>()
+  private readonly handshaking = new Set<Connection>()
   private openCount = 0
   private isClosed = false
   private stopSweep: (() => void) | undefined
@@ -73,7 +79,7 @@ export class ConnectionPool {
     this.options = options
   }
 
-  /** Never rejects, and resolves within `timeoutMs`. */
+  /** Never rejects. With `maxHandshakes`, the queue, the handshake and the response each get `timeoutMs`; otherwise all. */
   exchange(query: Query, timeoutMs: number, acceptsEncoded = false): Promise<ExchangeResult> {
     return new Promise((resolve) => {
       const stopTimer = this.ports.schedule(timeoutMs, () => this.timeOut(exchange))
@@ -82,6 +88,7 @@ export class ConnectionPool {
         acceptsEncoded,
         id: this.ports.randomId(),
         resolve,
+        timeoutMs,
         stopTimer,
         connection: undefined,
       }
@@ -98,7 +105,8 @@ export class ConnectionPool {
   }
 
   private hasRoom(): boolean {
-    return this.idle.length > 0 || this.openCount < this.ports.maxConnections
+    const { maxConnections, maxHandshakes = Number.POSITIVE_INFINITY } = this.ports
+    return this.idle.length > 0 || (this.openCount < maxConnections && this.handshaking.size < maxHandshakes)
   }
 
   private start(exchange: Exchange): void {
@@ -121,8 +129,15 @@ export class ConnectionPool {
     for (const exchange of this.waiting) {
       if (!this.hasRoom()) return
       this.waiting.delete(exchange)
+      this.restartTimer(exchange)
       this.start(exchange)
     }
+  }
+
+  private restartTimer(exchange: Exchange | undefined): void {
+    if (exchange === undefined || this.ports.maxHandshakes === undefined) return
+    exchange.stopTimer()
+    exchange.stopTimer = this.ports.schedule(exchange.timeoutMs, () => this.timeOut(exchange))
   }
 
   private takeIdle(): Connection | undefined {
@@ -138,10 +153,16 @@ export class ConnectionPool {
     const socket = this.ports.dial({
       onMessage: (message) => this.receive(connection, message),
       onError: (cause) => this.fail(connection, cause),
+      onConnected: () => {
+        this.handshaking.delete(connection)
+        this.restartTimer(connection.exchange)
+        this.startWaiting()
+      },
     })
     const openedMs = this.ports.nowMs()
     const connection: Connection = { socket, openedMs, usedMs: openedMs, uses: 0, exchange: undefined, isClosed: false }
     this.openCount++
+    if (this.ports.maxHandshakes !== undefined) this.handshaking.add(connection)
     return connection
   }
 
@@ -208,6 +229,7 @@ export class ConnectionPool {
     if (connection.isClosed) return
     connection.isClosed = true
     this.openCount--
+    this.handshaking.delete(connection)
     connection.socket.close()
   }
 
