@@ -31,5 +31,5 @@ it.each([
 
 it.each([undefined, '*.example.org'])('explain names an Ingress of another class with host %s', (host) => {
   const { explanation } = explainIngress(withIngress('other', host), { url: 'http://www.example.org/' })
-  expect(explanation.steps.at(-1).what).toContain('Ingress default/web')
+  expect(explanation.steps.map(({ what }) => what).join()).toContain('Ingress default/web')
 })

@@ -1,6 +1,7 @@
 // What differs in effect between two inputs. Models are compared; sample packets and requests illustrate.
 
 import { keyOf, type Problem, printRef } from '@kubewire/kube-model'
+import { isReadKind } from '../input/api-versions.ts'
 import type { Corefile } from '../input/cluster-dns.ts'
 import { describeSkipped, listNames } from '../input/describe-skipped.ts'
 import { findController } from '../input/find-controller.ts'
@@ -13,6 +14,7 @@ import { diffEffects, type EffectChange } from './effect.ts'
 import { foreignEffects } from './foreign-effects.ts'
 import { diffGateways } from './gateway-changes.ts'
 import { ingressChanges } from './ingress-effects.ts'
+import { changedObjects } from './not-modelled.ts'
 import { proxyChanges } from './proxy-effects.ts'
 
 /** The outcome of a comparison. */
@@ -69,18 +71,33 @@ export function diffIngress(before: Source, after: Source, options: IngressOptio
   ])
 }
 
-function resultOf(inputs: readonly Input[], changes: readonly EffectChange[], more: readonly string[]): DiffResult {
+/** The start of the line about NetworkPolicies, which only `diff` compares. */
+export const policiesNotCompared = 'NetworkPolicies (see kubewire diff)'
+
+function resultOf(
+  inputs: readonly [Input, Input],
+  changes: readonly EffectChange[],
+  more: readonly string[],
+): DiffResult {
   const problems = inputs.flatMap((input) => input.problems)
   const named = (code: string, what: string): readonly string[] => {
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
     return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
   }
+  const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
+  const vendors = changedObjects(inputs)
   const notCompared = [
     ...more,
+    ...(policies.length === 0 ? [] : [`${policiesNotCompared}: ${listNames(policies, 20)}`]),
+    ...(vendors.length === 0 ? [] : [`objects of other APIs that differ: ${listNames(vendors, 20)}`]),
     ...named('MODEL_YAML', 'documents that do not parse'),
     ...named('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
     ...named('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
-    ...describeSkipped(inputs.flatMap(({ skipped = [] }) => skipped).filter(({ reason }) => reason !== 'not-manifest')),
+    ...describeSkipped(
+      inputs
+        .flatMap(({ skipped = [] }) => skipped)
+        .filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted'),
+    ),
   ]
   return { changes, notCompared, problems: problems.filter(isUnreadable) }
 }

@@ -160,15 +160,17 @@ function printRequest({ scheme, host, port, path, method = 'GET', headers = {} }
 }
 
 function specEffects(object: GatewayRoute): readonly Effect[] {
-  // Lists become objects, so that each field is a leaf.
-  const fields: unknown = JSON.parse(JSON.stringify(object.spec ?? {}), (_, value: unknown) =>
-    Array.isArray(value) ? { ...value } : value,
-  )
+  // Lists become objects, so that each field is a leaf. A listener is known by its name, whatever its position.
+  const fields: unknown = JSON.parse(JSON.stringify(object.spec ?? {}), (key, value: unknown) => {
+    if (!Array.isArray(value)) return value
+    if (key !== 'listeners') return { ...value }
+    return Object.fromEntries(value.map(({ name, ...listener }: { name: string }) => [name, JSON.stringify(listener)]))
+  })
   return leafEffects(printRef(refOf(object)), { spec: fields })
 }
 
 /** What is not served as written. Missing certificates are assumed to exist. */
-function faultEffects({ snapshot, translation, model }: Side, isConversion: boolean): readonly Effect[] {
+function faultEffects({ snapshot, translation, model, foreign }: Side, isConversion: boolean): readonly Effect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
   const faults = [
     ...translation.problems.filter(
@@ -190,11 +192,17 @@ function faultEffects({ snapshot, translation, model }: Side, isConversion: bool
       })),
     ),
   ]
-  return faults.map(({ object, path, message, fallback }) => ({
-    subject: printRef(object),
-    question: path,
-    answer: `${message}; ${fallback}`,
-  }))
+  // What ingress-ts does not support says nothing about the Gateway of another controller.
+  const isOwnLimit = ({ object, message }: (typeof faults)[number]): boolean =>
+    [printRef(object), `${object.namespace}/${object.name}`].some((name) => foreign.has(name)) &&
+    /not supported|parametersRef/.test(message)
+  return faults
+    .filter((fault) => !isOwnLimit(fault))
+    .map(({ object, path, message, fallback }) => ({
+      subject: printRef(object),
+      question: path,
+      answer: `${message}; ${fallback}`,
+    }))
 }
 
 function shadowedHosts({ model }: Side): readonly string[] {

@@ -23,6 +23,7 @@ import { slicesOf, unknownTargets } from '../input/slices-of.ts'
 import type { Effect } from './effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from './effect.ts'
 import { flattenValue, nothing } from './flatten-value.ts'
+import { balancerEffects } from './not-modelled.ts'
 
 /** Compares the Services that differ, or all of them if the node does. */
 export function proxyChanges(
@@ -78,6 +79,7 @@ export function proxyEffects(
     const spec = { trafficDistribution: service.spec?.trafficDistribution, ...unknownTargets(snapshot, service) }
     return [
       ...families.flatMap(({ options, node }) => familyEffects(alone, options, node)),
+      ...balancerEffects(service),
       ...leafEffects(printRef(refOf(service, 'Service')), { spec, endpoint: placement(snapshot, service) }),
     ]
   })

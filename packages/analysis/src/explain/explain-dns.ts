@@ -26,7 +26,11 @@ export interface DnsLookup {
 export async function explainDns(source: Source, lookup: DnsLookup): Promise<Explained> {
   const input = toInput(source)
   const { name, type = 'A' } = lookup
-  const { text: client, snapshot, notes } = resolvePlace(lookup.client ?? '', input, lookup.namespace)
+  const {
+    text: client,
+    snapshot,
+    notes,
+  } = resolvePlace(lookup.client ?? '', input, lookup.namespace || input.namespace)
   const { server, problems } = startClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
   try {
     const listener = plainListener(server)
@@ -41,8 +45,17 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
             ...(await blockHints(listener, snapshot, last.query, last.explanation)),
             ...nameHints(snapshot, name, last.explanation),
           ]
+    const asked = answer.tried.flatMap(
+      (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
+    )
+    const isUnseen =
+      !input.isCluster &&
+      last?.explanation.outcome === 'failure' &&
+      asked.length > 0 &&
+      asked.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
+    const doubt = isUnseen ? ', unless the Service is defined outside these files' : ''
     return {
-      explanation: { ...explanation, steps: [...(explanation.steps ?? []), ...hints] },
+      explanation: { ...explanation, what: explanation.what + doubt, steps: [...(explanation.steps ?? []), ...hints] },
       problems: [...input.problems, ...problems],
       notes: [...notes, ...(client === '' ? [] : assumedAddressNote(client, snapshot))],
     }

@@ -30,7 +30,7 @@ const https = gateway('shop/edge', [
 describe('Gateway API offline', () => {
   it.each<[KubeObject, string]>([
     [gateway('shop/edge', [{ hostname: 'other.test' }]), 'does not attach (NoMatchingListenerHostname)'],
-    [gateway('shop/edge', [{}], { gatewayClassName: 'istio' }), 'has the class istio'],
+    [gateway('shop/edge', [{}], { gatewayClassName: 'istio' }), 'reaches through Gateway shop/edge'],
     [https, '(HTTPS, port 443), which does not get this request'],
     [httpRoute('shop/web', [ruleTo('tea')], { parentRefs: [{ name: 'typo' }] }), 'Gateway shop/typo does not exist'],
     [httpRoute('shop/web', [ruleTo('tea', {}, extensionRef('sso'))]), 'ConfigMap shop/sso does not exist'],

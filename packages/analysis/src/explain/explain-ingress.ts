@@ -13,6 +13,7 @@ import { noEndpointReason } from './hints/no-endpoint-reason.ts'
 import { runtimeDoubts } from './hints/runtime-doubts.ts'
 import { unservedHost } from './hints/unserved-host.ts'
 import { parsePlace } from './proxy-place.ts'
+import { explainOtherController } from './reach/other-controller.ts'
 import { resolvePlace } from './resolve-place.ts'
 import { simulateIngress } from './simulate-ingress.ts'
 
@@ -38,7 +39,7 @@ export function explainIngress(
   options: IngressOptions = {},
 ): Explained & { readonly trace: Trace } {
   const input = toInput(source)
-  const client = resolvePlace(asked.from ?? '192.0.2.99', input, asked.namespace)
+  const client = resolvePlace(asked.from ?? '192.0.2.99', input, asked.namespace || input.namespace)
   const request = requestOf(
     [asked.method ?? 'GET', asked.url],
     asked.headers ?? [],
@@ -54,6 +55,25 @@ export function explainIngress(
   const trace = traced?.branches[0].trace ?? simulateIngress(model, request)
   const explanation =
     traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
+  const other = traced === undefined ? explainOtherController(input, model, request, options) : undefined
+  if (other !== undefined) {
+    const steps = other.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
+    const what = `${other.verdict} ${other.summary}`
+    return {
+      trace,
+      explanation: { where: explanation.where, what, steps },
+      problems: input.problems,
+      notes: [...client.notes, ...other.notes],
+    }
+  }
+  const backend = model.backends.find(({ name }) => name === trace.variables['proxy_upstream_name'])
+  const isUnseen =
+    !input.isCluster &&
+    trace.outcome.kind === 'answer' &&
+    trace.outcome.status === 503 &&
+    backend !== undefined &&
+    backend.service === undefined
+  const doubt = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
     ...noEndpointReason(snapshot, model, trace),
@@ -63,7 +83,7 @@ export function explainIngress(
   ]
   return {
     trace,
-    explanation: { ...explanation, steps },
+    explanation: { ...explanation, what: explanation.what + doubt, steps },
     problems: [...input.problems, ...problems, ...predictSnippetFaults(snapshot, translation)],
     notes: client.notes,
   }

@@ -29,7 +29,8 @@ export interface Connection extends ProxySettings, NodeDetails {
 /** Traces the first packet of a connection through kube-proxy's rules on one node. */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
   const input = toInput(source)
-  const { namespace, protocol = '', rules } = connection
+  const { protocol = '', rules } = connection
+  const namespace = connection.namespace || input.namespace
   const from = resolvePlace(connection.from, input, namespace)
   const to = resolvePlace(connection.to, { ...input, snapshot: from.snapshot }, namespace)
   const { snapshot } = to
@@ -48,15 +49,18 @@ export function explainProxy(source: Source, connection: Connection): Explained 
     ...(isTranslated ? [] : unknownPort(snapshot, packet)),
   ]
   const policies = policyHints(
-    input.objects,
-    snapshot,
-    accepted.map((one) => one.packet.destination.text),
+    input,
+    packet,
+    accepted.map((one) => one.packet),
   )
+  const [policy] = policies
   const isNodeChosen = !connection.node && snapshot.nodes.size > (settings.node === '' ? 1 : 0)
   return {
     trace,
     explanation: {
       ...explanation,
+      what:
+        policy === undefined ? explanation.what : `${policy.what}; by the Service rules alone it ${explanation.what}`,
       steps: [...(explanation.steps ?? []), ...(rules === undefined ? reasons : []), ...policies],
     },
     problems: [...input.problems, ...problems],

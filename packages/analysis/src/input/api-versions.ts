@@ -8,9 +8,9 @@ import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 export const builtInVersions: ReadonlyMap<string, string> = byKind({
   v1: 'ConfigMap Endpoints Namespace Node Pod ReplicationController Secret Service',
   'apps/v1': 'DaemonSet Deployment ReplicaSet StatefulSet',
-  'batch/v1': 'Job',
+  'batch/v1': 'CronJob Job',
   'discovery.k8s.io/v1': 'EndpointSlice',
-  'networking.k8s.io/v1': 'Ingress IngressClass ServiceCIDR',
+  'networking.k8s.io/v1': 'Ingress IngressClass NetworkPolicy ServiceCIDR',
 })
 
 const customGroups = byKind({
@@ -26,11 +26,9 @@ const otherVersions = byKind({
   'apiextensions.k8s.io/v1': 'CustomResourceDefinition',
   'apiregistration.k8s.io/v1': 'APIService',
   'autoscaling/v2': 'HorizontalPodAutoscaler',
-  'batch/v1': 'CronJob',
   'certificates.k8s.io/v1': 'CertificateSigningRequest',
   'coordination.k8s.io/v1': 'Lease',
   'flowcontrol.apiserver.k8s.io/v1': 'FlowSchema PriorityLevelConfiguration',
-  'networking.k8s.io/v1': 'NetworkPolicy',
   'node.k8s.io/v1': 'RuntimeClass',
   'policy/v1': 'PodDisruptionBudget',
   'rbac.authorization.k8s.io/v1': 'ClusterRole ClusterRoleBinding Role RoleBinding',

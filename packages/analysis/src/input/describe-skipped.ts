@@ -7,10 +7,12 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
   'not-manifest': 'skipped files that are not manifests',
   encrypted: 'skipped objects that are encrypted with SOPS',
   invalid: 'skipped objects that the API server rejects',
-  kustomization: 'kustomizations not rendered (use -k DIRECTORY)',
+  kustomization: 'kustomizations not rendered',
   patch: 'kustomize patches not applied',
-  chart: 'Helm charts not rendered (use -f CHART)',
-  release: 'HelmReleases and Argo CD Applications not rendered',
+  chart: 'Helm charts not rendered',
+  release: 'Flux and Argo CD objects not rendered',
+  remote: 'remote resources and charts not downloaded (see --allow-downloads)',
+  unlisted: 'skipped files that the kustomization of their directory does not list',
   template: 'templates not rendered',
 }
 
@@ -19,7 +21,9 @@ export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonl
   return [...groupBy(skipped, ({ reason }) => reason)].map(
     ([reason, items]) =>
       `${descriptions[reason]}: ${listNames(
-        items.map(({ name }) => name),
+        items.map(({ name, why }, at) =>
+          why === undefined || (at > 0 && limit <= 3) ? name : `${name}: ${why.slice(0, limit <= 3 ? 160 : 1000)}`,
+        ),
         limit,
       )}`,
   )

@@ -40,9 +40,10 @@ export function findController(input: Input, given: IngressOptions = {}): Contro
       ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
     )
   const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...given }
-  const { ingressClasses } = input.isCluster
-    ? input.snapshot
-    : snapshotOf([...classes, ...assumeClasses(objects, flags)])
+  const { ingressClasses } =
+    input.isCluster && input.partial?.['IngressClass'] === undefined
+      ? input.snapshot
+      : snapshotOf([...classes, ...assumeClasses(objects, flags)])
   const snapshot = { ...input.snapshot, ingressClasses }
   const options = {
     ...flags,

@@ -15,7 +15,6 @@ import {
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
-import type { Model } from '@kubewire/nginx-gen'
 import { parseFieldPath } from './field-path.ts'
 
 /** Checks an object against its CRD. One that cannot be resolved is skipped. */
@@ -80,19 +79,25 @@ export interface ServedRule {
   readonly listener: ResolvedListener
   /** The intersection of the route's hostname and the listener's. */
   readonly hostname: string
+  /** The position in `spec.rules`. */
+  readonly index: number
   readonly match: ResolvedMatch
   readonly target: RuleTarget
 }
 
 /** Everything that the Gateways of a model serve. */
-export function servedRules({ gateway }: Model): readonly ServedRule[] {
+export function servedRules({
+  gateway,
+}: {
+  readonly gateway?: { readonly ports: readonly { readonly listeners: readonly ResolvedListener[] }[] } | undefined
+}): readonly ServedRule[] {
   return (gateway?.ports ?? [])
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) =>
       listener.routes.flatMap(({ ref, hostnames, rules }) => {
         const served = servedHostnames(hostnames, listener.hostname)
-        const pairs = rules.flatMap(({ matches, targets }) =>
-          matches.flatMap((match) => targets.map((target) => ({ match, target }))),
+        const pairs = rules.flatMap(({ index, matches, targets }) =>
+          matches.flatMap((match) => targets.map((target) => ({ index, match, target }))),
         )
         return served.flatMap((hostname) => pairs.map((pair) => ({ ...pair, route: ref, listener, hostname })))
       }),

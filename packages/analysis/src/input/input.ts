@@ -16,6 +16,10 @@ export interface Input {
   readonly positionOf?: (ref: string, path: string) => Position | undefined
   /** Read from a running cluster. */
   readonly isCluster?: boolean
+  /** For a cluster: the kinds that could not be listed everywhere, each with the namespaces in which it was. */
+  readonly partial?: { readonly [kind: string]: readonly string[] }
+  /** For a cluster: the namespace of the kubeconfig context. */
+  readonly namespace?: string
   readonly skipped?: readonly Skipped[]
   /** Each directory on its own. Present if several define one object, as the environments of a repository do. */
   readonly directories?: () => readonly Input[]
@@ -33,11 +37,15 @@ export type SkipReason =
   | 'chart'
   | 'release'
   | 'template'
+  | 'remote'
+  | 'unlisted'
 
 /** A file, directory or object that is not analysed. */
 export interface Skipped {
   readonly name: string
   readonly reason: SkipReason
+  /** Why rendering failed or was not tried. */
+  readonly why?: string
 }
 
 /** Whether a problem means that part of the input could not be read. */

@@ -56,15 +56,27 @@ export function readManifests(source: string | readonly ManifestFile[], options:
       continue
     }
     for (const problem of parsed.problems) reading.problems.push(problem)
-    const namespace = kustomizations.namespaceOf(file.name) ?? options.namespace
-    for (const placed of parsed.placed)
-      readObject({ ...placed, object: inNamespace(placed.object, namespace) }, file, options, reading)
+    const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
+    const sources = groupBy(
+      (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
+      ({ object }) => `${object.kind} ${object.metadata?.name}`,
+    )
+    for (const placed of parsed.placed) {
+      const [source, ...more] = sources.get(`${placed.object.kind} ${placed.object.metadata?.name}`) ?? []
+      const located = source === undefined || more.length > 0 ? placed : source
+      readObject({ ...located, object: inNamespace(placed.object, namespace) }, file, options, reading)
+    }
   }
   return inputOf(reading)
 }
 
+interface ReadObject extends ManifestObject {
+  /** That of the file that was read, which for rendered text is not that of `position`. */
+  readonly directory: string
+}
+
 interface Reading {
-  readonly placed: ManifestObject[]
+  readonly placed: ReadObject[]
   readonly problems: Problem[]
   readonly skipped: Skipped[]
 }
@@ -79,7 +91,7 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
   const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
   if (isTemplate || object === undefined)
     reading.skipped.push({ name: nameOf(placed), reason: isTemplate ? 'template' : 'invalid' })
-  else reading.placed.push({ ...placed, object })
+  else reading.placed.push({ ...placed, object, directory: directoryOf(file.name) })
   if (!isTemplate) for (const problem of problems) reading.problems.push(problem)
 }
 
@@ -111,13 +123,13 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
 }
 
 /** `borrowed` objects are only in the snapshot, for others to refer to. */
-function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ManifestObject[] = []): Input {
+function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly ReadObject[] = []): Input {
   const read = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
   const places = new Map([...others, ...read].map((one) => [nameOf(one), one]))
   const repeated = [...groupBy(read, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...read].map(({ object }) => object))
-  const directoryAt = ({ position }: ManifestObject): string => directoryOf(position.file)
+  const directoryAt = ({ directory }: ReadObject): string => directory
   const hasVariants = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
@@ -133,7 +145,11 @@ function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly Mani
   return {
     objects: [...read, ...others].map(({ object }) => object),
     snapshot: inferred.snapshot,
-    problems: [...problems, ...repeated.flatMap(duplicateProblems), ...inferred.problems],
+    problems: [
+      ...new Map(problems.map((one) => [JSON.stringify(one), one])).values(),
+      ...repeated.flatMap(duplicateProblems),
+      ...inferred.problems,
+    ],
     positions: new Map([...places].map(([name, { position }]) => [name, position])),
     positionOf: (ref, path) => places.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,
@@ -142,7 +158,7 @@ function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly Mani
 }
 
 /** What routes attach through usually has a directory of its own. It counts for all directories if its copies agree. */
-function sharedGatewayObjects(read: readonly ManifestObject[]): readonly ManifestObject[] {
+function sharedGatewayObjects(read: readonly ReadObject[]): readonly ReadObject[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
   const wanted = read.filter(({ object }) => kinds.includes(object.kind ?? ''))
   return [...groupBy(wanted, nameOf).values()].flatMap(([first, ...rest]) =>

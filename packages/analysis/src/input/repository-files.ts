@@ -11,6 +11,10 @@ export interface ManifestFile {
   readonly text: string
   /** The file was found in a directory instead of named by the user, so it is skipped if it is not a manifest. */
   readonly isDiscovered?: boolean
+  /** The namespace of its objects that name none. */
+  readonly namespace?: string
+  /** For rendered text: the files that it was made from. An object that they define is reported at its position there. */
+  readonly sources?: readonly ManifestFile[]
 }
 
 /** Placeholders of Helm and Jinja, of envsubst and Flux, and of kustomize variables. */
@@ -32,6 +36,7 @@ export function whySkipObject(object: KubeObject): SkipReason | undefined {
   const { kind, apiVersion = '' } = object
   if ('sops' in object) return 'encrypted'
   if (kind === 'HelmRelease' || (kind === 'HelmChart' && apiVersion.startsWith('helm.cattle.io/'))) return 'release'
+  if (kind === 'Kustomization' && apiVersion.startsWith('kustomize.toolkit.fluxcd.io/')) return 'release'
   return /^Application(?:Set)?$/.test(kind ?? '') && apiVersion.startsWith('argoproj.io/') ? 'release' : undefined
 }
 

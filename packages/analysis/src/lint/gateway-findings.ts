@@ -1,8 +1,10 @@
 // What the Gateway API rules share: the conditions that the controller would write, as findings.
 
-import type { ClusterSnapshot } from '@kubewire/kube-model'
-import type { ObjectFault } from '@kubewire/kube-model/gateway'
+import { type ClusterSnapshot, keyOf } from '@kubewire/kube-model'
+import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
+import { oncePer } from '../input/knows.ts'
+import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
@@ -12,17 +14,34 @@ export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (fault: ObjectFault) => boolean,
 ): readonly LintFinding[] {
-  return gatewayFaults(translationOf(snapshot).value)
-    .filter(isWanted)
-    .map((fault) => {
-      const { object, path, message, fallback } = gatewayProblem(fault)
-      return {
-        object,
-        path,
-        message: `${message}; ${fallback}`,
-        ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
-      }
-    })
+  const own = gatewayFaults(translationOf(snapshot).value)
+  return [...own, ...otherFaults(snapshot)].filter(isWanted).map((fault) => {
+    const { object, path, message, fallback } = gatewayProblem(fault)
+    return {
+      object,
+      path,
+      message: own.includes(fault) ? `${message}; ${fallback}` : message,
+      ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
+      ...(dependsOnLabels(snapshot, fault)
+        ? { ifIncomplete: `unless its Namespace is labelled elsewhere, ${fault.message}` }
+        : {}),
+    }
+  })
+}
+
+/** What the specification says about the Gateways of other controllers, and about routes whose Gateway is absent. */
+const otherFaults = oncePer((snapshot: ClusterSnapshot) =>
+  specFaults(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
+)
+
+function dependsOnLabels({ namespaces, gateways }: GatewaySnapshot, { reason, object, message }: ObjectFault): boolean {
+  if (reason !== 'NotAllowedByListeners' || namespaces.get(object.namespace ?? '')?.metadata?.labels !== undefined)
+    return false
+  return [...(gateways ?? [])].some(
+    (one) =>
+      message.startsWith(`Gateway ${keyOf(one)} does not admit`) &&
+      one.spec?.listeners?.some(({ allowedRoutes }) => allowedRoutes?.namespaces?.from === 'Selector'),
+  )
 }
 
 /** The message about a missing object, for files that may not be the whole cluster. */

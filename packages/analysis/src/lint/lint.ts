@@ -16,16 +16,16 @@ import { ArgumentError } from '../errors.ts'
 import { isReadKind } from '../input/api-versions.ts'
 import { listNames } from '../input/describe-skipped.ts'
 import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
-import { unhandledParents } from '../input/gateway-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
+import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import type { LintRule } from './lint-rule.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { isFailing, runLint } from './run-lint.ts'
 import { suppressionProblems } from './suppress-findings.ts'
-import { setTranslation } from './translation-of.ts'
+import { ofOtherControllers, setTranslation } from './translation-of.ts'
 import { isUnread } from './unread-findings.ts'
 
 /** Options of `lint`. */
@@ -64,8 +64,10 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const { whole = input, holds = () => true } = input.selected ?? {}
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
   const results = parts.map((part) => lintPart(part, rules, options))
-  const findings = results
-    .flatMap((result) => result.findings)
+  // Overlays share the findings of their base.
+  const findings = [
+    ...new Map(results.flatMap((result) => result.findings).map((one) => [JSON.stringify(one), one])).values(),
+  ]
     // An object that a directory borrows has no position there, and is reported in its own.
     .filter(
       ({ object, position }) =>
@@ -87,10 +89,13 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const count = (wanted: string): number =>
     input.objects.filter((object) => object.kind === wanted && isReadKind(object)).length
   const foreign = [...new Set(results.flatMap((result) => result.foreignGateways))]
-  const routes = results.reduce((sum, result) => sum + result.routeCount, 0)
+  const routes = count('HTTPRoute') + count('GRPCRoute')
+  const policies = count('NetworkPolicy')
+  const annotations = results.flatMap((result) => result.unchecked).flatMap(vendorAnnotations)
+  const vendors = input.objects.filter(isVendorNetworking).map((one) => printRef(refOf(one)))
   const notes = [
     ...(foreign.length > 0
-      ? [`Gateways of other controllers and their routes not checked (see --gateway-class): ${listNames(foreign)}`]
+      ? [`Gateways of other controllers and their routes checked by the specification only: ${listNames(foreign)}`]
       : []),
     ...(parts.length > 1
       ? [
@@ -98,9 +103,11 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
         ]
       : []),
     ...(unchecked.length > 0
-      ? [`Ingresses of other controllers not checked (see --ingress-class): ${listNames(unchecked)}`]
+      ? [`Ingresses of other controllers checked by the specification only: ${listNames(unchecked)}`]
       : []),
-    `checked ${counted(count('Service'), 'Service')}${routes > 0 ? `, ${counted(routes, 'route')}` : ''} and ${counted(count('Ingress') - unchecked.length, 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
+    ...(annotations.length > 0 ? [`annotations of other controllers not evaluated: ${listNames(annotations)}`] : []),
+    ...(vendors.length > 0 ? [`policies and routes of other APIs not evaluated: ${listNames(vendors)}`] : []),
+    `checked ${counted(count('Service'), 'Service')}${routes > 0 ? `, ${counted(routes, 'route')}` : ''}${policies > 0 ? `, ${policies} ${policies === 1 ? 'NetworkPolicy' : 'NetworkPolicies'}` : ''} and ${counted(count('Ingress'), 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
   ]
   // kubectl rejects an unknown field, although the rest of the object would work.
   const isRejected = problems.some(({ severity, code }) => severity === 'error' || code === 'CLI_UNKNOWN_FIELD')
@@ -125,8 +132,6 @@ function lintPart(
   readonly findings: readonly RuleFinding[]
   readonly unchecked: readonly Ingress[]
   readonly foreignGateways: readonly string[]
-  /** Of the routes, except those of other controllers. */
-  readonly routeCount: number
 } {
   // An Ingress without a class is checked too; `ingress-of-nobody` tells that it may not be served.
   const main = findController(input, { ...options.ingress, watchWithoutClass: true })
@@ -138,20 +143,29 @@ function lintPart(
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
   const run = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
   const views = controllers.map(viewOf)
-  const findings = views.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, run))
+  const unchecked = main.others.filter(
+    ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
+  )
+  const others = { ...main.snapshot, ingresses: snapshotOf(unchecked).ingresses }
+  ofOtherControllers.add(others)
+  const findings = [
+    ...views.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, run)),
+    ...(unchecked.length === 0
+      ? []
+      : runLint(
+          { ...input, snapshot: others },
+          wanted.filter(({ id }) => anyClassRules.includes(id)),
+          run,
+        )),
+  ]
   return {
     findings: [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()],
     foreignGateways: foreignGateways(main),
-    routeCount:
-      main.translation.value.gateway?.resolution.routes.filter(
-        (route) =>
-          route.parents.length > 0 || unhandledParents(main.snapshot, route).every(({ isMissing }) => isMissing),
-      ).length ?? 0,
-    unchecked: main.others.filter(
-      ({ metadata }) => !views.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
-    ),
+    unchecked,
   }
 }
+
+const anyClassRules = ['ingress-backend-missing', 'tls-secret-missing']
 
 function foreignGateways({ snapshot, translation }: Controller): readonly string[] {
   const handled = new Set(translation.value.gateway?.resolution.gateways.map(({ object }) => object))

@@ -23,6 +23,9 @@ import { ndotsCost } from './rules/ndots-cost.ts'
 import { nodePortBypassesRanges } from './rules/node-port-bypasses-ranges.ts'
 import { pathTypeRefused } from './rules/path-type-refused.ts'
 import { plainHttpDespiteTls } from './rules/plain-http-despite-tls.ts'
+import { policyBlocksDns } from './rules/policy-blocks-dns.ts'
+import { policyNamesServicePort } from './rules/policy-names-service-port.ts'
+import { policySelectsNothing } from './rules/policy-selects-nothing.ts'
 import { portNameMismatch } from './rules/port-name-mismatch.ts'
 import { proxyRefuses } from './rules/proxy-refuses.ts'
 import { redirectLoop } from './rules/redirect-loop.ts'
@@ -36,6 +39,7 @@ import { shadowedPath } from './rules/shadowed-path.ts'
 import { snippetInvalid } from './rules/snippet-invalid.ts'
 import { snippetUse } from './rules/snippet-use.ts'
 import { sourceRangesOneFamily } from './rules/source-ranges-one-family.ts'
+import { targetPortUndeclared } from './rules/target-port-undeclared.ts'
 import { tlsCertificateUnusable } from './rules/tls-certificate-unusable.ts'
 import { tlsSecretConflict } from './rules/tls-secret-conflict.ts'
 import { tlsSecretMissing } from './rules/tls-secret-missing.ts'
@@ -64,6 +68,9 @@ export const lintRules: readonly LintRule[] = [
   nodePortBypassesRanges,
   pathTypeRefused,
   plainHttpDespiteTls,
+  policyBlocksDns,
+  policyNamesServicePort,
+  policySelectsNothing,
   portNameMismatch,
   proxyRefuses,
   redirectLoop,
@@ -77,6 +84,7 @@ export const lintRules: readonly LintRule[] = [
   snippetInvalid,
   snippetUse,
   sourceRangesOneFamily,
+  targetPortUndeclared,
   tlsCertificateUnusable,
   tlsSecretConflict,
   tlsSecretMissing,

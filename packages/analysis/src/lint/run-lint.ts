@@ -2,10 +2,22 @@
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
+import { knows } from '../input/knows.ts'
 import { placeholder } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { suppressFindings } from './suppress-findings.ts'
+
+/** The kinds whose absence a rule reports. Where RBAC hides one, a cluster is as incomplete as files. */
+const restsOn: { readonly [rule: string]: readonly string[] } = {
+  'gateway-invalid': ['Secret'],
+  'headless-without-ready': ['EndpointSlice'],
+  'ingress-of-nobody': ['IngressClass'],
+  'policy-selects-nothing': ['Pod'],
+  'route-not-attached': ['Gateway', 'Namespace'],
+  'service-without-endpoints': ['EndpointSlice'],
+  'tls-secret-missing': ['Secret'],
+}
 
 /** Every finding of these rules; suppressed ones are marked. */
 export function runLint(
@@ -21,7 +33,13 @@ export function runLint(
       const doubt =
         ifIncomplete ??
         (placeholder.test(found.message) ? `unless the placeholder is substituted: ${found.message}` : undefined)
-      const note = isComplete || doubt === undefined ? {} : ({ severity: 'note', message: doubt } as const)
+      const isHidden =
+        input.isCluster &&
+        (restsOn[id] ?? ['Service']).some(
+          (kind) => !knows(input, false, kind, id === 'route-not-attached' ? undefined : found.object.namespace),
+        )
+      const note =
+        (isComplete && !isHidden) || doubt === undefined ? {} : ({ severity: 'note', message: doubt } as const)
       const ref = printRef(found.object)
       const position = input.positionOf?.(ref, found.path) ?? input.positions.get(ref)
       return { rule: id, severity, ...found, ...note, ...(position === undefined ? {} : { position }) }

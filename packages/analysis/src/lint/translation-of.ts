@@ -18,6 +18,9 @@ import { translateInput } from '../input/ingress-input.ts'
 const translations = new WeakMap<ClusterSnapshot, Translation>()
 const configurations = new WeakMap<Model, readonly SourceNode[]>()
 
+/** The snapshots whose Ingresses belong to other controllers, so that only the specification applies to them. */
+export const ofOtherControllers: WeakSet<ClusterSnapshot> = new WeakSet()
+
 /** Gives the rules the translation of a particular controller. */
 export function setTranslation(snapshot: ClusterSnapshot, translation: Translation): void {
   translations.set(snapshot, translation)

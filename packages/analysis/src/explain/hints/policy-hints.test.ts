@@ -1,18 +1,18 @@
-import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { expect, test } from 'vitest'
-import { policyHints } from './policy-hints.ts'
+import { expect, it } from 'vitest'
+import { clusterInput } from '../../input/to-input.ts'
+import { explainProxy } from '../explain-proxy.ts'
 
-const snapshot = snapshotOf([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.11'])])
-const policy = (namespace: string) => ({ kind: 'NetworkPolicy', metadata: { namespace, name: 'deny-all' } })
+const tea = [service('shop/tea', { clusterIP: '10.96.4.4' }), endpointSlice('shop/tea', ['10.244.1.5'])]
+const pod = { kind: 'Pod', metadata: { name: 'tea', namespace: 'shop' }, status: { podIP: '10.244.1.5' } }
+const deny = (namespace) => ({ kind: 'NetworkPolicy', metadata: { name: 'deny', namespace }, spec: {} })
 
-test.each([
-  ['a policy of the namespace in which the packet ends is named', 'shop', '10.244.1.11', 1],
-  ['one of another namespace is not', 'data', '10.244.1.11', 0],
-  ['a packet that ends elsewhere meets none', 'shop', '192.0.2.1', 0],
-])('%s', (_, namespace, end, count) => {
-  const hints = policyHints([policy(namespace)], snapshot, [end])
-  expect(hints.map(({ what }) => what)).toEqual(
-    count === 0 ? [] : ['NetworkPolicy shop/deny-all: the network plugin decides whether the packet is allowed'],
+it.each([
+  ['a denial', [pod, deny('shop')], /^NetworkPolicy denies TCP 8080 .* alone it reaches/],
+  ['a policy that may select an unknown Pod', [deny('shop')], /^NetworkPolicy shop\/deny may select/],
+  ['no policy of another namespace', [pod, deny('other')], /^reaches/],
+])('the first line of a packet trace has %s', (_, more, line) => {
+  expect(explainProxy(clusterInput([...tea, ...more]), { from: '10.244.1.9', to: 'svc/tea' }).explanation.what).toMatch(
+    line,
   )
 })

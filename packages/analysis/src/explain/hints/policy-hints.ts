@@ -1,32 +1,27 @@
-// NetworkPolicies that stand beside the rules: whether they let a packet pass is the network plugin's matter. Pure.
+// What NetworkPolicy does to a packet that the Service rules let through.
 
-import {
-  type ClusterSnapshot,
-  type Explanation,
-  type KubeObject,
-  printRef,
-  refOf,
-  sortedObjects,
-} from '@kubewire/kube-model'
+import type { Outcome, Packet } from '@kubewire/iptables-gen'
+import type { Explanation } from '@kubewire/kube-model'
+import type { Input } from '../../input/input.ts'
+import { decidingHop, shared } from '../reach/hop.ts'
+import { peerAt, sceneOf, servicesAt } from '../reach/scene.ts'
+import { callEndpoint } from '../reach/service-hop.ts'
 
-/** One step that names the policies of the namespaces in which a packet may end, or none. */
-export function policyHints(
-  objects: Iterable<KubeObject>,
-  snapshot: ClusterSnapshot,
-  ends: readonly string[],
-): readonly Explanation[] {
-  const namespaces = new Set(
-    sortedObjects(snapshot.endpointSlices)
-      .filter(({ endpoints = [] }) =>
-        endpoints.some(({ addresses = [] }) => addresses.some((one) => ends.includes(one))),
-      )
-      .map(({ metadata }) => metadata?.namespace ?? 'default'),
-  )
-  const policies = [...objects]
-    .filter(({ kind, metadata }) => kind === 'NetworkPolicy' && namespaces.has(metadata?.namespace ?? 'default'))
-    .map((object) => printRef(refOf(object)))
-  if (policies.length === 0) return []
-  const shown = policies.slice(0, 3).join(', ')
-  const more = policies.length > 3 ? ` and ${policies.length - 3} more` : ''
-  return [{ where: 'not evaluated', what: `${shown}${more}: the network plugin decides whether the packet is allowed` }]
+/** One step if a policy denies the packet or may do so, else none. */
+export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
+  if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
+  const scene = sceneOf(input, {})
+  const [service] = servicesAt(scene, sent.destination.text)
+  const call = service && { service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
+  const paths = arrived.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
+    const found = peerAt(scene, ip)
+    const to =
+      found.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : found
+    const flow = { from: peerAt(scene, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
+    return callEndpoint(scene, flow, call).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
+  })
+  const hop = decidingHop(shared(paths, 'endpoints'))
+  return hop === undefined
+    ? []
+    : [{ where: hop.verdict === 'unknown' ? 'not evaluated' : 'denied', what: hop.what, origin: hop.objects }]
 }

@@ -3,6 +3,7 @@
 import { type ClusterSnapshot, groupBy, type IngressBackend, isOneEditAway, sortedObjects } from '@kubewire/kube-model'
 import { findServicePort } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
+import { ofOtherControllers } from '../translation-of.ts'
 
 /** The rule. */
 export const ingressBackendMissing: LintRule = {
@@ -11,7 +12,7 @@ export const ingressBackendMissing: LintRule = {
   summary: 'an Ingress references a Service or port that does not exist',
   docs:
     'The path returns 503 until the Service exists in the namespace of the Ingress and has the port. Ports match ' +
-    'by name, number or `targetPort`. An ExternalName Service needs no ports if the Ingress gives a port number.',
+    'by name or number, and for ingress-nginx also by `targetPort`. An ExternalName Service needs no ports if the Ingress gives a port number.',
   example: `apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: front, namespace: shop}
@@ -35,7 +36,7 @@ spec:
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
-        const message = `${missing}: requests return 503`
+        const message = `${missing}: requests ${ofOtherControllers.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const meant = similar(namespace, name)
         if (meant !== undefined) return [finding(ingress, path, `${message}; did you mean ${meant}?`)]
@@ -72,13 +73,17 @@ function whatIsMissing(
   backend: IngressBackend | undefined,
 ): string | undefined {
   const wanted = backend?.service
-  if (wanted?.name === undefined) return undefined
+  // With this port, the AWS controller takes the backend from an annotation.
+  if (wanted?.name === undefined || wanted.port?.name === 'use-annotation') return undefined
   const service = snapshot.services.get(wanted.name, namespace)
   if (service === undefined) return `there is no Service ${wanted.name} in namespace ${namespace}`
   const { name, number } = wanted.port ?? {}
   if (name === undefined && number === undefined) return `the backend specifies no port for Service ${wanted.name}`
   // ExternalName: a number that no port has is the port to connect to (ingress-nginx externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
-  if (findServicePort(service, String(name || number)) !== undefined) return undefined
+  const hasPort = ofOtherControllers.has(snapshot)
+    ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))
+    : findServicePort(service, String(name || number)) !== undefined
+  if (hasPort) return undefined
   return `Service ${wanted.name} has no port ${name || number}`
 }

@@ -1,0 +1,123 @@
+// One comparison for a pull request: exposure first, then every other change, then what was not compared.
+
+import type { Problem } from '@kubewire/kube-model'
+import { escapeLine, printRef, refOf } from '@kubewire/kube-model'
+import type { Corefile } from '../input/cluster-dns.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
+import type { Input } from '../input/input.ts'
+import type { ProxySettings } from '../input/proxy-input.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+import { rulesOf } from '../policy/network-policy.ts'
+import { networkPolicies } from '../policy/policy-index.ts'
+import { markdownList, printJson } from '../report/escape.ts'
+import { connectionChanges } from './connections.ts'
+import { diffDns, diffIngress, diffProxy, policiesNotCompared } from './diff.ts'
+import { diffEffects, type Effect, type EffectChange, leafEffects, printChanges } from './effect.ts'
+import { exposureChanges } from './exposure.ts'
+import { changedObjects } from './not-modelled.ts'
+
+/** The result of `diff`. */
+export interface NetworkDiff {
+  /** Whether anything differs, including networking objects that could not be compared. */
+  readonly hasChanges: boolean
+  /** What becomes reachable from outside the cluster. */
+  readonly exposed: readonly EffectChange[]
+  /** Authentication, source ranges, TLS and NetworkPolicy isolation that no longer apply. */
+  readonly lostProtections: readonly EffectChange[]
+  /** Connections that no longer work, from outside or inside. */
+  readonly cut: readonly EffectChange[]
+  /** Connections inside the cluster that NetworkPolicy now allows. */
+  readonly opened: readonly EffectChange[]
+  /** Every other change of policies, routes, Service rules and DNS records. */
+  readonly changes: readonly EffectChange[]
+  /** Descriptions of input that could not be compared and may differ. */
+  readonly notCompared: readonly string[]
+  /** What could not be read, on either side. */
+  readonly problems: readonly Problem[]
+}
+
+/** Compares the networking of two sets of manifests, and puts changes of exposure first. */
+export function diff(
+  before: Source,
+  after: Source,
+  options: {
+    readonly ingress?: IngressOptions
+    readonly proxy?: ProxySettings
+    readonly corefile?: Corefile | undefined
+  } = {},
+): NetworkDiff {
+  const inputs = [toInput(before), toInput(after)] as const
+  const parts = [
+    diffIngress(...inputs, options.ingress),
+    diffProxy(...inputs, options.proxy),
+    diffDns(...inputs, options.corefile),
+  ]
+  const exposure = exposureChanges(...inputs)
+  const connections = connectionChanges(...inputs)
+  const modelled = parts.flatMap((part) => part.changes)
+  const ofRequests = modelled.filter(({ verdict }) => verdict === 'lost-protection')
+  // In a move to Gateway API, only the requests show whether a protection has moved too.
+  const hasMoved = inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
+  const ofObjects = exposure.lostProtections.filter(({ subject }) => !(hasMoved && subject.startsWith('host ')))
+  const groups = {
+    exposed: exposure.exposed,
+    lostProtections: [...ofRequests, ...ofObjects, ...connections.lostIsolation],
+    cut: [...exposure.closed, ...connections.cut],
+    opened: connections.opened,
+    changes: [
+      ...diffEffects(policyEffects(inputs[0]), policyEffects(inputs[1])),
+      ...modelled.filter(({ verdict }) => verdict !== 'lost-protection'),
+    ],
+  }
+  const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter(
+    (line) => !line.startsWith(policiesNotCompared),
+  )
+  return {
+    hasChanges: Object.values(groups).some(({ length }) => length > 0) || changedObjects(inputs).length > 0,
+    ...groups,
+    notCompared: [...notCompared, ...connections.notCompared],
+    problems: parts[0]?.problems ?? [],
+  }
+}
+
+function policyEffects({ objects }: Input): readonly Effect[] {
+  return networkPolicies(objects).flatMap((policy) => {
+    const rules = (['ingress', 'egress'] as const).map((direction) => [
+      direction,
+      rulesOf(policy, direction) && (policy.spec?.[direction] ?? []),
+    ])
+    return leafEffects(printRef(refOf(policy)), {
+      podSelector: JSON.stringify(policy.spec?.podSelector ?? {}),
+      ...Object.fromEntries(rules),
+    })
+  })
+}
+
+const titles = {
+  exposed: 'Newly reachable from outside',
+  lostProtections: 'Protections lost',
+  cut: 'Connections cut',
+  opened: 'Connections opened',
+  changes: 'Other changes',
+} as const
+
+/** Prints the result of `diff` for a terminal, for a pull request comment, or as JSON. */
+export function printDiff(result: NetworkDiff, format: 'text' | 'markdown' | 'json'): string {
+  if (format === 'json') return printJson(result)
+  const { notCompared } = result
+  const keys = (Object.keys(titles) as (keyof typeof titles)[]).filter((key) => result[key].length > 0)
+  const sections = keys.map((key) => {
+    const body = printChanges(result[key], format)
+    if (format === 'text') return `${titles[key]}:\n${body.replaceAll(/^(?=.)/gm, '  ')}`
+    const isFolded = key === 'changes' && keys.length > 1
+    return isFolded
+      ? `<details><summary>${titles[key]} (${result[key].length})</summary>\n\n${body}\n</details>\n`
+      : `### ${titles[key]}\n\n${body}`
+  })
+  const none = notCompared.length === 0 ? 'No difference.\n' : 'No difference in what was compared.\n'
+  const gaps =
+    format === 'markdown'
+      ? markdownList('Not compared:', notCompared)
+      : notCompared.map((line) => `not compared: ${escapeLine(line)}\n`).join('')
+  return (sections.join('\n') || none) + gaps
+}

@@ -1,0 +1,237 @@
+// Every way into the cluster that the objects open, whoever implements it, and what guards each.
+
+import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
+import { routesOf, servedRules } from '../input/gateway-input.ts'
+import type { Input } from '../input/input.ts'
+import { podIndex } from '../input/pod-index.ts'
+import { resolveOtherGateways } from '../input/spec-gateways.ts'
+import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
+import type { EffectChange } from './effect.ts'
+
+/** One way in. */
+interface Opening {
+  readonly subject: string
+  /** With the subject, it identifies the opening. */
+  readonly what: string
+  readonly how: string
+  readonly isInternal: boolean
+  /** Empty: any client. */
+  readonly ranges: readonly string[]
+  /** Protections by name. */
+  readonly guards: ReadonlyMap<string, string>
+}
+
+/** How the openings differ. */
+export interface ExposureChanges {
+  readonly exposed: readonly EffectChange[]
+  readonly lostProtections: readonly EffectChange[]
+  readonly closed: readonly EffectChange[]
+}
+
+/** Compares the openings of two inputs. */
+export function exposureChanges(before: Input, after: Input): ExposureChanges {
+  const [old, now] = [openingsOf(before), openingsOf(after)]
+  const exposed: EffectChange[] = []
+  const lostProtections: EffectChange[] = []
+  const closed: EffectChange[] = []
+  const change = (
+    { subject, what }: Opening,
+    was: string | undefined,
+    is: string | undefined,
+    part = '',
+  ): EffectChange => ({
+    subject,
+    question: part === '' ? what : `${what}: ${part}`,
+    ...(was === undefined ? {} : { before: was }),
+    ...(is === undefined ? {} : { after: is }),
+  })
+  for (const [key, is] of now) {
+    const was = old.get(key)
+    if (was === undefined || (was.isInternal && !is.isInternal)) exposed.push(change(is, was?.how, is.how))
+    if (was === undefined) continue
+    if (!was.isInternal && is.isInternal) closed.push(change(is, was.how, is.how))
+    const [from, to] = [was.ranges.join(', ') || 'any client', is.ranges.join(', ') || 'any client']
+    if (admitsMore(is.ranges, was.ranges)) lostProtections.push(change(is, from, to, 'source ranges'))
+    if (admitsMore(was.ranges, is.ranges)) closed.push(change(is, from, to, 'source ranges'))
+    for (const [name, value] of was.guards)
+      if (!is.guards.has(name)) lostProtections.push(change(is, value, 'none', name))
+  }
+  for (const [key, was] of old) if (!now.has(key)) closed.push(change(was, was.how, undefined))
+  return { exposed, lostProtections, closed }
+}
+
+function admitsMore(ranges: readonly string[], than: readonly string[]): boolean {
+  const parse = (texts: readonly string[]): readonly Cidr[] =>
+    texts.flatMap(
+      (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],
+    )
+  const others = parse(than)
+  const isCovered = ({ family, first, last }: Cidr): boolean =>
+    others.some((one) => one.family === family && one.first <= first && one.last >= last)
+  return than.length > 0 && !parse(ranges.length === 0 ? ['0.0.0.0/0'] : ranges).every(isCovered)
+}
+
+function openingsOf(input: Input): ReadonlyMap<string, Opening> {
+  const all = [
+    ...[...input.snapshot.services].flatMap(serviceOpenings),
+    ...hostOpenings(input),
+    ...ingressOpenings(input),
+    ...routeOpenings(input.snapshot),
+  ]
+  // Of several for one URL, the most open one counts.
+  const ordered = all.toSorted((a, b) => Number(b.isInternal) - Number(a.isInternal) || b.guards.size - a.guards.size)
+  return new Map(ordered.map((opening) => [`${opening.subject} ${opening.what}`, opening]))
+}
+
+const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
+
+/** Whether a cloud's annotation asks for a load balancer on the private network. */
+function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
+  return Object.entries(annotations).some(
+    ([key, value]) =>
+      (/internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/.test(key) && value !== 'false') ||
+      (/scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/.test(key) &&
+        /^(?:internal|private|intranet)$/i.test(value)),
+  )
+}
+
+const isRangeKey = (key: string): boolean =>
+  /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
+
+function annotated(object: KubeObject): Pick<Opening, 'ranges' | 'guards'> {
+  const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
+  const guards = entries
+    .filter(
+      ([key]) =>
+        isProtection(key) &&
+        !isRangeKey(key) &&
+        !/auth-(?:realm|signin|cache|response|method|snippet|keepalive|proxy|request)/.test(key),
+    )
+    .flatMap(([key, value]) =>
+      /middlewares|plugins/.test(key)
+        ? value.split(',').map((one) => [`${key} ${one.trim()}`, 'applies'] as const)
+        : [[key, value] as const],
+    )
+  return {
+    ranges: entries.filter(([key]) => isRangeKey(key)).flatMap(([, value]) => value.split(/[\s,]+/).filter(Boolean)),
+    guards: new Map(guards),
+  }
+}
+
+function serviceOpenings(service: Service): readonly Opening[] {
+  const {
+    type,
+    ports = [],
+    externalIPs = [],
+    loadBalancerSourceRanges = [],
+    loadBalancerClass,
+    allocateLoadBalancerNodePorts,
+  } = service.spec ?? {}
+  const subject = printRef(refOf(service, 'Service'))
+  const open = { subject, isInternal: false, ranges: [], guards: new Map() }
+  const isInternal = hasInternalAnnotation(service.metadata?.annotations) || isInternalName(loadBalancerClass)
+  const { ranges, guards } = annotated(service)
+  return ports.flatMap(({ port, protocol = 'TCP' }): readonly Opening[] => {
+    const name = `port ${port}/${protocol}`
+    const balancer = {
+      subject,
+      what: `${name} on a load balancer`,
+      how: isInternal ? 'an internal load balancer' : 'a public load balancer',
+      isInternal,
+      guards,
+      ranges: loadBalancerSourceRanges.length > 0 ? loadBalancerSourceRanges.map((text) => text.trim()) : ranges,
+    }
+    const hasNodePort = type === 'NodePort' || (type === 'LoadBalancer' && allocateLoadBalancerNodePorts !== false)
+    return [
+      ...(type === 'LoadBalancer' ? [balancer] : []),
+      ...(hasNodePort ? [{ ...open, what: `${name} on a node port`, how: 'every node' }] : []),
+      ...externalIPs.map((ip) => ({ ...open, what: `${name} on ${ip}`, how: 'an external IP' })),
+    ]
+  })
+}
+
+function hostOpenings({ objects }: Input): readonly Opening[] {
+  return podIndex(objects).all.flatMap(({ ref, spec }) => {
+    const ports = (spec.containers ?? [])
+      .flatMap((container) => container.ports ?? [])
+      .flatMap((port) => (port as { hostPort?: number }).hostPort || [])
+    const open = {
+      subject: printRef(ref),
+      how: 'the nodes that run it',
+      isInternal: false,
+      ranges: [],
+      guards: new Map(),
+    }
+    return spec.hostNetwork
+      ? [{ ...open, what: 'every port, by hostNetwork' }]
+      : ports.map((port) => ({ ...open, what: `host port ${port}` }))
+  })
+}
+
+function ingressOpenings({ snapshot }: Input): readonly Opening[] {
+  return [...snapshot.ingresses].flatMap((ingress) => {
+    const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {}
+    const annotations = ingress.metadata?.annotations ?? {}
+    if (annotations['nginx.ingress.kubernetes.io/canary'] === 'true') return []
+    const name = classOf(ingress)
+    const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
+    const isInternal = isInternalName(name) || hasInternalAnnotation(annotations) || isPrivateAlb
+    const { ranges, guards } = annotated(ingress)
+    const places = [
+      ...rules.flatMap(({ host = '*', http }) => (http?.paths ?? []).map(({ path = '/' }) => [host, path])),
+      ...(defaultBackend ? [['*', '/']] : []),
+    ]
+    return places.map(([host = '', path = '']) => {
+      const hasTls = tls.some(
+        ({ hosts }) => hosts?.some((one) => one === host || one === host.replace(/^[^.]+/, '*')) ?? true,
+      )
+      const how = `${printRef(refOf(ingress))}, class ${name ?? 'default'}${isInternal ? ' (internal)' : ''}`
+      return {
+        subject: `host ${host}`,
+        what: path.replace(/(.)\/$/, '$1'),
+        how,
+        isInternal,
+        ranges,
+        guards: new Map([...guards, ...(hasTls ? [['TLS', 'configured'] as const] : [])]),
+      }
+    })
+  })
+}
+
+function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
+  if (routesOf(snapshot).length === 0) return []
+  const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
+  return resolution.gateways.flatMap(({ object, listeners }) => {
+    const { spec, metadata } = snapshot.gateways?.get(object.metadata?.name ?? '', object.metadata?.namespace) ?? object
+    const isInternal =
+      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
+      [metadata?.annotations, spec?.infrastructure?.annotations].some(hasInternalAnnotation)
+    const rules = servedRules({ gateway: { ports: [{ listeners }] } }).filter(
+      ({ target }) => target.filters.redirect === undefined,
+    )
+    return rules.map(({ route, listener, hostname, match, index }) => {
+      const written = snapshot[route.kind === 'HTTPRoute' ? 'httpRoutes' : 'grpcRoutes']?.get(
+        route.name,
+        route.namespace,
+      )?.spec?.rules?.[index]
+      const filters = (written?.filters ?? []).filter(({ type }) => type === 'ExtensionRef' || type === 'ExternalAuth')
+      const guards = new Map(
+        filters.map(({ type, extensionRef }) => [
+          extensionRef ? `filter ${extensionRef.kind} ${extensionRef.name}` : `filter ${type}`,
+          'applies',
+        ]),
+      )
+      if (listener.object.protocol === 'HTTPS' || assumed.has(keyOf(object))) guards.set('TLS', 'configured')
+      return {
+        subject: `host ${hostname}`,
+        what: match.path || '/',
+        how: `${printRef(route)} on Gateway ${keyOf(object)}${isInternal ? ' (internal)' : ''}`,
+        isInternal,
+        ranges: [],
+        guards,
+      }
+    })
+  })
+}

@@ -1,0 +1,103 @@
+// What the Ingress and Gateway hops have in common: a request, the controller in front, and the way to a backend.
+
+import { type Ip, isOneEditAway, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import type { SimulatedRequest } from '@kubewire/nginx-gen'
+import type { KnownPod } from '../../input/pod-index.ts'
+import type { Peer } from '../../policy/network-policy.ts'
+import { fails, type Hop } from './hop.ts'
+import { missing, type Scene } from './scene.ts'
+import { callService } from './service-hop.ts'
+
+/** An HTTP request with its parts filled in. `host` has no port. */
+export interface WebRequest extends SimulatedRequest {
+  readonly scheme: 'http' | 'https'
+  readonly port: number
+  readonly path: string
+  /** `undefined` if the address that the controller sees is not known. */
+  readonly clientIp: Ip | undefined
+}
+
+/** One Ingress class or Gateway that has a claim to the request's host. */
+export interface Entrance {
+  /** Such as `class nginx` or `Gateway shop/edge`. */
+  readonly name: string
+  /** It names a class or Gateway that the nginx simulation was not made for. */
+  readonly isOther: boolean
+  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host. */
+  readonly rank: number
+  /** The controller's Pods, as far as the input has them. */
+  readonly pods: readonly KnownPod[]
+  /** Its addresses and host names, from status and spec. */
+  readonly addresses: readonly string[]
+  /** The hops from the controller on. */
+  route(controller: Peer, request: WebRequest): RouteResult
+}
+
+/** What a controller does with a request. */
+export interface RouteResult {
+  readonly hops: readonly Hop[]
+  /** The URL of a redirect. */
+  readonly location?: string | undefined
+}
+
+/** The field of an Ingress or route that names a backend. */
+export interface BackendReference {
+  readonly owner: ObjectRef
+  readonly field: string
+  readonly service: ObjectRef
+  readonly port: string | number | undefined
+}
+
+/** The hops from a controller to the Pods of a backend. */
+export function callBackend(
+  scene: Scene,
+  controller: Peer,
+  { owner, field, service: ref, port }: BackendReference,
+): readonly Hop[] {
+  const service = scene.snapshot.services.get(ref.name, ref.namespace)
+  if (service === undefined) {
+    const close = [...scene.snapshot.services].find(
+      ({ metadata }) => metadata?.namespace === ref.namespace && isOneEditAway(metadata?.name ?? '', ref.name),
+    )
+    const fix = close ? `name ${close.metadata?.name}` : 'correct the name, or create the Service'
+    return [
+      missing(scene, 'service', ref, { object: owner, field, fix }, close ? `; there is Service ${keyOf(close)}` : ''),
+    ]
+  }
+  const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+  const found = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
+  if (found === undefined && service.spec?.type !== 'ExternalName') {
+    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ') || 'none'
+    return [
+      fails('service', {
+        what: `${printRef(ref)} has no port ${port}, only ${known}`,
+        object: owner,
+        field,
+        fix: "name one of the Service's ports, not its targetPort",
+      }),
+    ]
+  }
+  return callService(scene, {
+    from: controller,
+    service,
+    port: found?.port ?? Number(port),
+    protocol: 'TCP',
+    via: 'endpoints',
+  })
+}
+
+/** The Service through which clients reach these Pods on a port; one that is exposed comes first. */
+export function frontService({ snapshot }: Scene, pods: readonly KnownPod[], port: number): Service | undefined {
+  const selecting = [...snapshot.services].filter((service) => {
+    const selector = Object.entries(service.spec?.selector ?? {})
+    const selects = ({ namespace, labels }: KnownPod): boolean =>
+      namespace === refOf(service).namespace && selector.every(([key, value]) => labels[key] === value)
+    return (
+      selector.length > 0 &&
+      pods.some(selects) &&
+      !/admission|webhook|metrics/.test(keyOf(service)) &&
+      service.spec?.ports?.some((one) => one.port === port)
+    )
+  })
+  return selecting.find(({ spec }) => spec?.type === 'LoadBalancer') ?? selecting[0]
+}

@@ -1,0 +1,125 @@
+// The result of `explain`: a list of hops, and how hops and alternative paths add up to a verdict.
+
+import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
+
+/** `partly` means that some connections arrive and others do not; `unknown`, that the input does not decide it. */
+export type Verdict = 'reaches' | 'fails' | 'partly' | 'unknown'
+
+/** Why a connection fails, or why that is not known. */
+export interface Cause {
+  /** The object to fix, or the one that is missing. Absent if no object is involved. */
+  readonly object?: ObjectRef
+  /** The path of the field, such as `spec.selector`; empty for the whole object. */
+  readonly field: string
+  readonly message: string
+  /** Where the field is in the files. */
+  readonly position?: Position
+}
+
+/** One step of a connection. */
+export interface Hop {
+  readonly stage: 'client' | 'dns' | 'service' | 'egress' | 'ingress' | 'route' | 'backend'
+  /** `reaches` if the connection gets past this hop. */
+  readonly verdict: Verdict
+  /** What happens here, in one line. */
+  readonly what: string
+  readonly objects: readonly ObjectRef[]
+  /** The details: queries, rules or directives. */
+  readonly steps?: readonly Explanation[]
+  readonly cause?: Cause
+  /** What to change or, for `unknown`, what would decide it. */
+  readonly fix?: string
+}
+
+/** The answer of `explain`. */
+export interface Diagnosis {
+  readonly verdict: Verdict
+  /** The question and its answer in one line. */
+  readonly summary: string
+  /** Absent if the verdict is `reaches`. */
+  readonly cause?: Cause
+  /** What to change or, for `unknown`, what would decide it. */
+  readonly fix?: string
+  readonly hops: readonly Hop[]
+  /** What was assumed, and what was not evaluated. */
+  readonly notes: readonly string[]
+}
+
+/** A hop that the connection gets past. */
+export function passes(
+  stage: Hop['stage'],
+  what: string,
+  objects: readonly ObjectRef[] = [],
+  steps: readonly Explanation[] = [],
+): Hop {
+  return { stage, verdict: 'reaches', what, objects, ...(steps.length > 0 ? { steps } : {}) }
+}
+
+/** What is wrong at a hop. */
+export interface Trouble {
+  readonly what: string
+  readonly object?: ObjectRef | undefined
+  readonly field?: string
+  /** Default: `what`. */
+  readonly message?: string
+  readonly fix: string
+  readonly steps?: readonly Explanation[]
+}
+
+/** A hop at which the connection ends. */
+export function fails(stage: Hop['stage'], { what, object, field = '', message = what, fix, steps }: Trouble): Hop {
+  const cause = { ...(object === undefined ? {} : { object }), field, message }
+  return { ...passes(stage, what, object === undefined ? [] : [object], steps), verdict: 'fails', cause, fix }
+}
+
+/** A hop that the input does not decide. */
+export function unknown(stage: Hop['stage'], trouble: Trouble): Hop {
+  return { ...fails(stage, trouble), verdict: 'unknown' }
+}
+
+/** The hop that decides a path: a certain failure outweighs any doubt. */
+export function decidingHop(hops: readonly Hop[]): Hop | undefined {
+  return (['fails', 'unknown', 'partly'] as const)
+    .map((verdict) => hops.find((hop) => hop.verdict === verdict))
+    .find(Boolean)
+}
+
+/** The verdict of a path. */
+export function verdictOf(hops: readonly Hop[]): Verdict {
+  return decidingHop(hops)?.verdict ?? 'reaches'
+}
+
+/** Appends the rest of a path, unless it has ended. */
+export function andThen(hops: readonly Hop[], rest: () => readonly Hop[]): readonly Hop[] {
+  return verdictOf(hops) === 'fails' ? hops : [...hops, ...rest()]
+}
+
+/** One path for several that share the connections: the worst, with a failure weakened to what holds for all. */
+export function shared(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
+  const having = (verdict: Verdict): readonly (readonly Hop[])[] => paths.filter((hops) => verdictOf(hops) === verdict)
+  const [failing] = having('fails')
+  if (failing === undefined) return having('partly')[0] ?? having('unknown')[0] ?? paths[0] ?? []
+  const count = having('fails').length
+  if (count === paths.length) return failing
+  const verdict = count + having('unknown').length === paths.length ? 'unknown' : 'partly'
+  const rest =
+    verdict === 'unknown' ? `; the others are not known: ${decidingHop(having('unknown')[0] ?? [])?.what}` : ''
+  return failing.map((hop) =>
+    hop.verdict === 'fails'
+      ? { ...hop, verdict, what: `for ${count} of ${paths.length} ${noun}, ${hop.what}${rest}` }
+      : hop,
+  )
+}
+
+/** One path for several of which the input does not say which is taken. */
+export function either(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
+  const [first = []] = paths
+  if (paths.every((hops) => verdictOf(hops) === verdictOf(first))) return first
+  const worst =
+    paths.find((hops) => verdictOf(hops) === 'fails') ?? paths.find((hops) => verdictOf(hops) !== 'reaches') ?? first
+  return worst.map((hop) =>
+    hop.verdict === 'fails' || hop.verdict === 'partly'
+      ? { ...hop, verdict: 'unknown', what: `${what}; in one case, ${hop.what}`, fix }
+      : hop,
+  )
+}

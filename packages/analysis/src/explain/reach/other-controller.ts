@@ -1,0 +1,29 @@
+// For the traces of ingress-nginx's configuration: a request for a host that another controller serves.
+
+import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
+import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
+import type { IngressOptions } from '../../input/ingress-input.ts'
+import type { Input } from '../../input/input.ts'
+import { diagnosisOf } from './explain.ts'
+import type { Diagnosis } from './hop.ts'
+import { sceneOf } from './scene.ts'
+import { entrancesFor, follow, throughBest } from './web-hops.ts'
+
+/** `undefined` unless only another class or Gateway than those of the model names the host. */
+export function explainOtherController(
+  input: Input,
+  model: Model,
+  request: SimulatedRequest,
+  ingress: IngressOptions = {},
+): Diagnosis | undefined {
+  const { scheme = 'http', path = '/', port = scheme === 'https' ? 443 : 80 } = request
+  const host = request.host.replace(/:\d+$/, '').toLowerCase()
+  if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
+  const scene = sceneOf(input, { ingress })
+  const entrances = entrancesFor(scene, host).filter(({ rank }) => rank < 2)
+  if (entrances.length === 0 || entrances.some(({ isOther }) => !isOther)) return undefined
+  const hops = throughBest(entrances, (entrance) =>
+    follow(scene, entrance, entrance.pods[0], { ...request, scheme, host, path, port, clientIp: undefined }),
+  )
+  return diagnosisOf(scene, `through ${entrances[0]?.name}`, hops)
+}

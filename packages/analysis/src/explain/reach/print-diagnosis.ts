@@ -1,0 +1,27 @@
+// A diagnosis as text: the verdict, the cause, the fix, and a line for each hop.
+
+import { escapeLine, printExplanation, printRef } from '@kubewire/kube-model'
+import type { Diagnosis } from './hop.ts'
+
+const marks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
+
+/** Prints the result of `explain` as the command line does. `isVerbose` adds the steps inside each hop. */
+export function printDiagnosis(
+  { verdict, summary, cause, fix, hops, notes }: Diagnosis,
+  options: { readonly isVerbose?: boolean } = {},
+): string {
+  const line = (text: string): string => `${escapeLine(text)}\n`
+  const place = cause?.position === undefined ? '' : ` (${cause.position.file}:${cause.position.line})`
+  const subject = cause?.object === undefined ? '' : `${[printRef(cause.object), cause.field].join(' ').trim()}${place}`
+  const message = subject !== '' && summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
+  return [
+    line(`${verdict}: ${summary}`),
+    cause === undefined ? '' : line(`cause: ${[subject, message].filter(Boolean).join(': ')}`),
+    fix === undefined ? '' : line(`${verdict === 'unknown' ? 'to decide it' : 'fix'}: ${fix}`),
+    ...hops.flatMap((hop) => [
+      line(`  ${marks[hop.verdict].padEnd(7)}${hop.stage.padEnd(8)}${hop.what}`),
+      ...(options.isVerbose ? (hop.steps ?? []).map((step) => printExplanation(step, 5)) : []),
+    ]),
+    ...notes.map((note) => line(`note: ${note}`)),
+  ].join('')
+}

@@ -1,0 +1,142 @@
+// The words of a question: who connects, and to what.
+
+import { type Ip, keyOf, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
+import { ArgumentError } from '../../errors.ts'
+import type { KnownPod } from '../../input/pod-index.ts'
+import type { Peer } from '../../policy/network-policy.ts'
+import { requestOf } from '../ask-request.ts'
+import { parsePlace } from '../proxy-place.ts'
+import type { Hop } from './hop.ts'
+import { missing, peerAt, type Scene } from './scene.ts'
+
+/** The connection that `explain` follows. */
+export interface Question {
+  /** A URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */
+  readonly to: string
+  /** `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, or an address; default: a client on the internet. */
+  readonly from?: string
+  /** Default `GET`. */
+  readonly method?: string
+  /** Each as `Name: value`. */
+  readonly headers?: readonly string[]
+  /** The namespace of names that have none; default `default`. */
+  readonly namespace?: string
+}
+
+/** Where a connection goes. */
+export interface Target {
+  readonly host: string
+  readonly ip: Ip | undefined
+  /** A number, except for a Service that is named as `svc/…`. */
+  readonly port: string
+  readonly protocol: string | undefined
+  readonly isService: boolean
+  /** Set for a URL. */
+  readonly request?: ReturnType<typeof requestOf>
+}
+
+/** @throws ArgumentError when the destination is malformed */
+export function readTarget({ to, method = 'GET', headers = [] }: Question): Target {
+  if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
+    const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
+    return {
+      ...hostOf(request.host.replace(/:\d+$/, ''), to),
+      port: String(request.port ?? (request.scheme === 'https' ? 443 : 80)),
+      protocol: 'TCP',
+      isService: false,
+      request,
+    }
+  }
+  const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
+  const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
+  if (service !== undefined)
+    return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true }
+  const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(place) ?? []
+  if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
+  return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false }
+}
+
+function hostOf(text: string, whole: string): Pick<Target, 'host' | 'ip'> {
+  const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
+  const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
+  if (ip === undefined && !isName) throw malformed(whole)
+  return { host: ip?.text ?? text.toLowerCase(), ip }
+}
+
+function malformed(to: string): ArgumentError {
+  return new ArgumentError(`expected a URL, HOST:PORT or svc/NAMESPACE/NAME:PORT, found ${quoteFound(to)}`)
+}
+
+const kinds: { readonly [word: string]: string } = {
+  po: 'Pod',
+  deploy: 'Deployment',
+  sts: 'StatefulSet',
+  ds: 'DaemonSet',
+  rs: 'ReplicaSet',
+  rc: 'ReplicationController',
+  cj: 'CronJob',
+}
+const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
+
+/**
+ * The clients that a name stands for: one for each node and set of labels. A hop instead if they may exist unseen.
+ *
+ * @throws ArgumentError when the name is malformed, ambiguous or not in the input
+ */
+export function readClients(scene: Scene, { from = '', namespace: preferred }: Question): readonly Peer[] | Hop {
+  if (from === '') return [{ kind: 'address' }]
+  const [, word = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
+  const kind = Object.hasOwn(kinds, word)
+    ? kinds[word]
+    : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(word.toLowerCase()))
+  if (kind === undefined) {
+    if (word !== 'node' && parseIp(from) === undefined)
+      throw new ArgumentError(
+        `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
+      )
+    return [peerAt(scene, parsePlace(from, scene.snapshot).ip)]
+  }
+  const named = scene.pods.all.filter((pod) => isNamed(pod, kind, name))
+  const namespaces = [...new Set(named.map((pod) => pod.namespace))]
+  const fallback = preferred || 'default'
+  if (written === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
+    throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${word}/NAMESPACE/${name}`)
+  const namespace = written ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
+  const own = named.filter((pod) => pod.namespace === namespace)
+  const selector = (
+    own.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
+  )?.spec?.selector
+  const selected =
+    scene.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
+      ? scene.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
+      : []
+  const candidates = [...own, ...selected]
+  const [pods = []] = [
+    candidates.filter(({ isReady }) => isReady),
+    candidates.filter(({ addresses }) => addresses.length > 0),
+    candidates,
+  ].filter(({ length }) => length > 0)
+  if (pods.length > 0) {
+    const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
+    return [...distinct.values()].slice(0, 20).map((pod) => ({ kind: 'pod', pod, ip: pod.addresses[0] }))
+  }
+  const isHidden = scene.input.isCluster
+    ? !scene.knows('Pod', namespace)
+    : !scene.knows('Pod') && scene.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
+  if (isHidden)
+    return { ...missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }) }
+  const there = [...new Set(scene.pods.all.filter(({ ref }) => ref.kind === kind).map(({ object }) => keyOf(object)))]
+  const close = there.filter((key) => key.includes(name.slice(0, 3)))
+  throw new ArgumentError(
+    `${kind} ${namespace}/${name} is not in the input; there is ${(close.length > 0 ? close : there).slice(0, 5).join(', ') || 'none'}`,
+  )
+}
+
+function isNamed({ ref, name: podName, object, labels }: KnownPod, kind: string, name: string): boolean {
+  if (kind === 'Pod') return podName === name || ref.name === name
+  const owners = [ref, ...(object.metadata?.ownerReferences ?? [])]
+  // A Deployment names its ReplicaSets after itself and the hash of the template.
+  const isOfDeployment =
+    kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
+  return isOfDeployment || owners.some((owner) => owner.kind === kind && owner.name === name)
+}

@@ -1,0 +1,179 @@
+// The Pods of an input, by name, address and label: real ones, and those that its workloads and jobs would create.
+
+import {
+  groupBy,
+  type Ip,
+  isOneEditAway,
+  type KubeObject,
+  type LabelSelector,
+  type Labels,
+  matchesSelector,
+  type ObjectRef,
+  type Pod,
+  parseIp,
+  printRef,
+  refOf,
+  selectorOf,
+  withDefaultNamespace,
+} from '@kubewire/kube-model'
+import { assumedPods, podTemplateOf } from '@kubewire/kube-model/infer'
+import { isReadKind } from './api-versions.ts'
+import { oncePer } from './knows.ts'
+
+/** A Pod, or the template of a workload that has none. */
+export interface KnownPod {
+  /** The object that defines it: the Pod itself, or its workload. */
+  readonly ref: ObjectRef
+  readonly object: KubeObject
+  readonly name: string
+  readonly namespace: string
+  readonly labels: Labels
+  readonly spec: NonNullable<Pod['spec']>
+  readonly nodeName: string | undefined
+  /** Empty for a template. */
+  readonly addresses: readonly Ip[]
+  readonly isAddressAssumed: boolean
+  readonly isReady: boolean
+}
+
+/** Lookups over the Pods. */
+export interface PodIndex {
+  readonly all: readonly KnownPod[]
+  at(address: string): KnownPod | undefined
+  named(namespace: string, name: string): KnownPod | undefined
+  /** The Pods that a selector matches, in one namespace or in all. */
+  select(namespace: string | undefined, selector: LabelSelector): readonly KnownPod[]
+  /** A Pod that the labels would select but for one misspelling, with the label that it has. */
+  nearMiss(namespace: string, labels: Labels): { readonly pod: KnownPod; readonly label: string } | undefined
+}
+
+/** The index over the objects of an input; built once. */
+export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((given) => {
+  const all = knownPods(given)
+  const byKey = new Map<string, KnownPod[]>()
+  const add = (key: string, pod: KnownPod): void => {
+    if (byKey.get(key)?.push(pod) === undefined) byKey.set(key, [pod])
+  }
+  for (const pod of all) {
+    add(pod.namespace, pod)
+    for (const [key, value] of Object.entries(pod.labels)) {
+      add(`${pod.namespace} ${key}=${value}`, pod)
+      add(`* ${key}=${value}`, pod)
+    }
+  }
+  const byAddress = new Map(
+    all.filter(({ spec }) => !spec.hostNetwork).flatMap((pod) => pod.addresses.map(({ text }) => [text, pod] as const)),
+  )
+  const byName = new Map(all.map((pod) => [`${pod.namespace}/${pod.name}`, pod]))
+  return {
+    all,
+    at: (address) => byAddress.get(address),
+    named: (namespace, name) => byName.get(`${namespace}/${name}`),
+    select: (namespace, selector) => {
+      const [fewest = namespace === undefined ? all : (byKey.get(namespace) ?? [])] = Object.entries(
+        selector.matchLabels ?? {},
+      )
+        .map(([key, value]) => byKey.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
+        .sort((a, b) => a.length - b.length)
+      const requirements = selectorOf(selector)
+      return requirements === undefined ? [] : fewest.filter(({ labels }) => matchesSelector(requirements, labels))
+    },
+    nearMiss: (namespace, labels) => {
+      for (const pod of byKey.get(namespace) ?? []) {
+        const label = misspeltLabel(labels, pod.labels)
+        if (label !== undefined) return { pod, label }
+      }
+      return undefined
+    },
+  }
+})
+
+/** The `key=value` of `labels` that `wanted` misses by one letter, if it has all the others. */
+export function misspeltLabel(wanted: Labels, labels: Labels): string | undefined {
+  const [missed, ...more] = Object.entries(wanted).filter(([key, value]) => labels[key] !== value)
+  if (missed === undefined || more.length > 0) return undefined
+  const text = missed.join('=')
+  // `api-v2` and `shop-b` are siblings of `api-v1` and `shop-a`, not misspellings.
+  const stem = (label: string): string => label.replaceAll(/\d+|\b[a-z]\b/g, '')
+  return Object.entries(labels)
+    .map((label) => label.join('='))
+    .find((label) => isOneEditAway(label, text) && stem(label) !== stem(text))
+}
+
+/** The ports that a Pod's containers and sidecars declare. */
+export function declaredPorts({ spec }: KnownPod): readonly { name?: string; port: number; protocol: string }[] {
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  return [...(spec.containers ?? []), ...sidecars].flatMap(({ ports = [] }) =>
+    ports.map(({ name, containerPort = 0, protocol }) => ({
+      ...(name ? { name } : {}),
+      port: containerPort,
+      protocol: protocol || 'TCP',
+    })),
+  )
+}
+
+/** Whether the Pod declares ports, but nothing in its spec mentions this one: no port, probe, argument or variable. */
+export function lacksPort(pod: KnownPod, port: number): boolean {
+  const declared = declaredPorts(pod).filter(
+    ({ name = '' }) => !/metric|prom|health|probe|admin|debug|telemetry/.test(name),
+  )
+  const containers = [...(pod.spec.containers ?? []), ...(pod.spec.initContainers ?? [])]
+  const mention = new RegExp(`(?<![\\w.])${port}(?![\\w.])`)
+  const withoutImages = JSON.stringify(containers, (key, value: unknown) =>
+    /^(?:image|resources|securityContext)$/.test(key) ? undefined : value,
+  )
+  return declared.length > 0 && !mention.test(withoutImages)
+}
+
+function templateOf(object: KubeObject): Pod | undefined {
+  const { spec } = object as { readonly spec?: { template?: Pod; jobTemplate?: { spec?: { template?: Pod } } } }
+  if (object.kind === 'Job') return spec?.template
+  return object.kind === 'CronJob' ? spec?.jobTemplate?.spec?.template : podTemplateOf(object)
+}
+
+function knownPods(given: readonly KubeObject[]): readonly KnownPod[] {
+  const relevant = given.filter(
+    (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
+  )
+  const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
+  // A workload that has a uid is in a cluster, where its Pods are objects of their own.
+  const isLive = ({ kind, metadata }: KubeObject): boolean =>
+    kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
+  const hasPods = relevant.some(({ kind }) => kind === 'Pod')
+  const running = groupBy(
+    assumedPods([...objects.values()].filter((object) => !(hasPods && isLive(object)))),
+    ({ origin }) => origin,
+  )
+  return [...objects].flatMap(([key, object]): readonly KnownPod[] => {
+    const template = templateOf(object)
+    if (template === undefined) return []
+    const ref = refOf(object)
+    const { namespace = 'default', name } = ref
+    const base = { ref, object, namespace, spec: template.spec ?? {} }
+    const labels = {
+      ...(object.kind === 'Job' ? { 'job-name': name, 'batch.kubernetes.io/job-name': name } : {}),
+      ...template.metadata?.labels,
+    }
+    return (
+      running.get(key)?.map((pod) => ({
+        ...base,
+        name: pod.name,
+        labels: pod.labels,
+        nodeName: pod.nodeName,
+        addresses: [pod.ipv4, pod.ipv6].flatMap((text) => parseIp(text ?? '') ?? []),
+        isAddressAssumed: pod.isAddressAssumed,
+        isReady: pod.isReady && !pod.isTerminating,
+      })) ?? [
+        {
+          ...base,
+          name: object.kind === 'Pod' ? name : `${name}-template`,
+          labels,
+          nodeName: base.spec.nodeName,
+          addresses: [],
+          isAddressAssumed: true,
+          isReady: false,
+        },
+      ]
+    )
+  })
+}

@@ -1,0 +1,68 @@
+// Egress rules that allow connections, but not the DNS queries that come before them.
+
+import { printRef } from '@kubewire/kube-model'
+import { podIndex } from '../../input/pod-index.ts'
+import { type NetworkPolicy, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
+import { couldApply, isOtherPolicy } from '../../policy/other-policies.ts'
+import { policyIndex } from '../../policy/policy-index.ts'
+import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
+
+/** The rule. */
+export const policyBlocksDns: LintRule = {
+  id: 'policy-blocks-dns',
+  severity: 'warning',
+  summary: 'the egress rules of a Pod allow connections, but not DNS',
+  docs:
+    'Once a policy restricts the egress of a Pod, names resolve only if a rule allows UDP and TCP port 53 to the DNS Pods, ' +
+    'usually `k8s-app: kube-dns` in kube-system. A Pod with no egress rule at all is taken to be isolated on purpose.',
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: tea, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: tea, image: tea, ports: [{containerPort: 8080}]}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: tea, namespace: shop}
+spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
+`,
+  check: (snapshot, objects = []) => {
+    const policies = policyIndex({ objects, snapshot, problems: [], positions: new Map() })
+    if (policies.all.length === 0) return []
+    const others = objects.filter(isOtherPolicy)
+    const findings = new Map<NetworkPolicy, LintFinding>()
+    for (const pod of podIndex(objects).all) {
+      const isolating = policies.isolating(pod, 'egress')
+      const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
+      if (policy === undefined || findings.has(policy) || pod.spec.hostNetwork) continue
+      if (isolating.some((one) => rulesOf(one, 'egress')?.some(mayAllowDns))) continue
+      if (others.some((one) => couldApply(one, pod, 'egress', policies.facts))) continue
+      findings.set(
+        policy,
+        finding(
+          policy,
+          'spec.egress',
+          `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`,
+        ),
+      )
+    }
+    return [...findings.values()]
+  },
+}
+
+// Where the DNS Pods are differs between clusters, so any rule that leaves the namespace counts.
+function mayAllowDns({ peers, ports }: PolicyRule): boolean {
+  const hasPort = ports.some(({ protocol, port = 53, endPort }) => {
+    const covers = (wanted: number): boolean =>
+      typeof port === 'string' || (wanted >= port && wanted <= (endPort ?? port))
+    return protocol === 'UDP' && (covers(53) || covers(5353))
+  })
+  const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
+    const name = namespaceSelector?.matchLabels?.['kubernetes.io/metadata.name']
+    const isApp = Object.keys(podSelector?.matchLabels ?? {}).length > 0 && !/dns/.test(JSON.stringify(podSelector))
+    return (
+      ipBlock !== undefined ||
+      (namespaceSelector !== undefined && !isApp && (name === undefined || /kube-system|dns/.test(name)))
+    )
+  })
+  return (ports.length === 0 || hasPort) && (peers.length === 0 || mayBeDns)
+}

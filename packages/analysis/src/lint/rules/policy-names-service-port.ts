@@ -1,0 +1,83 @@
+// A NetworkPolicy that lists the port of a Service. Policies apply after DNAT, and so see the port of the Pod.
+
+import { groupBy, keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
+import { declaredPorts, type KnownPod, type PodIndex, podIndex } from '../../input/pod-index.ts'
+import { matchPorts, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
+import { networkPolicies } from '../../policy/policy-index.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+
+/** The rule. */
+export const policyNamesServicePort: LintRule = {
+  id: 'policy-names-service-port',
+  severity: 'warning',
+  summary: "a NetworkPolicy lists a Service's port instead of its targetPort",
+  docs: "Policies apply after the Service's address and port have been translated. List the container's port, by number or name.",
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: tea, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: tea, image: tea, ports: [{containerPort: 8080}]}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: tea, namespace: shop}
+spec: {selector: {app: tea}, ports: [{port: 80, targetPort: 8080}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: tea, namespace: shop}
+spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
+`,
+  check: ({ services }, objects = []) => {
+    const policies = networkPolicies(objects)
+    if (policies.length === 0) return []
+    const pods = podIndex(objects)
+    const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
+    const servicesOf = groupBy(served, ({ pod }) => pod)
+    const mistake = (rule: PolicyRule, at: number, pod: KnownPod): string | undefined => {
+      const { port, protocol = 'TCP', endPort } = rule.ports[at] ?? {}
+      const declared = declaredPorts(pod)
+      if (port === undefined || endPort !== undefined || declared.some((one) => one.port === port || one.name === port))
+        return undefined
+      const all = (servicesOf.get(pod) ?? []).flatMap(({ service }) =>
+        (service.spec?.ports ?? []).map((one) => ({ ...one, service })),
+      )
+      if (all.some((one) => (one.targetPort ?? one.port) === port)) return undefined
+      const named = all.find((one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === protocol)
+      const { targetPort = named?.port } = named ?? {}
+      const target =
+        typeof targetPort === 'number' ? targetPort : declared.find(({ name }) => name === targetPort)?.port
+      if (named === undefined || target === undefined) return undefined
+      const to = { kind: 'pod', pod } as const
+      if (matchPorts(rule, { from: to, to, port: target, protocol }) === true) return undefined
+      return `${port} is a port of Service ${keyOf(named.service)}; its Pods get these connections on port ${target}, which the rule does not allow`
+    }
+    return policies.flatMap((policy) =>
+      (['ingress', 'egress'] as const).flatMap((direction) =>
+        (rulesOf(policy, direction) ?? []).flatMap((rule) => {
+          const selectors: readonly LabelSelector[] =
+            direction === 'ingress'
+              ? [policy.spec?.podSelector ?? {}]
+              : rule.peers.flatMap(({ podSelector, namespaceSelector }) =>
+                  namespaceSelector === undefined ? (podSelector ?? []) : [],
+                )
+          const targets =
+            rule.ports.length === 0
+              ? []
+              : selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))
+          return rule.ports.flatMap(({ port }, at) => {
+            // The port may be meant for another of the Pods.
+            if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
+              return []
+            const message = targets.map((pod) => mistake(rule, at, pod)).find(Boolean)
+            return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${at}].port`, message)]
+          })
+        }),
+      ),
+    )
+  },
+}
+
+function podsOf(pods: PodIndex, { metadata, spec }: Service): readonly KnownPod[] {
+  const matchLabels = spec?.selector ?? {}
+  return Object.keys(matchLabels).length === 0 ? [] : pods.select(metadata?.namespace, { matchLabels })
+}

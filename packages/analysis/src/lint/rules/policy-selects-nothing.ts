@@ -1,0 +1,51 @@
+// A NetworkPolicy whose selectors match no Pod: it protects nothing, or admits no one.
+
+import { type LabelSelector, printRef, printSelector, selectorOf } from '@kubewire/kube-model'
+import { podIndex } from '../../input/pod-index.ts'
+import { rulesOf } from '../../policy/network-policy.ts'
+import { networkPolicies } from '../../policy/policy-index.ts'
+import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
+
+/** The rule. */
+export const policySelectsNothing: LintRule = {
+  id: 'policy-selects-nothing',
+  severity: 'warning',
+  summary: 'a pod selector of a NetworkPolicy matches no Pod',
+  docs:
+    'A policy whose `podSelector` matches nothing has no effect, and a peer that matches nothing admits nothing. A peer ' +
+    "without a `namespaceSelector` matches only Pods in the policy's own namespace.",
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: tea, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: tea, image: tea, ports: [{containerPort: 8080}]}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: tea, namespace: shop}
+spec: {podSelector: {matchLabels: {app: tee}}}
+`,
+  check: (_, objects = []) => {
+    const pods = podIndex(objects)
+    return networkPolicies(objects).flatMap((policy) => {
+      const { namespace = 'default' } = policy.metadata ?? {}
+      const check = (path: string, selector: LabelSelector | undefined): readonly LintFinding[] => {
+        const requirements = selectorOf(selector ?? {}) ?? []
+        if (selector === undefined || requirements.length === 0 || pods.select(namespace, selector).length > 0)
+          return []
+        const message = `${printSelector(requirements)} matches no Pod in namespace ${namespace}`
+        const close = pods.nearMiss(namespace, selector.matchLabels ?? {})
+        return close === undefined
+          ? [finding(policy, path, message, `${message} of the files; they must be defined elsewhere`)]
+          : [finding(policy, path, `${message}; ${printRef(close.pod.ref)} has ${close.label}`)]
+      }
+      const peers = (['ingress', 'egress'] as const)
+        .flatMap((direction) => rulesOf(policy, direction) ?? [])
+        .flatMap(({ path, peersField, peers }) =>
+          peers.flatMap(({ podSelector, namespaceSelector }, at) =>
+            namespaceSelector === undefined ? check(`${path}.${peersField}[${at}].podSelector`, podSelector) : [],
+          ),
+        )
+      return [...check('spec.podSelector', policy.spec?.podSelector), ...peers]
+    })
+  },
+}

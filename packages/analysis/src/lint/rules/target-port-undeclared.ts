@@ -1,0 +1,42 @@
+// A numeric targetPort that the selected Pods do not mention, although they declare other ports.
+
+import { printRef, sortedObjects } from '@kubewire/kube-model'
+import { declaredPorts, lacksPort, podIndex } from '../../input/pod-index.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+
+/** The rule. */
+export const targetPortUndeclared: LintRule = {
+  id: 'target-port-undeclared',
+  severity: 'note',
+  summary: 'a Service forwards to a port that its Pods do not declare',
+  docs: 'A process may listen on a port that its container does not declare, so this is only a hint. `targetPort` defaults to `port`.',
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: tea, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: tea, image: tea, ports: [{containerPort: 8080}]}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: tea, namespace: shop}
+spec: {selector: {app: tea}, ports: [{port: 80}]}
+`,
+  check: (snapshot, objects = []) =>
+    sortedObjects(snapshot.services).flatMap((service) => {
+      const { selector = {}, ports = [], clusterIP } = service.spec ?? {}
+      if (Object.keys(selector).length === 0 || clusterIP === 'None') return []
+      const pods = podIndex(objects).select(service.metadata?.namespace, { matchLabels: selector })
+      return ports.flatMap(({ port, targetPort = port }, at) => {
+        const [pod] = pods
+        if (pod === undefined || typeof targetPort !== 'number' || !pods.every((one) => lacksPort(one, targetPort)))
+          return []
+        const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
+        return [
+          finding(
+            service,
+            `spec.ports[${at}].targetPort`,
+            `connections go to port ${targetPort}, but ${printRef(pod.ref)} declares only ${declared}`,
+          ),
+        ]
+      })
+    }),
+}

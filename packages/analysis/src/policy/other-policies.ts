@@ -1,0 +1,102 @@
+// Policies of network plugins, administrators and meshes. They are not evaluated: only ruled out where they cannot apply.
+
+import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
+import type { KnownPod } from '../input/pod-index.ts'
+import { type Direction, matchNamespace, type PolicyFacts, selects } from './network-policy.ts'
+
+/** The kinds, with what is needed to list them. */
+export const otherPolicyKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] =
+  Object.entries({
+    'cilium.io': 'CiliumNetworkPolicy *CiliumClusterwideNetworkPolicy',
+    'crd.projectcalico.org': 'NetworkPolicy *GlobalNetworkPolicy',
+    'projectcalico.org': 'NetworkPolicy *GlobalNetworkPolicy',
+    'policy.networking.k8s.io': '*AdminNetworkPolicy *BaselineAdminNetworkPolicy *ClusterNetworkPolicy',
+    'crd.antrea.io': 'NetworkPolicy *ClusterNetworkPolicy',
+    'security.istio.io': 'AuthorizationPolicy',
+  }).flatMap(([group, kinds]) =>
+    kinds.split(' ').map((word) => {
+      const kind = word.replace('*', '')
+      return { group, kind, plural: kind.toLowerCase().replace(/y$/, 'ies'), isNamespaced: word === kind }
+    }),
+  )
+
+const kindOf = ({ apiVersion = '', kind }: KubeObject): (typeof otherPolicyKinds)[number] | undefined =>
+  kind?.endsWith('Policy')
+    ? otherPolicyKinds.find((one) => one.kind === kind && apiVersion.startsWith(`${one.group}/`))
+    : undefined
+
+/** Whether an object is of one of these kinds. */
+export function isOtherPolicy(object: KubeObject): boolean {
+  return kindOf(object) !== undefined
+}
+
+interface OtherSpec {
+  readonly endpointSelector?: LabelSelector
+  readonly nodeSelector?: unknown
+  readonly selector?: string | LabelSelector
+  readonly types?: readonly string[]
+  readonly subject?: {
+    readonly namespaces?: LabelSelector
+    readonly pods?: { readonly namespaceSelector?: LabelSelector; readonly podSelector?: LabelSelector }
+  }
+  readonly [field: string]: unknown
+}
+
+/** False only if the policy certainly has no say about this Pod and direction. */
+export function couldApply(policy: KubeObject, pod: KnownPod, direction: Direction, facts: PolicyFacts): boolean {
+  const { group = '', isNamespaced } = kindOf(policy) ?? {}
+  const { namespace } = policy.metadata ?? {}
+  const isMeshWide = group === 'security.istio.io' && namespace === 'istio-system'
+  if (isNamespaced && namespace !== pod.namespace && !isMeshWide) return false
+  const { spec, specs } = policy as { readonly spec?: OtherSpec; readonly specs?: readonly OtherSpec[] }
+  try {
+    return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, facts))
+  } catch {
+    // No schema has checked these objects.
+    return true
+  }
+}
+
+function specApplies(group: string, spec: OtherSpec, pod: KnownPod, direction: Direction, facts: PolicyFacts): boolean {
+  if (group === 'security.istio.io')
+    return direction === 'ingress' && selects(spec.selector as LabelSelector, pod.labels)
+  const hasRules = spec[direction] !== undefined || spec[`${direction}Deny`] !== undefined
+  if (group === 'cilium.io') {
+    if (spec.nodeSelector !== undefined) return pod.spec.hostNetwork === true
+    const isDefaultDeny = (spec['enableDefaultDeny'] as OtherSpec | undefined)?.[direction] === true
+    return (
+      (hasRules || isDefaultDeny) &&
+      selects(ciliumSelector(spec.endpointSelector ?? {}), { ...pod.labels, [ciliumNamespace]: pod.namespace })
+    )
+  }
+  if (group.endsWith('projectcalico.org')) {
+    const {
+      types = ['ingress', 'egress'].filter((one) => spec[one] !== undefined || (one === 'ingress' && !spec['egress'])),
+    } = spec
+    const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
+    const isRuledOut = terms.some((term) => {
+      const [, key = '', value] = /^\s*([\w./-]+)\s*==\s*['"]([^'"]*)['"]\s*$/.exec(term) ?? []
+      return value !== undefined && !key.includes('projectcalico.org/') && pod.labels[key] !== value
+    })
+    return !isRuledOut && types.some((type) => type.toLowerCase() === direction)
+  }
+  const { namespaces, pods } = spec.subject ?? {}
+  const namespaceSelector = namespaces ?? pods?.namespaceSelector ?? {}
+  return (
+    hasRules &&
+    matchNamespace(namespaceSelector, pod.namespace, facts) !== false &&
+    selects(pods?.podSelector, pod.labels)
+  )
+}
+
+const ciliumNamespace = 'io.kubernetes.pod.namespace'
+
+/** The requirements about labels that the Pod itself has; Cilium derives the others. */
+function ciliumSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector): LabelSelector {
+  const labels = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }))
+  return {
+    matchExpressions: [...labels, ...matchExpressions]
+      .map((one) => ({ ...one, key: one.key.replace(/^(?:k8s|any):/, '') }))
+      .filter(({ key }) => !key.startsWith('io.cilium.') && !key.includes(':')),
+  }
+}

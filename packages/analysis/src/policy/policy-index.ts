@@ -1,0 +1,154 @@
+// The policies of an input, and what they decide about one side of a connection.
+
+import {
+  groupBy,
+  type KubeObject,
+  keyOf,
+  type Node,
+  parseCidr,
+  printRef,
+  refOf,
+  withDefaultNamespace,
+} from '@kubewire/kube-model'
+import { isReadKind } from '../input/api-versions.ts'
+import type { Input } from '../input/input.ts'
+import { knows, oncePer } from '../input/knows.ts'
+import type { KnownPod } from '../input/pod-index.ts'
+import {
+  allMatch,
+  type Direction,
+  type Flow,
+  hostNetworkDoubt,
+  type Match,
+  matchPeers,
+  matchPorts,
+  type NetworkPolicy,
+  type PolicyFacts,
+  type PolicyRule,
+  privateNetworks,
+  rulesOf,
+  selects,
+} from './network-policy.ts'
+import { couldApply, isOtherPolicy, otherPolicyKinds } from './other-policies.ts'
+
+/** One rule against one connection. */
+export interface RuleResult {
+  readonly policy: NetworkPolicy
+  readonly rule: PolicyRule
+  readonly peers: Match
+  readonly ports: Match
+}
+
+/** What the policies say about one side of a connection. */
+export interface PolicyDecision {
+  readonly isAllowed: Match
+  /** The NetworkPolicies that select the Pod for this direction. */
+  readonly isolating: readonly NetworkPolicy[]
+  readonly rules: readonly RuleResult[]
+  /** The object that the doubt is about, if there is one. */
+  readonly doubted?: KubeObject | undefined
+}
+
+/** The policies of an input. */
+export interface PolicyIndex {
+  readonly all: readonly NetworkPolicy[]
+  readonly facts: PolicyFacts
+  /** The NetworkPolicies that select a Pod for a direction. */
+  isolating(pod: KnownPod, direction: Direction): readonly NetworkPolicy[]
+  decide(flow: Flow, direction: Direction): PolicyDecision
+}
+
+/** The NetworkPolicies among some objects, each once. */
+export const networkPolicies: (objects: readonly KubeObject[]) => readonly NetworkPolicy[] = oncePer((objects) => [
+  ...new Map(
+    objects
+      .filter((object) => object.kind === 'NetworkPolicy' && isReadKind(object))
+      .map(withDefaultNamespace)
+      .map((policy) => [keyOf(policy), policy]),
+  ).values(),
+])
+
+/** @param isComplete - the files are the whole cluster, so a Namespace that they lack has no labels */
+export function policyIndex(input: Input, isComplete = false): PolicyIndex {
+  const all = networkPolicies(input.objects)
+  const byLabel = groupBy(all, ({ metadata, spec }) => {
+    const [label = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
+    return `${metadata?.namespace} ${label.join('=')}`
+  })
+  const others = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
+  const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
+  const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
+  const facts = factsOf(input, isComplete)
+  const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
+    [[], ...Object.entries(labels)]
+      .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
+      .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
+  const decide = (flow: Flow, direction: Direction): PolicyDecision => {
+    const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+    if (own.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
+    const { pod } = own
+    const policies = isolating(pod, direction)
+    const rules = policies.flatMap((policy) =>
+      (rulesOf(policy, direction) ?? []).map((rule) => ({
+        policy,
+        rule,
+        peers: matchPeers(rule, other, pod.namespace, facts),
+        ports: matchPorts(rule, flow),
+      })),
+    )
+    const decision = { isolating: policies, rules }
+    const foreign = others.filter((policy) => couldApply(policy, pod, direction, facts))
+    if (foreign.length > 0) {
+      const names = foreign.slice(0, 5).map((policy) => printRef(otherRef(policy)))
+      return {
+        ...decision,
+        doubted: foreign[0],
+        isAllowed: `${names.join(', ')} could apply and ${foreign.length > 1 ? 'are' : 'is'} not evaluated`,
+      }
+    }
+    const unread = partlyRead.find((kind) => !knows(input, false, kind, pod.namespace))
+    if (unread !== undefined)
+      return { ...decision, isAllowed: `it needs permission to list ${unread} objects for namespace ${pod.namespace}` }
+    const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
+    if (policies.length === 0 || results.includes(true)) return { ...decision, isAllowed: true }
+    const open = results.findIndex((one) => one !== false)
+    if (open >= 0) return { ...decision, isAllowed: results[open] ?? false, doubted: rules[open]?.policy }
+    if (pod.spec.hostNetwork) return { ...decision, isAllowed: hostNetworkDoubt(pod), doubted: policies[0] }
+    // A Pod always accepts connections from its own node.
+    if (direction === 'ingress' && other.kind === 'pod' && other.pod.spec.hostNetwork) {
+      const isElsewhere =
+        pod.nodeName !== undefined && other.pod.nodeName !== undefined && pod.nodeName !== other.pod.nodeName
+      if (!isElsewhere) return { ...decision, isAllowed: hostNetworkDoubt(other.pod), doubted: policies[0] }
+    }
+    const node = input.snapshot.nodes.get(pod.nodeName ?? '')
+    const isOwnNode = node?.status?.addresses?.some(({ address }) => address === other.ip?.text) === true
+    return { ...decision, isAllowed: direction === 'ingress' && isOwnNode }
+  }
+  return { all, facts, isolating, decide }
+}
+
+/** The reference to a policy of another API, which may be cluster-scoped. */
+export function otherRef(policy: KubeObject): ReturnType<typeof refOf> {
+  const { kind, name } = refOf(policy)
+  return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)
+}
+
+function factsOf(input: Input, isComplete: boolean): PolicyFacts {
+  const namespaces = new Map(
+    input.objects
+      .filter(({ kind }) => kind === 'Namespace')
+      .map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}]),
+  )
+  const networksOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : [])
+  const podNetworks = [...input.snapshot.nodes].flatMap(networksOf).flatMap((text) => parseCidr(text) ?? [])
+  const hasCilium = input.objects.some(
+    ({ apiVersion, metadata }) => apiVersion?.startsWith('cilium.io/') || metadata?.labels?.['k8s-app'] === 'cilium',
+  )
+  return {
+    namespaceLabels: (name) => namespaces.get(name) ?? (knows(input, isComplete, 'Namespace') ? {} : undefined),
+    podNetworks: podNetworks.length > 0 ? podNetworks : privateNetworks,
+    ipBlockDoubt: hasCilium
+      ? 'only an ipBlock matches the Pod, and Cilium by default does not match Pods by address'
+      : undefined,
+  }
+}
