@@ -95,3 +95,19 @@ it('a Service that gets no rule for lack of an address is reported', () => {
     'IPT_SERVICE_NO_ADDRESS web',
   ])
 })
+
+it('toReach holds only for a certain verdict, with and without not', async () => {
+  await expect(cluster).toReach('deploy/shop/web', 'http://api')
+  await assertThat(cluster).toReach('', url)
+  await expect(cluster).not.toReach('deploy/shop/web', 'api:8080')
+  await expect(assertThat(cluster).toReach('deploy/shop/web', 'api:8080')).rejects.toThrow(
+    /^fails: .*\ncause: Service shop\/api/,
+  )
+  for (const [from, to] of [
+    ['deploy/shop/wbe', 'api:80'],
+    ['deploy/shop/web', 'apy:80'],
+    ['deploy/shop/web', 'api'],
+    ['deploy/shop/web', 'example.com:443'],
+  ])
+    await expect(assertThat(cluster).not.toReach(from, to)).rejects.toThrow(/expected|not in the input/)
+})

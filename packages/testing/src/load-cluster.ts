@@ -1,14 +1,13 @@
 // A user's own files as the subject of every matcher.
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type IngressOptions, type Input, InputError } from '@kubewire/analysis'
+import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import { corefileOf, findController, isReadKind, isUnreadable } from '@kubewire/analysis/internal'
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type KubeObject, printProblem, sortedObjects } from '@kubewire/kube-model'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
+import { kustomizationFile } from './load/kustomizations.ts'
 import { loadFiles } from './load/load-files.ts'
 import { printNginx, printRules, printZones } from './snapshots.ts'
 
@@ -24,6 +23,10 @@ export interface LoadOptions {
   readonly set?: readonly string[]
   /** The release name of a Helm chart; default `release-name`. */
   readonly release?: string
+  /** Fetch remote charts and kustomize bases; otherwise they are skipped. */
+  readonly allowsDownloads?: boolean
+  /** The files are the whole cluster, so `toReach` takes what they lack not to exist. */
+  readonly isComplete?: boolean
   /** The node whose Service rules are tested; default: the first Node in the files, else `node-1`. */
   readonly node?: string
   /** The text of a Corefile; default: ConfigMap `kube-system/coredns` in the files, else that of kubeadm. */
@@ -37,6 +40,8 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
   /** What was read, for the functions of `@kubewire/analysis`. */
   readonly input: Input
   readonly objects: readonly KubeObject[]
+  /** The options that `toReach` passes to `explain`. */
+  readonly explainOptions: ExplainOptions
   /** The node's iptables rules, for a snapshot. Assumed addresses appear as the names of their objects. */
   rules(options?: { readonly family?: 4 | 6 }): string
   /** The cluster's DNS zone, for a snapshot. Assumed addresses appear as the names of their objects. */
@@ -58,11 +63,15 @@ export function loadCluster(
   options: LoadOptions = {},
 ): ClusterUnderTest {
   const all = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
-  const kustomize = all.filter((path) =>
-    ['kustomization.yaml', 'kustomization.yml', 'Kustomization'].some((name) => existsSync(join(path, name))),
-  )
+  const kustomize = all.filter((path) => kustomizationFile(path) !== undefined)
   const filename = all.filter((path) => !kustomize.includes(path))
-  const input = loadFiles({ ...options, filename, kustomize, recursive: true })
+  const input = loadFiles({
+    ...options,
+    filename,
+    kustomize,
+    recursive: true,
+    'allow-downloads': options.allowsDownloads === true,
+  })
   const unreadable = input.problems.filter(isUnreadable)
   if (unreadable.length > 0) throw new InputError(unreadable.map(printProblem).join('\n'))
   const { snapshot } = input
@@ -79,6 +88,11 @@ export function loadCluster(
     input,
     objects,
     node,
+    explainOptions: {
+      isComplete: options.isComplete === true,
+      ingress: options.ingress ?? {},
+      corefile: options.corefile === undefined ? undefined : { text: corefile, fileName: 'Corefile' },
+    },
     rules: ({ family = 4 } = {}) => printRules(input, node, family),
     zone: () => printZones(input, corefile),
     nginxConfig: ({ host } = {}) => printNginx(front.model, host),

@@ -3,3 +3,24 @@
 import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
 import '@kubewire/nginx-gen/testing/vitest'
+import { expect } from 'vitest'
+import { type ReachOptions, toReach } from './match-reach.ts'
+
+/** The matcher that this package adds to those of the generators. */
+export interface ReachMatchers {
+  /**
+   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`, that
+   * it certainly fails. Any other verdict throws either way. It must be awaited.
+   *
+   * @param from - `deploy/shop/web`, `pod/shop/web-0`, an address, or `''` for a client on the internet
+   * @param to - a URL, `HOST:PORT` or `svc/shop/db:5432`
+   */
+  toReach(from: string, to: string, options?: ReachOptions): Promise<void>
+}
+
+declare module 'vitest' {
+  // biome-ignore lint/suspicious/noExplicitAny: the declaration that this one is merged with
+  interface Matchers<T = any> extends ReachMatchers {}
+}
+
+expect.extend({ toReach })

@@ -5,8 +5,10 @@ import { join, relative } from 'node:path'
 import type { ManifestFile, Skipped } from '@kubewire/analysis'
 import { compareText } from '@kubewire/kube-model'
 import ignore from 'ignore'
+import { createKustomizer, kustomizationFile, repositoryRoot } from './kustomizations.ts'
 import { readFileText, unreadable } from './read-file.ts'
-import { type ChartValues, renderChart, renderKustomization } from './render.ts'
+import { type ChartValues, renderChart } from './render.ts'
+import { renderTree, type Tree } from './render-repository.ts'
 
 /** Which files the command line names. */
 export interface FileValues extends ChartValues {
@@ -14,6 +16,7 @@ export interface FileValues extends ChartValues {
   readonly kustomize?: readonly string[]
   readonly recursive: boolean
   readonly exclude?: readonly string[]
+  readonly 'allow-downloads'?: boolean
 }
 
 /** What only the command line needs. */
@@ -27,13 +30,15 @@ export interface ReadHooks {
 export interface FoundFiles {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
+  /** The Flux and Argo CD objects that were rendered or are in `skipped`, by `printRef`. */
+  readonly followed: Set<string>
   /** Whether `-R` would have read more. */
   hasSubdirectories: boolean
 }
 
-/** Reads the files, and renders the charts and kustomizations that are named directly. */
+/** Reads the files and renders the charts and kustomizations: those that are named, and with `recursive` those found. */
 export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles {
-  const found: FoundFiles = { files: [], skipped: [], hasSubdirectories: false }
+  const found: FoundFiles = { files: [], skipped: [], followed: new Set(), hasSubdirectories: false }
   for (const path of values.filename) {
     if (!isDirectory(path))
       found.files.push({
@@ -43,16 +48,44 @@ export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles
     else if (isChart(path)) {
       hooks.progress?.(`rendering ${path}`, true)
       found.files.push(renderChart(path, values))
-    } else walk(path, values, found)
+    } else {
+      const tree = walk(path, values, found)
+      const options = {
+        allowsDownloads: values['allow-downloads'] === true,
+        namespace: values.namespace,
+        progress: hooks.progress,
+      }
+      const {
+        files,
+        skipped = [],
+        followed = [],
+      } = values.recursive ? renderTree(tree, options) : { files: tree.files }
+      for (const file of files) found.files.push(file)
+      for (const one of skipped) found.skipped.push(one)
+      for (const name of followed) found.followed.add(name)
+    }
   }
   for (const path of values.kustomize ?? []) {
     hooks.progress?.(`rendering ${path}`, true)
-    found.files.push(renderKustomization(path))
+    renderNamed(path, values, found)
   }
   return found
 }
 
-function walk(root: string, values: FileValues, found: FoundFiles): void {
+// Naming a kustomization allows its remote bases, as with kubectl. Remote charts still need the flag.
+function renderNamed(path: string, values: FileValues, found: FoundFiles): void {
+  const kustomizer = createKustomizer(repositoryRoot(path), values['allow-downloads'] === true ? true : 'resources')
+  try {
+    const { text, omitted } = kustomizer.render(path)
+    found.files.push({ name: join(path, '(rendered)'), text })
+    for (const part of omitted) found.skipped.push({ name: `${part} in ${path}`, reason: 'remote' })
+  } finally {
+    kustomizer.close()
+  }
+}
+
+function walk(root: string, values: FileValues, found: FoundFiles): Tree {
+  const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
   const patterns = (values.exclude ?? []).map((pattern) => pattern.replace(/^\.\//, '/'))
   const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
   // A pattern may count from the directory of -f, or repeat it.
@@ -64,18 +97,20 @@ function walk(root: string, values: FileValues, found: FoundFiles): void {
     ]),
   )
   const visit = (directory: string): void => {
+    if (kustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
     for (const entry of entriesOf(directory)) {
       const name = join(directory, entry.name)
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (!entry.isDirectory()) {
         // kubectl takes these endings from a directory.
-        if (/\.(?:ya?ml|json)$/.test(name)) found.files.push({ name, text: readFileText(name), isDiscovered: true })
+        if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push({ name, text: readFileText(name), isDiscovered: true })
       } else if (!values.recursive) found.hasSubdirectories = true
-      else if (isChart(name)) found.skipped.push({ name, reason: 'chart' })
+      else if (isChart(name)) tree.charts.push(name)
       else visit(name)
     }
   }
   visit(root)
+  return tree
 }
 
 function isChart(directory: string): boolean {

@@ -16,11 +16,11 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
     validate: validateObject,
     onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > manyBytes),
   })
-  const skipped = [...found.skipped, ...(input.skipped ?? [])]
+  const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
   if (
     input.objects.length === 0 &&
     input.problems.length === 0 &&
-    !skipped.some(({ reason }) => reason === 'release' || reason === 'encrypted')
+    !skipped.some(({ reason }) => ['release', 'encrypted', 'remote'].includes(reason))
   ) {
     const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
     throw new InputError(

@@ -92,7 +92,7 @@ it.each([
   ['extensions/v1beta1', 'Ingress', false],
   ['apps/v1', 'StatefulSet', true],
   ['multicluster.x-k8s.io/v1alpha1', 'ServiceImport', true],
-  ['batch/v1', 'CronJob', false],
+  ['policy/v1', 'PodDisruptionBudget', false],
 ])('%s %s is read: %s', (apiVersion, kind, isRead) => {
   expect(isReadKind({ apiVersion, kind })).toBe(isRead)
 })

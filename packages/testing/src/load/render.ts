@@ -1,7 +1,8 @@
 // Kustomizations and Helm charts, rendered by the user's own kubectl and helm.
 
 import { spawnSync } from 'node:child_process'
-import { join, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
 import { InputError, type ManifestFile } from '@kubewire/analysis'
 import { currentApis } from '@kubewire/analysis/internal'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
@@ -14,20 +15,56 @@ export interface ChartValues {
   readonly namespace?: string
 }
 
-/** @throws InputError when kubectl is missing or fails */
-export function renderKustomization(directory: string): ManifestFile {
-  return render(directory, 'kubectl', ['kustomize', resolve(directory)])
+/** Whether a program is on `PATH`. */
+export function isInstalled(program: string): boolean {
+  return (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .some((directory) => ['', '.exe'].some((ending) => existsSync(join(directory, program + ending))))
 }
 
-/** @throws InputError when helm is missing or fails */
+/**
+ * The output of `kubectl kustomize` for `target`, which stands for `directory`.
+ *
+ * @throws InputError when kubectl is missing or fails
+ */
+export function runKustomize(
+  directory: string,
+  target: string,
+  options: { readonly usesHelm: boolean; readonly allowsAnyPath: boolean; readonly allowsDownloads: boolean },
+): string {
+  const flags = [
+    ...(options.usesHelm ? ['--enable-helm'] : []),
+    ...(options.allowsAnyPath ? ['--load-restrictor=LoadRestrictionsNone'] : []),
+  ]
+  return render(
+    directory,
+    'kubectl',
+    ['kustomize', ...flags, target],
+    options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' },
+  ).text
+}
+
+/**
+ * @param source - the chart, if it is not the directory itself
+ * @throws InputError when helm is missing or fails
+ */
 export function renderChart(
   directory: string,
   { values = [], set = [], release, namespace }: ChartValues,
+  source?: {
+    readonly chart: string
+    readonly repo?: string
+    readonly version?: string | undefined
+    readonly updatesDependencies?: boolean
+  },
 ): ManifestFile {
   const flags = [
     ...values.map((file) => `--values=${file}`),
     ...set.map((pair) => `--set=${pair}`),
     `--namespace=${namespace || 'default'}`,
+    ...(source?.repo ? [`--repo=${source.repo}`] : []),
+    ...(source?.version ? [`--version=${source.version}`] : []),
+    ...(source?.updatesDependencies ? ['--dependency-update'] : []),
   ]
   // Offline, helm knows no kinds and may assume Kubernetes 1.20, so charts would fall back to removed API versions.
   const capabilities = ['--kube-version=1.37.0', ...currentApis.map((api) => `--api-versions=${api}`)]
@@ -38,13 +75,14 @@ export function renderChart(
     ...flags,
     '--',
     release || 'release-name',
-    resolve(directory),
+    source?.chart ?? resolve(directory),
   ])
 }
 
-function render(directory: string, program: string, args: readonly string[]): ManifestFile {
+function render(directory: string, program: string, args: readonly string[], env: object = {}): ManifestFile {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     encoding: 'utf8',
+    env: { ...process.env, ...env },
     maxBuffer: manifestLimits.maxBytes,
     timeout: 300_000,
   })
@@ -54,7 +92,13 @@ function render(directory: string, program: string, args: readonly string[]): Ma
     )
   if (status !== 0)
     throw new InputError(
-      `${program} ${args[0]} failed for ${directory}: ${error?.message ?? stderr.trim().replaceAll(/\s+/g, ' ')}`,
+      `${program} ${args[0]} failed for ${directory}: ${
+        error?.message ??
+        stderr
+          .replaceAll(/^# Warning.*/gm, '')
+          .trim()
+          .replaceAll(/\s+/g, ' ')
+      }`,
     )
   return { name: join(directory, '(rendered)'), text: stdout }
 }
