@@ -25,6 +25,8 @@ const main = await bundleEntry('apps/kubewire/src/main.ts', join(dir, 'cli'))
 
 const lines = [
   ...[
+    'explain http://app1.ns1 --from deploy/app21',
+    'explain https://app1.example.org/',
     'lint',
     'audit',
     'dns render',
@@ -38,11 +40,12 @@ const lines = [
     'ingress certs',
   ].map((line) => `${line} -f old@`),
   ...['dns', 'proxy', 'ingress'].map((area) => `${area} diff old@ new@`),
+  'diff old@ new@',
   'test scenario@',
 ].filter(isWanted)
 
 for (const count of lines.length === 0 ? [] : [2000, 20_000]) {
-  const apps = Array.from({ length: Math.round(count / 3) }, (_, i) => application(i, 2))
+  const apps = Array.from({ length: Math.round(count / 4) }, (_, i) => application(i, 2))
   write(`old${count}`, apps.join(''))
   write(`new${count}`, apps.map((text, i) => (i % 10 === 0 ? application(i, 3) : text)).join(''))
   write(
@@ -131,6 +134,17 @@ function application(i: number, replicas: number): string {
   const annotations = { 'nginx.ingress.kubernetes.io/proxy-body-size': `${i % 8}m` }
   return [
     service(i),
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata,
+      spec: {
+        podSelector: { matchLabels: metadata.labels },
+        ingress: [
+          { from: [{ podSelector: { matchLabels: metadataOf(i + 10 * replicas).labels } }], ports: [{ port: 'http' }] },
+        ],
+      },
+    },
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',

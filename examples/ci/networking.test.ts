@@ -6,6 +6,11 @@ import '@kubewire/testing/vitest'
 
 const cluster = loadCluster(new URL('manifests', import.meta.url))
 
+it('web reaches the API, and the internet reaches it through the Ingress', async () => {
+  await expect(cluster).toReach('deploy/shop/web', 'http://api/cups')
+  await expect(cluster).toReach('', 'https://shop.example.org/api/cups')
+})
+
 it('the API has a name', async () => {
   await expect(cluster).toAnswer('api.shop.svc.cluster.local. A', 'svc/shop/api')
   await expect(cluster).toAnswer('api.default.svc.cluster.local. A', 'NXDOMAIN')

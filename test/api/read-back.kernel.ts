@@ -76,6 +76,8 @@ for (const which of ['mini', 'real']) {
     })
 
     it.each([
+      ['explain http://idle.example.org/', 1, 'matches no Pod'],
+      [`diff --live ${root}examples/ci/manifests`, 1, 'shop.example.org'],
       ['lint', 1, 'no endpoint is ready'],
       ['audit', 0, 'ingress-nginx'],
       ['dns render', 0, 'idle.default.svc.cluster.local.'],

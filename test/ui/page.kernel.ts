@@ -56,6 +56,17 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
 
   const litTitles = (): Promise<readonly string[]> => page.locator('.card.is-lit .card-title').allTextContents()
 
+  test('one form explains a connection and marks the hop that fails', async () => {
+    await page.goto(url)
+    await page.getByText('Explain', { exact: true }).click()
+    await page.locator('#ask-source').fill('pod/shop/toolbox')
+    await page.locator('#ask-target').fill('http://tea:81')
+    await page.locator('#ask-target').press('Enter')
+    await page.getByRole('heading', { name: /^Fails: Service shop\/tea has no port 81/ }).waitFor()
+    expect(await page.locator('.card.is-bad .card-title').allTextContents()).toEqual(['Service shop/tea'])
+    expect(page.url()).toContain('#explain?from=')
+  })
+
   test('a name that is typed lights up the plugins, and the address leads back to it', async () => {
     await page.goto(url)
     await page.getByRole('combobox', { name: 'Name' }).fill('tea.shop.svc.cluster.local')

@@ -54,10 +54,10 @@ test.each([
   ],
   [
     'a verb without its area is met by those that have it',
-    ['explain', 'x'],
+    ['render', 'x'],
     2,
     /^$/,
-    /did you mean dns explain, proxy explain, ingress explain\?/,
+    /did you mean dns render, proxy render, ingress render\?/,
   ],
   ['help of a command is its --help', ['help', 'dns', 'render'], 0, /^Print every record of the cluster zone\./, /^$/],
   ['an area without verb is a usage error', ['proxy'], 2, /^$/, /expected render or explain or diff/],

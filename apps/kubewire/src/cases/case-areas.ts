@@ -1,5 +1,6 @@
-// The three areas of scenarios: whose a file is, which keys it may have, and who runs it in this process.
+// The areas of scenarios: whose a file is, which keys it may have, and who runs it in this process.
 
+import type { Input } from '@kubewire/analysis'
 import { createLibraryBench, dnsCaseKeys, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
 import {
   configureCase,
@@ -17,18 +18,25 @@ import {
   type KeyPair,
   runIngressCase,
 } from '@kubewire/nginx-gen/cases'
+import { connectionCaseKeys, runConnections } from './connection-cases.ts'
 
 /** One area. */
 export interface CaseArea {
-  readonly name: 'dns' | 'proxy' | 'ingress'
+  readonly name: 'connections' | 'dns' | 'proxy' | 'ingress'
   /** Whether a file's keys are of this area. */
   readonly claims: (data: CaseFile['data']) => boolean
   readonly keys: CaseKeys
-  readonly run: (file: CaseFile) => Promise<readonly ProbeResult[]>
+  readonly run: (file: CaseFile, manifests?: Input) => Promise<readonly ProbeResult[]>
 }
 
 /** The areas, in the order in which they are asked whose a file is. */
 export const caseAreas: readonly CaseArea[] = [
+  {
+    name: 'connections',
+    claims: (data) => Array.isArray(data['connections']),
+    keys: connectionCaseKeys,
+    run: runConnections,
+  },
   { name: 'dns', claims: isDnsCase, keys: dnsCaseKeys, run: (file) => runDnsCase(createLibraryBench(), file) },
   {
     name: 'proxy',

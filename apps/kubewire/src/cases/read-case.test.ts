@@ -22,7 +22,11 @@ describe('a scenario file is', () => {
       'quieries: 1\nqueries: [{q: a, exspect: 1}]',
       /a\.yaml:1: quieries.*\na\.yaml:2: queries\[0\]\.exspect/,
     ],
-    ['refused when nobody knows it', 'products: [tea]', /^a\.yaml:1: expected queries \(dns\), .* found products$/],
+    [
+      'refused when nobody knows it',
+      'products: [tea]',
+      /^a\.yaml:1: expected connections, queries \(dns\), .* found products$/,
+    ],
     ['refused when it is no mapping', '- a', 'a.yaml:1: expected a mapping of keys'],
     ['refused when it is no YAML, with the line', 'a: [\n', /^a\.yaml:2: expected YAML: /],
     [

@@ -44,7 +44,7 @@ export function readCase(path: string, text: string): ReadableCase | CaseFaults 
 }
 
 const whatIsAsked =
-  'expected queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
+  'expected connections, queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
 
 // An Ingress scenario is told by its cluster, which may come from manifests alone.
 function withCluster(data: { readonly [key: string]: unknown }): CaseFile['data'] {

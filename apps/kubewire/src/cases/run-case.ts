@@ -34,6 +34,7 @@ export async function runCase({ file, area, manifests }: ReadableCase, output: O
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
+    if (area.name === 'connections') return done(await area.run(file, input))
     const data = fillCluster(file.data, input?.objects.filter(isReadKind) ?? [])
     return done(await area.run({ ...file, data }))
   } catch (error) {

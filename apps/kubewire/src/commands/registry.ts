@@ -15,6 +15,18 @@ export interface CommandEntry {
 /** The list. */
 export const commands: readonly CommandEntry[] = [
   {
+    name: 'explain',
+    summary: 'say whether a client reaches a URL or port, and if not, what to fix',
+    example: 'kubewire explain http://tea --from pod/shop/toolbox -f examples/shop',
+    load: () => import('./explain.ts'),
+  },
+  {
+    name: 'diff',
+    summary: 'show what a change exposes, unprotects and cuts',
+    example: 'kubewire diff examples/shop my-copy-of-shop',
+    load: () => import('./diff.ts'),
+  },
+  {
     name: 'dns render',
     summary: 'print every record of the cluster zone',
     example: 'kubewire dns render -f examples/shop',

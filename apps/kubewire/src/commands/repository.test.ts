@@ -65,7 +65,7 @@ it.each([
       'name: tea, namespace: ""',
     ) + workload(),
   ],
-  ["another controller's Ingress", ingress('alb')],
+  ["another controller's Ingress", app + ingress('alb', '~proxy-body-size: lots')],
 ])('lint finds nothing in %s', async (_, text) => {
   expect(await run('lint --complete -f @', { 'a.yaml': text })).toMatchObject({
     code: 0,
@@ -152,14 +152,7 @@ it('a repository is checked as it is, and what is skipped is named', async () =>
   for (const pattern of ['old', '**/broken.*', '@/old']) {
     const { code, data, all } = await run(`lint -R -f @ --exclude ${pattern}`, repository)
     expect([code, data]).toEqual([0, ''])
-    for (const words of [
-      'not manifests: 1',
-      'SOPS: 1',
-      'HelmRelease default/tea',
-      'patches not applied: 1',
-      'templates not rendered: 1',
-      'charts not rendered',
-    ])
+    for (const words of ['not manifests: 1', 'SOPS: 1', 'HelmRelease default/tea', 'templates not rendered: 1'])
       expect(all).toContain(words)
   }
   expect((await run('audit -R -f @', repository)).data).toMatch(/Not audited.*HelmRelease default\/tea/s)
@@ -186,6 +179,13 @@ it.runIf(hasRenderers)('a chart sees a current Kubernetes', async () => {
       'apiVersion: batch/v1{{ if not (.Capabilities.APIVersions.Has "batch/v1/CronJob") }}beta1{{ end }}\nkind: CronJob\nmetadata: {name: a}',
   }
   expect(await run('lint -f @/chart', chart)).toMatchObject({ code: 0 })
+})
+
+it('without kubectl and helm, -R reads the files and counts the rest', async () => {
+  vi.stubEnv('PATH', scratch)
+  const { all } = await run('lint -R -f @ --exclude old', repository).finally(vi.unstubAllEnvs)
+  for (const words of ['kustomizations not rendered', 'patches not applied: 1', 'helm is not on PATH'])
+    expect(all).toContain(words)
 })
 
 it('a missing renderer is named', async () => {
@@ -224,6 +224,7 @@ const awkward = {
   'tests/a.yaml': `about: ${markup}\ncluster: []\nrequests: [{host: a, path: /, expect: {backend: ${markup}}}]`,
 }
 const operands = {
+  explain: 'http://a.example.org/ --from deploy/tea -f @/new',
   'dns explain': 'tea -f @/new',
   'proxy explain': '--from deploy/tea --to svc/tea -f @/new',
   'ingress explain': 'http://a.example.org/ -f @/new',

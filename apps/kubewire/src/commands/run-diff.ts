@@ -1,4 +1,4 @@
-// The three `diff` commands: two inputs, their effects, the differences. With `--live` the first is a running cluster and
+// The `diff` commands: two inputs, their effects, the differences. With `--live` the first is a running cluster and
 // the second what it would be with the files applied.
 
 import type { DiffResult } from '@kubewire/analysis'
@@ -8,6 +8,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { type ClusterValues, namesCluster } from '../input/cluster-flags.ts'
+import { readPathOrRevision } from '../input/git-revision.ts'
 import { directoryFlags, type InputValues, readFiles } from '../input/read-input.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 
@@ -31,15 +32,12 @@ interface DiffValues extends Omit<InputValues, 'filename' | 'kustomize'> {
   readonly output: string
 }
 
-/**
- * Reads OLD and NEW, asks both, prints what differs; exit 1 when something does, 3 when something could not be read.
- */
-export async function runDiff(
+/** Reads OLD and NEW: paths or git revisions, or the cluster and a path. */
+export async function readSides(
   args: readonly string[],
   values: DiffValues,
   output: Output,
-  compare: (before: Input, after: Input) => DiffResult,
-): Promise<ExitCode> {
+): Promise<{ readonly before: Input; readonly after: Input; readonly format: 'text' | 'markdown' | 'json' }> {
   const format = values.output
   if (values.live ? args.length !== 1 : args.length !== 2) {
     throw new UsageError(values.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
@@ -49,17 +47,27 @@ export async function runDiff(
     throw new UsageError('expected -o text, markdown or json')
   }
   const files: Input[] = []
-  for (const path of args)
-    files.push(
-      await readFiles(
-        { ...values, filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] },
-        output,
-      ),
+  const read = (path: string): Promise<Input> =>
+    readFiles(
+      { ...values, filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] },
+      output,
     )
+  for (const word of args) files.push(await readPathOrRevision(word, read))
   const inputs = values.live ? await liveInputs(files, values, output) : files
   const [before, after] = selectInputs(inputs, values)
   if (before === undefined || after === undefined) throw new Error('two inputs are compared')
   output.progress?.('comparing', true)
+  return { before, after, format }
+}
+
+/** Prints what differs; exit 1 when something does, 3 when something could not be read. */
+export async function runDiff(
+  args: readonly string[],
+  values: DiffValues,
+  output: Output,
+  compare: (before: Input, after: Input) => DiffResult,
+): Promise<ExitCode> {
+  const { before, after, format } = await readSides(args, values, output)
   const { changes, notCompared, problems } = compare(before, after)
   output.data(printChanges(changes, format, notCompared))
   noteLines(
@@ -78,7 +86,7 @@ async function liveInputs(files: readonly Input[], values: ClusterValues, output
   const applied = overlayObjects(live, planned)
   return [live, applied].map((objects) => ({
     objects,
-    snapshot: snapshotOf(assumeObjects(objects.map(withApiDefaults)).objects),
+    snapshot: snapshotOf(assumeObjects(objects.filter(isReadKind).map(withApiDefaults)).objects),
     problems: objects === live ? [] : files.flatMap(({ problems }) => problems.filter(isUnreadable)),
     skipped: files.flatMap(({ skipped = [] }) => skipped),
     positions: new Map(),

@@ -1,6 +1,6 @@
 // The input of a command: files as kubectl's `-f` and `-k` name them, or a cluster.
 
-import { clusterInput, type Input } from '@kubewire/analysis'
+import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
 import { groupBy, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -12,7 +12,13 @@ import { readText } from './read-text.ts'
 
 /** How directories and charts are read. */
 export const directoryFlags = {
-  recursive: { kind: 'bool', default: false, help: 'also read subdirectories', shorthand: 'R' },
+  recursive: {
+    kind: 'bool',
+    default: false,
+    help: 'also read subdirectories, and render the kustomizations, charts and Flux and Argo CD objects in them',
+    shorthand: 'R',
+  },
+  'allow-downloads': { kind: 'bool', default: false, help: 'let kubectl and helm fetch remote charts and bases' },
   exclude: {
     kind: 'array',
     default: [],
@@ -57,8 +63,8 @@ export async function readInput(values: InputValues, output: Output): Promise<In
   if (namesCluster(values)) {
     if (hasFiles) throw new UsageError('expected files or a cluster, found both')
     // Loaded only then: files need no network.
-    const { readCluster } = await import('./read-cluster.ts')
-    return selectInput(clusterInput(await readCluster(values, output)), values)
+    const { readClusterInput } = await import('./read-cluster.ts')
+    return selectInput(await readClusterInput(values, output), values)
   }
   if (!hasFiles)
     throw new UsageError(

@@ -1,6 +1,6 @@
 // What the page gets of the input: objects as they were read, with what nobody should hand on taken out.
 
-import type { Corefile, IngressOptions, RuleFinding } from '@kubewire/analysis'
+import type { Corefile, IngressOptions, Input, RuleFinding } from '@kubewire/analysis'
 import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 
 /** The input as JSON. */
@@ -15,6 +15,9 @@ export interface ClusterDocument {
   readonly objects: readonly KubeObject[]
   /** The others; only lint rules look at them. */
   readonly others: readonly KubeObject[]
+  /** What RBAC hid, and what was not rendered. */
+  readonly partial?: Input['partial']
+  readonly skipped?: Input['skipped']
   /** Problems of reading. */
   readonly problems: readonly Problem[]
   readonly positions: readonly (readonly [ref: string, position: Position])[]

@@ -18,10 +18,6 @@ jobs:
       # What must stay true, as a report that the CI shows.
       - run: kubewire test scenarios -o junit > junit.xml
       # What the pull request changes, as a summary for its readers.
-      - run: |
-          git worktree add base HEAD^
-          for area in dns proxy ingress; do
-            kubewire $area diff base/manifests manifests -o markdown >> "$GITHUB_STEP_SUMMARY" || test $? -eq 1
-          done
+      - run: kubewire diff HEAD^:manifests manifests -o markdown >> "$GITHUB_STEP_SUMMARY" || test $? -eq 1
       # The same in TypeScript.
       - run: npx vitest run

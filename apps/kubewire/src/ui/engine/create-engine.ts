@@ -1,12 +1,13 @@
 // The libraries over one input, for the page: pure but for being slow the first time something is asked of a part.
 // Runs in a worker, so that a question about thousands of objects never holds up the page.
 
-import type { Input, RuleFinding } from '@kubewire/analysis'
+import { explain, type Input, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import {
   askName,
   type ClusterDns,
   corefileOf,
+  explainOtherController,
   findController,
   isUnread,
   localAddresses,
@@ -14,8 +15,10 @@ import {
   nodeOf,
   packetOf,
   plainListener,
+  podIndex,
   proxyOptionsOf,
   requestOf,
+  resolveOtherGateways,
   resolvePlace,
   routeHints,
   servedRules,
@@ -26,6 +29,7 @@ import { buildRuleset, type Ruleset, simulatePacket } from '@kubewire/iptables-g
 import {
   type ClusterSnapshot,
   type IpFamily,
+  type KubeObject,
   type ObjectRef,
   type Problem,
   snapshotKinds,
@@ -37,11 +41,12 @@ import { renderConfig, type SourceNode, sourceTree, type Translation } from '@ku
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { connectionPath } from '../path/connection-path.ts'
+import { hopPath } from '../path/hop-path.ts'
 import { namePath } from '../path/name-path.ts'
 import { createObjectIndex } from '../path/object-index.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
-import type { ConnectionAsked, NameAsked, Question, UrlAsked } from './question.ts'
+import type { ConnectionAsked, ExplainAsked, NameAsked, Question, UrlAsked } from './question.ts'
 import { type ClusterSummary, summarizeCluster } from './summarize-cluster.ts'
 
 /** What the page can ask. Answers reject with `UsageError` or `InputError` where the question means nothing here. */
@@ -61,7 +66,15 @@ export function createEngine(document: ClusterDocument): Engine {
   const { snapshot, problems: assumptions } = document.isCluster
     ? { snapshot: snapshotOf(objects), problems: [] }
     : manifestSnapshot(objects)
-  const input: Input = { objects, snapshot, isCluster, problems: [], positions: new Map() }
+  const input: Input = {
+    objects: [...objects, ...document.others],
+    snapshot,
+    isCluster,
+    problems: document.problems,
+    positions: new Map(),
+    skipped: document.skipped ?? [],
+    ...(document.partial ? { partial: document.partial } : {}),
+  }
   const read = [...document.problems.filter((problem) => !isUnread(problem)), ...assumptions]
   const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
   const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
@@ -91,6 +104,8 @@ export function createEngine(document: ClusterDocument): Engine {
     const { translation, nodes } = ingress()
     const { value: model } = translation
     const traced = simulateGateway(model, request)
+    const other = traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
+    if (other !== undefined) return hopPath('', asked.url, other)
     const answer =
       traced === undefined
         ? urlPath(nodes, model, request, simulateIngress(model, request, nodes), index())
@@ -109,14 +124,28 @@ export function createEngine(document: ClusterDocument): Engine {
       throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
     return namePath(listener, asked.type, answer, index())
   }
+  const askExplain = async ({ from, to: words }: ExplainAsked): Promise<PathAnswer> => {
+    const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
+    const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
+    return hopPath(from, to, await explain(input, { from, to, method }, options))
+  }
+  const routeRules = (): ReturnType<typeof servedRules> => {
+    const { value: model } = ingress().translation
+    const { gateways } = resolveOtherGateways(snapshot, model.gateway?.resolution).resolution
+    return [...servedRules(model), ...servedRules({ gateway: { ports: gateways } })]
+  }
+  const clients = podIndex(input.objects).all.map(
+    ({ ref }) => `${ref.kind.toLowerCase().replace('deployment', 'deploy')}/${ref.namespace}/${ref.name}`,
+  )
   return {
-    summary: summarizeCluster(
-      document,
-      snapshot,
-      'gateways' in snapshot ? servedRules(ingress().translation.value) : [],
-    ),
+    summary: {
+      clients: [...new Set(clients)],
+      ...summarizeCluster(document, snapshot, 'httpRoutes' in snapshot || 'grpcRoutes' in snapshot ? routeRules() : []),
+    },
     ask: async (question) => {
       switch (question.kind) {
+        case 'explain':
+          return askExplain(question)
         case 'name':
           return askForName(question)
         case 'connection':
@@ -129,7 +158,9 @@ export function createEngine(document: ClusterDocument): Engine {
     findings: () => document.findings ?? [],
     object: ({ kind, namespace, name }) => {
       const collection = snapshotKinds[kind] ?? gatewayKinds[kind as GatewayKind]
-      return (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
+      const isWanted = (one: KubeObject): boolean =>
+        one.kind === kind && one.metadata?.name === name && (one.metadata.namespace ?? namespace) === namespace
+      return (snapshot as GatewaySnapshot)[collection]?.get(name, namespace) ?? input.objects.find(isWanted)
     },
   }
 }

@@ -1,4 +1,4 @@
-// The three kinds of question, as the page, the engine and the address bar know them.
+// The kinds of question, as the page, the engine and the address bar know them.
 
 /** A name asked of DNS. */
 export interface NameAsked {
@@ -29,8 +29,17 @@ export interface UrlAsked {
   readonly headers: readonly string[]
 }
 
-/** What a person asks. */
-export type Question = NameAsked | ConnectionAsked | UrlAsked
+/** A connection followed through every hop, as by `kubewire explain`. */
+export interface ExplainAsked {
+  readonly kind: 'explain'
+  /** Empty: a client on the internet. */
+  readonly from: string
+  /** `[METHOD] URL` or `HOST:PORT`. */
+  readonly to: string
+}
 
-/** One of the three. */
+/** What a person asks. */
+export type Question = ExplainAsked | NameAsked | ConnectionAsked | UrlAsked
+
+/** The kind of a question. */
 export type QuestionKind = Question['kind']

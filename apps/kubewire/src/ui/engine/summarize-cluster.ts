@@ -57,6 +57,8 @@ export interface ClusterSummary {
   readonly counts: readonly (readonly [kind: string, count: number])[]
   readonly services: readonly MapService[]
   readonly nodes: readonly string[]
+  /** Pods and workloads, as `deploy/shop/web`. */
+  readonly clients?: readonly string[]
   /** `shop/tea-1`. */
   readonly pods: readonly string[]
 }
@@ -170,7 +172,8 @@ function waysByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly 
 
 function routeWay({ route, listener: { object }, hostname, match }: ServedRule): MapWay {
   const host = hostname === anyHostname ? '' : hostname
-  const port = object.port === (object.protocol === 'HTTPS' ? 443 : 80) ? '' : `:${object.port}`
+  // The listeners of a Gateway that is not in the input have made-up low ports.
+  const port = object.port < 80 || object.port === (object.protocol === 'HTTPS' ? 443 : 80) ? '' : `:${object.port}`
   const path = match.path || '/'
   const start = match.pathType === 'RegularExpression' ? literalStart(path.replace(/^(\(\?i\))?\^?/, '')) : path
   const query = match.queryParams

@@ -1,6 +1,6 @@
 // The fields of each kind of question, and what they say as a question.
 
-import type { ConnectionAsked, NameAsked, Question, UrlAsked } from '../engine/question.ts'
+import type { ConnectionAsked, ExplainAsked, NameAsked, Question, UrlAsked } from '../engine/question.ts'
 import type { Drafts } from '../view/page-state.ts'
 import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'
@@ -18,6 +18,22 @@ export interface AskFields<Q extends Question = Question> {
 
 /** Makes one field that suggests what the cluster has. */
 export type MakeCombobox = (id: SuggestField, label: string, placeholder: string, isRequired?: boolean) => Combobox
+
+/** A client and what it connects to. */
+export function createExplainFields(combobox: MakeCombobox): AskFields<ExplainAsked> {
+  const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
+  const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', true)
+  const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
+  return {
+    element: h('div', { class: 'fields fields-explain' }, from.element, arrow, to.element),
+    first: from.input,
+    read: () => ({ kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() }),
+    show: ({ explain: draft }) => {
+      fill(from.input, draft.from)
+      fill(to.input, draft.to)
+    },
+  }
+}
 
 /** A name, its type, and who asks. */
 export function createNameFields(combobox: MakeCombobox, onChange: () => void): AskFields<NameAsked> {

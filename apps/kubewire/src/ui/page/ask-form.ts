@@ -1,4 +1,4 @@
-// The three forms: a name, a connection, a URL. Only one is shown; each keeps what was typed.
+// The forms: a whole path, a name, a connection, a URL. Only one is shown; each keeps what was typed.
 
 import type { QuestionKind } from '../engine/question.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
@@ -7,6 +7,7 @@ import { suggestions } from '../view/suggest.ts'
 import {
   type AskFields,
   createConnectionFields,
+  createExplainFields,
   createNameFields,
   createUrlFields,
   type MakeCombobox,
@@ -24,6 +25,7 @@ export interface AskForm {
 }
 
 const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string])[] = [
+  ['explain', 'Explain', 'e'],
   ['name', 'Name', 'n'],
   ['connection', 'Connection', 'c'],
   ['url', 'URL', 'u'],
@@ -46,6 +48,7 @@ export function createAskForm(state: () => PageState, emit: (event: PageEvent) =
       onChange,
     })
   const fields: Readonly<Record<QuestionKind, AskFields>> = {
+    explain: createExplainFields(combobox),
     name: createNameFields(combobox, onChange),
     connection: createConnectionFields(combobox, onChange),
     url: createUrlFields(combobox, onChange),

@@ -31,6 +31,7 @@ document.body.append(
   dialog.element,
   createShortcuts([
     { key: '/', meaning: 'focus the form', run: () => form.focus() },
+    { key: 'e', meaning: 'explain a connection', run: () => choose('explain') },
     { key: 'n', meaning: 'trace a DNS query', run: () => choose('name') },
     { key: 'c', meaning: 'trace a connection', run: () => choose('connection') },
     { key: 'u', meaning: 'trace an HTTP request', run: () => choose('url') },

@@ -2,7 +2,7 @@
 // in the page, where it is shown.
 
 import * as crypto from 'node:crypto'
-import { clusterInput, type Input, lint } from '@kubewire/analysis'
+import { type Input, lint } from '@kubewire/analysis'
 import { isReadKind, selectInput, unreadFindings } from '@kubewire/analysis/internal'
 import { createKeyMatcher } from '@kubewire/nginx-gen'
 import { UsageError } from '../../exit-code.ts'
@@ -39,6 +39,8 @@ export async function readDocument(
     objects: shown.filter(isReadKind),
     others: shown.filter((object) => !isReadKind(object)),
     problems,
+    ...(input.partial === undefined ? {} : { partial: input.partial }),
+    skipped: input.skipped ?? [],
     positions: [...positions],
     today,
     findings: [...unreadFindings(linted.problems), ...linted.findings],
@@ -48,7 +50,6 @@ export async function readDocument(
 
 async function readObjects(values: InputValues, output: Output): Promise<Input> {
   // Loaded only then: files need no network.
-  const { readCluster } = await import('../../input/read-cluster.ts')
-  const objects = await readCluster(values, output)
-  return clusterInput(objects)
+  const { readClusterInput } = await import('../../input/read-cluster.ts')
+  return readClusterInput(values, output)
 }

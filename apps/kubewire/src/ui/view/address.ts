@@ -17,6 +17,10 @@ export function printAddress(address: Address): string {
     if (value !== usual) fields.append(name, value)
   }
   switch (question.kind) {
+    case 'explain':
+      add('from', question.from)
+      add('to', question.to)
+      break
     case 'name':
       add('name', question.name)
       add('type', question.type, 'A')
@@ -46,6 +50,8 @@ export function parseAddress(hash: string): Address {
   switch (word) {
     case 'findings':
       return { view: 'findings' }
+    case 'explain':
+      return { view: 'path', card, question: { kind: 'explain', from: get('from'), to: get('to') } }
     case 'name':
       return {
         view: 'path',

@@ -5,8 +5,12 @@ import type { PathLayout, PlacedCard } from './layout-path.ts'
 
 /** The card that decided: the plugin that answers, the location, the last chain that names an object. */
 export function tellingCard(path: Path): Card | undefined {
+  const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
   const lit = path.cards.filter(({ isLit, lines }) => isLit && lines.length > 0)
   return (
+    hops.find(({ tone }) => tone === 'bad') ??
+    hops.find(({ kind }) => kind === 'outcome') ??
+    hops.at(-1) ??
     lit.findLast(({ kind, note }) => kind === 'plugin' && note === 'answers') ??
     lit.find(({ kind }) => kind === 'location') ??
     lit.find(({ kind, objects }) => kind === 'chain' && objects.length > 0) ??

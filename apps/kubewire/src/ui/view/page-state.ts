@@ -2,13 +2,14 @@
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
-import type { ConnectionAsked, NameAsked, Question, QuestionKind, UrlAsked } from '../engine/question.ts'
+import type { ConnectionAsked, ExplainAsked, NameAsked, Question, QuestionKind, UrlAsked } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { type Address, printAddress } from './address.ts'
 
 /** The forms, each with what was last typed into it. */
 export interface Drafts {
+  readonly explain: ExplainAsked
   readonly name: NameAsked
   readonly connection: ConnectionAsked
   readonly url: UrlAsked
@@ -84,6 +85,7 @@ export const emptyPage: PageState = {
   view: 'map',
   form: 'name',
   drafts: {
+    explain: { kind: 'explain', from: '', to: '' },
     name: { kind: 'name', name: '', type: 'A', client: '' },
     connection: { kind: 'connection', from: '', to: '', protocol: '', node: '' },
     url: { kind: 'url', method: 'GET', url: '', headers: [] },

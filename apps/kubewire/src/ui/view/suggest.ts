@@ -10,13 +10,23 @@ export interface Suggestion {
 }
 
 /** Which field is typed in. */
-export type SuggestField = 'name' | 'client' | 'from' | 'to' | 'url' | 'node'
+export type SuggestField = 'source' | 'target' | 'name' | 'client' | 'from' | 'to' | 'url' | 'node'
 
 /** Everything that a field could hold, in the order of the cluster. */
 export function suggestions(summary: ClusterSummary, field: SuggestField): readonly Suggestion[] {
   const pods = summary.pods.map((key): Suggestion => ({ value: `pod/${key}`, hint: 'pod' }))
   const nodes = summary.nodes.map((name): Suggestion => ({ value: `node/${name}`, hint: 'node' }))
   switch (field) {
+    case 'source':
+      return (summary.clients ?? []).map((value) => ({ value, hint: value.split('/')[0] ?? '' }))
+    case 'target':
+      return [
+        ...suggestions(summary, 'url'),
+        ...summary.services.map(({ ref, type, firstPort = 80 }) => ({
+          value: `${ref.name}.${ref.namespace}:${firstPort}`,
+          hint: type,
+        })),
+      ]
     case 'name':
       return summary.services.map(({ ref, type }) => ({
         value: `${ref.name}.${ref.namespace}.svc.cluster.local`,

@@ -1,0 +1,97 @@
+// `kubewire explain`: whether a client reaches a URL or port, and if not, what to fix.
+
+import { explain, type Input, printDiagnosis } from '@kubewire/analysis'
+import { describeSkipped, isUnreadable, readTarget } from '@kubewire/analysis/internal'
+import { type Command, defineCommand } from '../command.ts'
+import { exitCode, UsageError } from '../exit-code.ts'
+import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { dnsFlags, readCorefile } from '../input/dns-input.ts'
+import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
+import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
+import { type InputValues, inputFlags, pathsOf, readFiles } from '../input/read-input.ts'
+import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
+
+const flags = {
+  from: {
+    kind: 'string',
+    default: '',
+    help: 'the client: pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address; default: a client on the internet',
+  },
+  header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
+  complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
+  ...inputFlags,
+  verbose: { ...inputFlags.verbose, help: 'show the steps inside each hop' },
+  context: clusterFlags.context,
+  kubeconfig: clusterFlags.kubeconfig,
+  namespace: {
+    ...clusterFlags.namespace,
+    help: 'the namespace of names and objects that have none; default: that of the context',
+  },
+  ...textOrJson,
+  corefile: dnsFlags.corefile,
+  config: proxyFlags.config,
+  ...ingressFlags,
+} as const
+
+/** The command. */
+export const command: Command = defineCommand({
+  usage: '[METHOD] URL|HOST:PORT --from CLIENT [-f FILE] [flags]',
+  takesWords: true,
+  flags,
+  run: async ({ values, given, args, output }) => {
+    const [to, method = 'GET', ...more] = args.toReversed()
+    if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
+      throw new UsageError('expected [METHOD] URL, or HOST:PORT')
+    // Before a cluster is read, which takes time.
+    readTarget({ to, method, headers: values.header })
+    const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
+    const diagnosis = await explain(
+      input,
+      { to, method, from: values.from, headers: values.header, namespace },
+      {
+        isComplete: values.complete,
+        ingress: ingressOptionsOf(values, given),
+        proxy: await readProxySettings(
+          { config: values.config, node: '', 'cluster-cidr': [], 'masquerade-all': false },
+          output,
+        ),
+        corefile: await readCorefile(values, output),
+      },
+    )
+    output.data(
+      printTextOrJson(
+        values.output,
+        () => printDiagnosis(diagnosis, { isVerbose: values.verbose }),
+        () => diagnosis,
+      ),
+    )
+    if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
+    const code = reportProblems(output, input.problems.filter(isUnreadable))
+    return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
+  },
+})
+
+/** The files, or else the cluster. `-n` selects nothing here, since a connection crosses namespaces. */
+async function read(
+  values: InputValues,
+  words: readonly string[],
+  output: Output,
+): Promise<{ readonly input: Input; readonly namespace: string }> {
+  if (pathsOf(values).length > 0) {
+    if (namesCluster(values)) throw new UsageError('expected files or a cluster, found both')
+    return { input: await readFiles(values, output), namespace: values.namespace }
+  }
+  const { readClusterInput } = await import('../input/read-cluster.ts')
+  // The namespaces that the question may name: `deploy/shop/web`, `api.shop.svc`.
+  const named = words.flatMap(
+    (word) =>
+      /^\w+\/([^/]+)\//.exec(word)?.[1] ?? /^(?:https?:\/\/)?([^/:]+)/.exec(word)?.[1]?.split('.').slice(1, 3) ?? [],
+  )
+  const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
+  const fallback = [values.namespace, ...named, 'kube-system'].filter(
+    (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
+  )
+  const input = await readClusterInput({ ...values, namespace: '' }, quiet, { fallback, readsWorkloads: true })
+  return { input, namespace: values.namespace || (input.namespace ?? '') }
+}

@@ -1,0 +1,78 @@
+// The answer of `explain` as a path: one card for each hop, with the hop that decides marked.
+
+import type { Diagnosis, Hop } from '@kubewire/analysis'
+import { type Explanation, printRef } from '@kubewire/kube-model'
+import { type Card, type CardKind, type PathAnswer, plainCard, type Tone } from './path.ts'
+
+const stages: { readonly [stage in Hop['stage']]: readonly [kind: CardKind, label: string] } = {
+  client: ['question', 'client'],
+  dns: ['plugin', 'DNS'],
+  service: ['backend', 'Service'],
+  egress: ['chain', 'egress policy'],
+  ingress: ['chain', 'ingress policy'],
+  route: ['location', 'route'],
+  backend: ['endpoint', 'backend'],
+}
+const words = { reaches: 'Reaches', fails: 'Fails', partly: 'Partly reaches', unknown: 'Not known' } as const
+const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
+  reaches: 'good',
+  fails: 'bad',
+  partly: 'bad',
+  unknown: 'plain',
+}
+// Hops follow each other downwards in columns of this length.
+const hopsPerColumn = 3
+
+/** Draws the hops in their order. */
+export function hopPath(
+  from: string,
+  to: string,
+  { verdict, summary, cause, fix, hops, notes }: Diagnosis,
+): PathAnswer {
+  const linesOf = (steps: readonly Explanation[] = []): Card['lines'] =>
+    steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...linesOf(step.steps)])
+  const cards = hops.map((hop, at): Card => {
+    const [kind, label] = stages[hop.stage]
+    const object = hop.objects.at(-1)
+    const isPassed = hop.verdict === 'reaches'
+    return {
+      ...plainCard,
+      id: `hop-${at}`,
+      kind: isPassed ? kind : 'outcome',
+      label: isPassed ? label : `${label}: ${words[hop.verdict].toLowerCase()}`,
+      title: object === undefined ? (isPassed ? 'passes' : words[hop.verdict]) : printRef(object),
+      note: hop.what,
+      tone: isPassed && (at < hops.length - 1 || verdict !== 'reaches') ? 'plain' : tones[hop.verdict],
+      layer: 1 + Math.floor(at / (hops.length > 4 ? hopsPerColumn : 1)),
+      lines: [
+        ...(hop.cause ? [{ text: hop.cause.field || 'cause', note: hop.cause.message, isLit: true }] : []),
+        ...linesOf(hop.steps).slice(0, 60),
+      ],
+      objects: hop.objects,
+    }
+  })
+  const all = [
+    { ...plainCard, id: 'asked', kind: 'question', label: from || 'a client outside', title: to, layer: 0 } as const,
+    ...cards,
+  ]
+  const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
+  return {
+    headline: `${words[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
+    tone: tones[verdict],
+    remarks: [
+      ...(cause ? [`Cause: ${subject && `${subject}: `}${cause.message}`] : []),
+      ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
+      ...notes,
+    ],
+    path: { cards: all, wires: cards.map(({ id }, at) => ({ from: all[at]?.id ?? '', to: id, isLit: true })) },
+    explanation: {
+      where: 'verdict',
+      what: verdict,
+      steps: hops.map(({ stage, what, objects }) => ({
+        where: stages[stage][1],
+        what,
+        origin: objects,
+      })),
+    },
+  }
+}

@@ -1,0 +1,185 @@
+// `explain`, lint and diff on files.
+
+import {
+  clusterInput,
+  diff,
+  diffIngress,
+  diffProxy,
+  explain,
+  explainIngress,
+  lint,
+  printDiagnosis,
+} from '@kubewire/analysis'
+import { manifestObjects } from '@kubewire/kube-model/infer'
+import { describe, expect, it } from 'vitest'
+import { cases, outcomeOf, shop } from './shop.ts'
+
+const from = 'pod/shop/web'
+const changed = (change) => {
+  const objects = shop()
+  change(objects)
+  return Object.values(objects).filter(Boolean)
+}
+const faulty = (name) => changed(cases.find(([title]) => title === name)[1])
+const healthy = changed(() => {})
+
+describe('explain', () => {
+  it.each(cases)('%s', async (_, fault, to, ...expected) => {
+    const diagnosis = await explain(changed(fault), { from, to }, { isComplete: true })
+    expect(outcomeOf(diagnosis), printDiagnosis(diagnosis)).toEqual(expected)
+  })
+
+  it.each([
+    ['api', 'http://api'],
+    ['api', 'http://front.example.org/api'],
+    ['db0', 'db.data:5432'],
+    ['gateway', 'http://menu.example.org/api'],
+  ])('without %s, %s is unknown unless the files are complete', async (name, to) => {
+    const objects = changed((all) => delete all[name])
+    expect(await explain(objects, { from, to })).toMatchObject({
+      verdict: 'unknown',
+      fix: expect.stringContaining('--complete'),
+    })
+    expect(await explain(objects, { from, to }, { isComplete: true })).toMatchObject({ verdict: 'fails' })
+  })
+
+  it('the labels of a Namespace that is not in the files are unknown', async () => {
+    const objects = faulty('egress with DNS').filter(({ kind }) => kind !== 'Namespace')
+    expect((await explain(objects, { from, to: 'db.data:5432' })).summary).toContain('label tier of Namespace data')
+  })
+
+  it('a client outside meets the source ranges, and cannot use a cluster IP', async () => {
+    const objects = changed(({ api }) =>
+      Object.assign(api.spec, { type: 'LoadBalancer', loadBalancerSourceRanges: ['198.51.100.0/24'] }),
+    )
+    const verdict = async (source, client) => (await explain(source, { from: client, to: 'svc/shop/api:80' })).verdict
+    expect(await Promise.all(['198.51.100.7', '192.0.2.9', ''].map((client) => verdict(objects, client)))).toEqual([
+      'reaches',
+      'fails',
+      'unknown',
+    ])
+    expect(await verdict(healthy, '192.0.2.9')).toBe('fails')
+  })
+
+  it('a host whose top-level domain is also a namespace goes to its Ingress', async () => {
+    const objects = changed(({ front }) => Object.assign(front.spec.rules[0], { host: 'front.data' }))
+    for (const client of [from, ''])
+      expect(
+        (await explain(objects, { from: client, to: 'http://front.data/api' }, { isComplete: true })).verdict,
+      ).toBe('reaches')
+  })
+
+  it.each([
+    [['EndpointSlice'], 'http://api', 'reaches'],
+    [['EndpointSlice'], 'db.data:5432', 'unknown'],
+    [['EndpointSlice', 'NetworkPolicy'], 'http://api', 'unknown'],
+    [['EndpointSlice', 'CiliumNetworkPolicy.cilium.io'], 'http://api', 'unknown'],
+  ])('where RBAC hides %j, %s is %s', async (kinds, to, verdict) => {
+    const objects = manifestObjects(healthy).filter(({ kind }) => !kinds.includes(kind))
+    const input = { ...clusterInput(objects), partial: Object.fromEntries(kinds.map((kind) => [kind, []])) }
+    expect(await explain(input, { from, to })).toMatchObject({ verdict })
+  })
+
+  it('prints the verdict, the cause, the fix and the hops', async () => {
+    const lines = printDiagnosis(await explain(faulty('crashing Pods'), { from, to: 'http://api' })).split('\n')
+    expect(lines.map((line) => line.trim().split(/[: ]/)[0])).toEqual([
+      'fails',
+      'cause',
+      'fix',
+      'ok',
+      'ok',
+      'FAILS',
+      '',
+    ])
+    expect(lines[1]).toContain('CrashLoopBackOff')
+  })
+
+  it.each([
+    { to: 'api' },
+    { to: 'ftp://api' },
+    { to: 'api:0' },
+    { to: 'http://a..b' },
+    { to: 'api:80', from: 'web' },
+    { to: 'api:80', from: 'deploy/wbe' },
+  ])('rejects %j', async (question) => {
+    await expect(explain(healthy, { from, ...question })).rejects.toMatchObject({ name: 'ArgumentError' })
+  })
+
+  it('the trace of an Ingress hands a host of another controller over', () => {
+    expect(
+      explainIngress(faulty('a wrong port in a route'), { url: 'http://menu.example.org/api' }).explanation.what,
+    ).toMatch(/^fails .*no port 81/)
+  })
+})
+
+describe('lint', () => {
+  const rules = (objects) => lint(objects).findings.map(({ rule }) => rule)
+
+  it("applies none of ingress-ts's limits to other controllers, and accepts correct policies", () => {
+    for (const [name, fault, , verdict] of cases)
+      if (verdict === 'reaches') expect(rules(changed(fault)), name).toEqual([])
+  })
+
+  it.each([
+    ['a wrong port in another class', 'ingress-backend-missing'],
+    ['a wrong port in a route', 'route-invalid'],
+    ['a wrong section', 'route-not-attached'],
+    ["a policy with the Service's port", 'policy-names-service-port'],
+    ['a policy for another client', 'policy-selects-nothing'],
+    ['a policy with a typo in its selector', 'policy-selects-nothing'],
+    ['egress without DNS', 'policy-blocks-dns'],
+    ['an undeclared targetPort', 'target-port-undeclared'],
+  ])('finds %s', (name, rule) => {
+    expect(rules(faulty(name))).toEqual([rule])
+  })
+})
+
+describe('diff', () => {
+  const balancer = (annotations, more = {}) =>
+    changed(({ api }) => {
+      Object.assign(api.spec, { type: 'LoadBalancer', ...more })
+      api.metadata.annotations = annotations
+    })
+  const internal = balancer({ 'service.beta.kubernetes.io/azure-load-balancer-internal': 'true' })
+  const vendor = (name) => [
+    ...healthy,
+    { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', metadata: { name: 'a' }, spec: { name } },
+  ]
+
+  it.each([
+    ['an internal load balancer that turns public', internal, balancer({}), 'exposed', 'a public load balancer'],
+    ['a new host', changed((all) => delete all.route), healthy, 'exposed', 'menu.example.org'],
+    [
+      'wider source ranges',
+      balancer({}, { loadBalancerSourceRanges: ['10.0.0.0/8'] }),
+      balancer({}),
+      'lostProtections',
+      'any client',
+    ],
+    ["another controller's middleware", faulty('a middleware'), healthy, 'lostProtections', 'middlewares'],
+    ['a removed policy', faulty('deny-all'), healthy, 'lostProtections', 'not restricted'],
+    ['a new deny-all', healthy, faulty('deny-all'), 'cut', 'Pod shop/web'],
+    ['forgotten DNS', healthy, faulty('egress without DNS'), 'cut', 'cluster DNS'],
+    ['a selector typo', healthy, faulty('a selector typo'), 'cut', 'has ready endpoints'],
+    ['an object of another API', vendor('tea'), vendor('milk'), 'notCompared', 'IngressRoute default/a (changed)'],
+  ])('reports %s', (_, before, after, section, text) => {
+    const result = diff(before, after)
+    expect(result.hasChanges).toBe(true)
+    expect(JSON.stringify(result[section])).toContain(text)
+  })
+
+  it('finds nothing between equal inputs', () => {
+    expect(diff(vendor('tea'), vendor('tea')).hasChanges).toBe(false)
+  })
+
+  it('the diffs of one area do not hide these changes', () => {
+    expect(JSON.stringify(diffProxy(internal, balancer({})).changes)).toContain('azure-load-balancer-internal')
+    expect(diffProxy(healthy, faulty('deny-all')).notCompared.join()).toContain('NetworkPolicy shop/deny (added)')
+    expect(diffIngress(vendor('tea'), vendor('milk')).notCompared.join()).toContain('IngressRoute')
+  })
+
+  it('a removed listener is one change, whatever its position', () => {
+    const fewer = changed(({ gateway }) => gateway.spec.listeners.reverse().pop())
+    expect(diffIngress(healthy, fewer).changes.filter(({ question }) => question.includes('listeners'))).toHaveLength(1)
+  })
+})
