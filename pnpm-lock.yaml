@@ -163,9 +163,15 @@ importers:
       '@kubewire/nginx-gen':
         specifier: workspace:^
         version: link:../../packages/nginx-gen
+      '@types/dns-packet':
+        specifier: 'catalog:'
+        version: 5.6.5
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
+      dns-packet:
+        specifier: 'catalog:'
+        version: 5.6.1
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0
@@ -632,6 +638,9 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.5.1
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -713,6 +722,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
+      dns-packet:
+        specifier: 'catalog:'
+        version: 5.6.1
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0

@@ -12,6 +12,7 @@ import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
 import { mustRun, type RunningProgram, startProgram } from '../harness/process.ts'
+import { controlArguments } from './control.ts'
 import { openGrpcStreams, openWebSockets, type Streams, startBackends } from './long-streams.ts'
 
 const [controllerFile = '', changes = '100'] = process.argv.slice(2)
@@ -203,7 +204,7 @@ async function differences(): Promise<readonly string[]> {
   const wanted = renderRouted(model, { filesDir: join(runDir, 'files'), tempDir: join(runDir, 'temp') }).table
   const text = await mustRun({
     program: 'curl',
-    args: ['-s', '--unix-socket', join(runDir, 'control/control.sock'), 'http://control/configuration/routes'],
+    args: ['-s', ...controlArguments(runDir), 'http://control/configuration/routes'],
   })
   const found = JSON.parse(text) as { readonly [host: string]: string }
   const hosts = new Set([...Object.keys(wanted), ...Object.keys(found)])

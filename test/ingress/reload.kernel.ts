@@ -4,6 +4,7 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
+import { controlArguments } from './control.ts'
 import { startWorld, type World } from './world.ts'
 
 const missing = whyNoNetns()
@@ -60,7 +61,7 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('reloads under l
   it('begin with answers that end the connection', async () => {
     const answers = async (): Promise<string> =>
       (await world.netns.run('curl', ['-si', '-H', 'Host: tea.example.org', 'http://127.0.0.1/'])).stdout
-    const control = ['--unix-socket', `${world.dir}/run/control/control.sock`, '-sf', '-X', 'POST']
+    const control = [...controlArguments(`${world.dir}/run`), '-sf', '-X', 'POST']
     // The reload before may still be asking clients to come again.
     await world.daemon.waitUntil(async () => !/^connection: close/im.test(await answers()))
     await world.netns.mustRun('curl', [...control, '-d', '{"seconds":2}', 'http://control/drain'])

@@ -31,6 +31,7 @@ const missing = whyNoNetns()
 if (missing !== undefined) console.log(`routes.kernel.ts is skipped: ${missing}`)
 
 const seeds = Array.from({ length: Number(process.env['ROUTES_WORLDS'] ?? 8) }, (_, at) => 1000 + at)
+const token = 'f'.repeat(64)
 const luaDir = join(dirname(fileURLToPath(import.meta.url)), '../../packages/nginx-gen/src/lua')
 
 describe.skipIf(missing !== undefined)('hosts as data and hosts as servers on a real nginx', () => {
@@ -85,6 +86,7 @@ async function openWorld(name: string): Promise<NginxWorld> {
     addresses.map(({ backend, address }) => ({ name: backend, protocol: 'http', address, port: 8080 })),
   )
   for (const folder of ['files', 'temp', 'control']) mkdirSync(join(dir, folder))
+  writeFileSync(join(dir, 'control/token'), token)
   await makePair(netns, join(dir, 'pair.pem'))
   const asker = await startDaemon({ daemon: 'test/ingress/asker.ts', netns })
   const paths = {
@@ -140,7 +142,7 @@ async function makePair(netns: Netns, file: string): Promise<void> {
 function push(socketPath: string, path: string, body: object): Promise<void> {
   return new Promise((resolve, reject) => {
     const text = JSON.stringify(body)
-    const headers = { host: 'control', 'content-length': Buffer.byteLength(text) }
+    const headers = { host: 'control', authorization: `Bearer ${token}`, 'content-length': Buffer.byteLength(text) }
     const sent = request({ socketPath, method: 'POST', path, headers, agent: false }, (answer) => {
       answer.resume()
       if (answer.statusCode === 201) resolve()

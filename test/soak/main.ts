@@ -1,11 +1,13 @@
 // `pnpm soak [--minutes N] [--services N] [--rate N] [--every SECONDS] [--seed N]`: three minutes unless told otherwise; exit 1 when an answer
 // was wrong, a question failed without a fault, or the state at the end is not the one made from nothing.
+// Meanwhile a second ingress-ts gets ever-new names, and its memory must level off; `--only-growth` runs just that.
 
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { whyNoNetns } from '../harness/netns.ts'
+import { runGrowth } from './growth.ts'
 import { isGood, printResult } from './print-result.ts'
 import { runSoak } from './run-soak.ts'
 
@@ -15,6 +17,7 @@ const { values } = parseArgs({
     services: { type: 'string', default: '1000' },
     rate: { type: 'string', default: '200' },
     every: { type: 'string', default: '6' },
+    'only-growth': { type: 'boolean', default: false },
     seed: { type: 'string', default: '1' },
   },
 })
@@ -24,6 +27,8 @@ if (missing !== undefined) {
   console.error(`the soak cannot run here: ${missing}`)
   process.exit(2)
 }
+const growing = runGrowth(Number(values.minutes))
+if (values['only-growth']) process.exit((await printGrowth()) ? 0 : 1)
 const startMs = Date.now()
 const result = await runSoak({
   minutes: Number(values.minutes),
@@ -35,9 +40,17 @@ const result = await runSoak({
   progress: (text) => console.error(`${((Date.now() - startMs) / 1000).toFixed(0).padStart(5)} s  ${text}`),
 })
 console.log(printResult(result))
+const isLevel = await printGrowth()
 if (!isGood(result)) {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-soak-logs-'))
   for (const [name, text] of result.logs) writeFileSync(join(dir, `${name}.log`), text)
   console.error(`what the daemons said is in ${dir}`)
 }
-process.exit(isGood(result) ? 0 : 1)
+process.exit(isGood(result) && isLevel ? 0 : 1)
+
+/** A run of less than an hour is still warming up, so its growth is only reported. */
+async function printGrowth(): Promise<boolean> {
+  const { text, isLevel } = await growing
+  console.log(text)
+  return isLevel || Number(values.minutes) < 60
+}

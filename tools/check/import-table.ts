@@ -48,7 +48,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'packages/nginx-gen': {
     ours: ['kube-model'],
-    thirdParty: ['@noble/hashes'],
+    thirdParty: ['@noble/hashes', 're2js'],
     only: [{ module: 'vitest', below: ['src/testing/'] }],
     node: false,
     isPure: true,
@@ -96,7 +96,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'apps/ingress-ts': {
     ours: ['kube-model', 'nginx-gen', 'informer', 'daemon-kit'],
-    thirdParty: ['rxjs', 'selfsigned'],
+    thirdParty: ['rxjs', 'dns-packet', 'selfsigned'],
     lazy: ['selfsigned'],
     node: true,
   },

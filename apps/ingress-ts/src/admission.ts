@@ -12,7 +12,9 @@ import {
   watchFile,
 } from '@kubewire/daemon-kit'
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
+import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
 import { type Admission, admitIngress, type ControllerOptions } from '@kubewire/nginx-gen'
+import { admitRoute } from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
 
 /** What the webhook works with. */
@@ -90,6 +92,10 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   if (review === undefined || uid === undefined || object === undefined || object === null) {
     return { status: 400, body: 'expected an AdmissionReview with a request\n' }
   }
+  if (kind?.group === gatewayGroup && (kind.kind === 'HTTPRoute' || kind.kind === 'GRPCRoute')) {
+    const route = { ...(object as GatewayRoute), kind: kind.kind }
+    return reply(review, uid, admitRoute(parts.snapshot(), route, parts.options))
+  }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
     return reply(review, uid, {
       isAllowed: false,
@@ -100,10 +106,10 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   }
   const startMs = systemClock.nowMs()
   let checkedMs = startMs
-  let admission = admitIngress(parts.snapshot(), object, parts.options)
+  let admission = admitIngress(withoutGatewayKinds(parts.snapshot()), object, parts.options)
   if (await parts.settle()) {
     checkedMs = systemClock.nowMs()
-    admission = admitIngress(parts.snapshot(), object, parts.options)
+    admission = admitIngress(withoutGatewayKinds(parts.snapshot()), object, parts.options)
   }
   const endMs = systemClock.nowMs()
   const { namespace = '', name = '' } = object.metadata ?? {}

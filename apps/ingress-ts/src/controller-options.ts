@@ -1,10 +1,11 @@
 // Flags → what the library and the parts of this daemon take.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { existsSync } from 'node:fs'
+import { cpus, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import type { Metrics } from '@kubewire/daemon-kit'
+import { parseIp } from '@kubewire/kube-model'
 import {
   type ConfigPaths,
   type ControllerOptions,
@@ -19,10 +20,11 @@ import {
 import { resolversOf } from './cluster/resolvers.ts'
 import type { ControllerLabels } from './metrics/metrics.ts'
 import { createRequestMetrics, type RequestMetrics } from './metrics/request-metrics.ts'
-import { grantedCpus } from './nginx/granted-cpus.ts'
+import { allowedCpus, grantedCpus } from './nginx/granted-cpus.ts'
 import { installedModules } from './nginx/installed-modules.ts'
 import type { NginxFiles } from './nginx/nginx-files.ts'
 import { linkStandardOutput } from './nginx/standard-output.ts'
+import { readText } from './read-text.ts'
 
 /** Flags that decide about the configuration. */
 export function controllerOptions(
@@ -36,7 +38,15 @@ export function controllerOptions(
     hasIngressClasses,
     zone,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
-    cpus: grantedCpus(readCpuQuota(), availableParallelism()),
+    // Not `availableParallelism`, which from Node 22 on has already rounded the quota down.
+    cpus: grantedCpus(readCpuQuota(), allowedCpus(readText('/proc/self/status')) ?? cpus().length),
+    host: {
+      addresses: Object.values(networkInterfaces()).flatMap((list = []) =>
+        list.flatMap(({ address }) => parseIp(address)?.text ?? []),
+      ),
+      webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
+      hasResolver: true,
+    },
     openFiles: openFilesOf(readText('/proc/self/limits')),
     modules: installedModules(flags['nginx-modules-directory'], maxmindEditions(flags)),
     backlog: Math.max(Number(readText('/proc/sys/net/core/somaxconn')), 511),
@@ -92,14 +102,6 @@ export function requestMetricsOf(
     lengthBuckets: flags['length-buckets'].map(Number),
     sizeBuckets: flags['size-buckets'].map(Number),
   })
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return '' // no names are looked up then
-  }
 }
 
 /** Where bodies should be buffered; `undefined` for the run directory. */

@@ -54,6 +54,7 @@ it('knows the 72 flags of the original', () => {
     'gateway-service-type',
     'gateway-endpoints-service',
     'reload-drain',
+    'allow-local-ports',
     'temp-directory',
     'allow-unsafe-snippet-directives',
   ]

@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Log, type Shutdown, systemClock } from '@kubewire/daemon-kit'
-import { withoutGatewayKinds } from '@kubewire/kube-model/gateway'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { luaFiles } from '@kubewire/nginx-gen'
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
@@ -15,11 +14,13 @@ import { type Base, createBase } from './base.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { type ClusterState, createClusterState } from './cluster/cluster-state.ts'
 import { watchGatewayObjects } from './cluster/gateway-objects.ts'
-import { createNameResolver } from './cluster/resolve-names.ts'
 import { configPaths, controllerOptions, wantedTempDirectory } from './controller-options.ts'
 import { serveDbg } from './dbg.ts'
 import { serveHealth } from './health.ts'
 import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
+import { createLookUp } from './names/look-up.ts'
+import { createNameResolver } from './names/name-resolver.ts'
+import { serveNames } from './names/serve-names.ts'
 import { createDataPush } from './nginx/data-push.ts'
 import { geoip2Folder } from './nginx/installed-modules.ts'
 import { linkLua } from './nginx/link-lua.ts'
@@ -95,7 +96,9 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     gateway: toGatewayOptions(flags, base.pod.namespace),
   }
   const { onResult, takeRetry } = trackPushFailures(base, () => controller.markDirty())
-  const push = flags.dynamic ? createDataPush(files.controlSocket, onResult) : createStaticPush(() => nginx.pid)
+  const push = flags.dynamic
+    ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
+    : createStaticPush(() => nginx.pid)
   const nginx = createNginxProcess(
     {
       binary: flags['nginx-binary'],
@@ -111,7 +114,8 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     found?.pid,
   )
   registerNginxMetrics(metrics, labels, { status: push.status, masterPid: () => nginx.pid })
-  const resolver = createNameResolver(() => controller.markDirty())
+  const resolver = createNameResolver(createLookUp(), () => controller.markDirty())
+  await serveNames(resolver, options, log)
   shutdown.defer('name resolver', () => resolver.close())
   const rendererOptions: StateRendererOptions = {
     options,
@@ -243,7 +247,7 @@ function startAdmission(base: Base, state: ClusterState, options: AdmissionOptio
     listen: flags['validating-webhook'],
     certificateFile: flags['validating-webhook-certificate'],
     keyFile: flags['validating-webhook-key'],
-    snapshot: () => withoutGatewayKinds(state.snapshot()),
+    snapshot: state.snapshot,
     settle: state.settle,
     options,
     onAnswer: controllerMetrics.admission,

@@ -10,6 +10,8 @@ export const nginxProblemCodes = {
   NGX_ANNOTATION_VALUE:
     'An annotation value is invalid; the message says whether it is ignored, denies requests or rejects the Ingress.',
   NGX_BACKEND: 'A backend is not a Service, or its Service or port does not exist.',
+  NGX_BUDGET:
+    'The Ingress was rejected: its paths and hosts, each with a copy of its annotations, exceed the size budget.',
   NGX_CANARY:
     'A canary Ingress has no main Ingress with the same host and path, or owns the Service of a newer Ingress.',
   NGX_CERTIFICATE: 'A certificate that cannot be used; the default certificate is served.',

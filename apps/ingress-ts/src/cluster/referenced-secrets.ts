@@ -7,7 +7,7 @@ import { type Cluster, createInformer, type Informer, resourcePath, type WatchEr
 import { Secrets } from '@kubewire/informer/resources'
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type Secret } from '@kubewire/kube-model'
 import { type Observable, Subject } from 'rxjs'
-import { limitParallel } from './limit-parallel.ts'
+import { limitByNamespace } from './limit-parallel.ts'
 import { type SecretMetadata, watchSecretMetadata } from './secret-metadata.ts'
 
 /** What is watched, and where. */
@@ -92,7 +92,7 @@ class SecretReader {
   readonly #metadata: SecretMetadata
   readonly #timers = new Set<NodeJS.Timeout>()
   readonly #left: Promise<void>
-  readonly #limit = limitParallel(mostParallel)
+  readonly #limit = limitByNamespace(mostParallel / 2, mostParallel)
   /** Namespaces where Secrets may be listed and not got. */
   readonly #listed = new Set<string>()
   #leaveList = (): void => {}
@@ -203,7 +203,7 @@ class SecretReader {
     const reading = ++entry.reading
     this.#readings++
     try {
-      const secret = await this.#limit(() => this.#fetch(entry))
+      const secret = await this.#limit(entry.namespace, () => this.#fetch(entry))
       if (reading === entry.reading) this.#accept(entry, secret)
     } catch (error) {
       const isMissing = (error as WatchError).status?.code === 404

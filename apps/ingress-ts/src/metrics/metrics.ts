@@ -1,7 +1,8 @@
 // The controller's own metrics: names, types and labels of ingress-nginx 1.15.1 (internal/ingress/metric/collectors).
 // Metrics of requests and of the nginx process have files of their own.
 
-import type { Metrics } from '@kubewire/daemon-kit'
+import { type Metrics, systemClock } from '@kubewire/daemon-kit'
+import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { AdmissionCost } from '../admission.ts'
 
 type Gauge = ReturnType<Metrics['gauge']>
@@ -26,6 +27,8 @@ export interface ControllerMetrics {
   /** The ConfigMap keys whose values are not applied. */
   rejectedSettings(keys: readonly string[]): void
   admission(outcome: 'success' | 'error', namespace: string, ingress: string, cost: AdmissionCost): void
+  /** Removes the webhook's counters of Ingresses that were checked a while ago and are not served. */
+  forgetChecks(isServed: (key: ObjectKey) => boolean): void
   isLeader(name: string, isLeader: boolean): void
   /** The list is made when somebody asks for the metrics: with thousands of Ingresses that costs more than a change. */
   orphans(list: () => readonly Orphan[]): void
@@ -55,6 +58,8 @@ export interface CertificateFact {
 }
 
 const prefix = 'nginx_ingress_controller_'
+/** Long enough for a scrape to see that the webhook rejected an Ingress. */
+const keepChecksMs = 300_000
 const common = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
 /** Registers the metrics. */
@@ -81,7 +86,16 @@ export function createControllerMetrics(
     'ConfigMap keys whose value is invalid or rejected by nginx.',
     [...common, 'key'],
   )
+  const checkedMs = new Map<ObjectKey, number>()
   return {
+    forgetChecks: (isServed) => {
+      for (const [key, atMs] of checkedMs) {
+        if (isServed(key) || systemClock.nowMs() - atMs < keepChecksMs) continue
+        const [namespace = '', ingress = ''] = key.split('/')
+        for (const counter of Object.values(checks)) counter.remove({ ...labels, namespace, ingress })
+        checkedMs.delete(key)
+      }
+    },
     pushed: (kind, isAccepted) => failing.set({ ...labels, kind }, isAccepted ? 0 : 1),
     rejectedSettings: (keys) => rejected(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
     reloaded: (isAccepted, reasons) => {
@@ -94,6 +108,7 @@ export function createControllerMetrics(
     accepted: () => successful.set({ ...labels }, 1),
     configHash: (value) => hash.set({ ...labels }, value),
     admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
+      checkedMs.set(objectKey(namespace, ingress), systemClock.nowMs())
       checks[outcome].inc({ ...labels, namespace, ingress })
       // Nothing is given to nginx (CVE-2025-1974): to test and to render is one thing.
       cost.testedIngresses.set({ ...labels }, ingresses)
@@ -101,7 +116,7 @@ export function createControllerMetrics(
       cost.testedSeconds.set({ ...labels }, checkSeconds)
       cost.renderedSeconds.set({ ...labels }, checkSeconds)
       cost.totalSeconds.set({ ...labels }, totalSeconds)
-      cost.configSize.set({ ...labels }, configBytes)
+      for (const gauge of cost.configSizes) gauge.set({ ...labels }, configBytes)
     },
     isLeader: (name, isLeader) => leader.set({ ...labels, name }, isLeader ? 1 : 0),
     orphans: (list) =>
@@ -260,11 +275,13 @@ function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: str
       'admission_roundtrip_duration',
       'The complete duration of the admission controller at the time to process a new event',
     ),
-    // COMPAT: without the prefix (ingress-nginx 1.15 collectors/admission.go).
-    configSize: metrics.gauge({
-      name: 'admission_config_size',
-      help: 'The size of the tested configuration',
-      labelNames: [...common],
-    }),
+    // The name without the prefix is not one of ingress-nginx, but it is released.
+    configSizes: [prefix, ''].map((start) =>
+      metrics.gauge({
+        name: `${start}admission_config_size`,
+        help: 'The size of the tested configuration',
+        labelNames: [...common],
+      }),
+    ),
   }
 }

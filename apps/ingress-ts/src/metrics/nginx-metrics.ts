@@ -1,8 +1,9 @@
 // Metrics of the nginx process: its status page and /proc, read when somebody asks.
 // Source of names: ingress-nginx 1.15.1 internal/ingress/metric/collectors/nginx_status.go and process.go.
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import type { Metrics } from '@kubewire/daemon-kit'
+import { readText } from '../read-text.ts'
 import type { ControllerLabels } from './metrics.ts'
 
 /** Where the values come from. */
@@ -171,13 +172,5 @@ function statOf(pid: string): ProcessStat | undefined {
     residentPages: field(24),
     readBytes: Number(/^rchar: (\d+)/m.exec(io)?.[1] ?? 0),
     writeBytes: Number(/^wchar: (\d+)/m.exec(io)?.[1] ?? 0),
-  }
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return '' // the process ended, or there is no /proc
   }
 }

@@ -26,9 +26,23 @@ export interface RequestMetricsOptions {
 export interface RequestMetrics {
   /** Takes one batch as the Lua side sends it. */
   take(batch: readonly (readonly (string | number)[])[]): void
-  /** Hosts of Ingresses: requests for others are not counted. Series of Ingresses that are gone are removed. */
-  setKnown(hosts: ReadonlySet<string>, ingresses: ReadonlySet<string>): void
+  /** Hosts of Ingresses: requests for others are not counted. A series is removed with its host, Ingress, path or backend. */
+  setKnown(
+    hosts: ReadonlySet<string>,
+    ingresses: ReadonlySet<string>,
+    isServed?: (labels: SeriesLabels) => boolean,
+  ): void
 }
+
+/** The labels of one series. */
+export type SeriesLabels = { readonly [label: string]: string }
+
+/** nginx accepts any method, so clients could invent series. */
+const methods: ReadonlySet<string> = new Set(
+  'GET HEAD POST PUT PATCH DELETE CONNECT OPTIONS TRACE COPY LOCK MKCOL MOVE PROPFIND PROPPATCH REPORT SEARCH UNLOCK'.split(
+    ' ',
+  ),
+)
 
 const prefix = 'nginx_ingress_controller_'
 
@@ -99,10 +113,12 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         }
       }
     },
-    setKnown: (knownHosts, ingresses) => {
+    setKnown: (knownHosts, ingresses, isServed = () => true) => {
       hosts = knownHosts
       for (const [key, labels] of series) {
-        if (ingresses.has(`${labels['namespace']}/${labels['ingress']}`) || labels['ingress'] === '') continue
+        const { namespace, ingress, host } = labels
+        const hasHost = host === undefined || options.perUndefinedHost || hosts.has(host)
+        if (hasHost && (ingress === '' || (ingresses.has(`${namespace}/${ingress}`) && isServed(labels)))) continue
         series.delete(key)
         removeSeries([requests, ...histograms.map(([metric]) => metric)], labels)
       }
@@ -159,7 +175,7 @@ function labelsOf(
   return {
     ...options.labels,
     status: options.statusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
-    method: method ?? '',
+    method: methods.has(method ?? '') ? (method ?? '') : 'invalid_method',
     // COMPAT: the built-in root belongs to no Ingress and has no path (template getIngressInformation).
     path: ingress === '' ? '' : (path ?? ''),
     namespace: namespace ?? '',

@@ -33,7 +33,7 @@ describe('the control socket', () => {
     rmSync(dir, { recursive: true, force: true })
   })
 
-  const push = () => createDataPush(join(dir, 'control.sock'))
+  const push = () => createDataPush({ path: join(dir, 'control.sock'), token: 'secret' })
   const empty = { backends: {}, servers: {}, certificates: {}, routes: {} }
 
   it('what a route names is there before the route and goes after it', async () => {
@@ -79,7 +79,9 @@ describe('the control socket', () => {
   it('with a listener, a rejected push is reported and blocks no other', async () => {
     status = 507
     const failed = []
-    const client = createDataPush(join(dir, 'control.sock'), (kind, error) => failed.push([kind, error?.status]))
+    const client = createDataPush({ path: join(dir, 'control.sock'), token: 'secret' }, (kind, error) =>
+      failed.push([kind, error?.status]),
+    )
     await client.pushChange({ ...empty, certificates: { id: 'pem' }, backends: { a: '{}' } })
     expect(failed).toEqual([
       ['servers', 507],

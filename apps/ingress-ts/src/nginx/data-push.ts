@@ -37,14 +37,20 @@ export interface DataPush {
   status(): Promise<string>
 }
 
+/** Where the control socket is, and its token. */
+export interface ControlSocket {
+  readonly path: string
+  readonly token: string
+}
+
 /** Is told the result of each push: `kind` is `servers`, `backends` or `routes`. */
 export type PushListener = (kind: string, error: PushError | undefined) => void
 
 /** Creates the client. With `onResult`, a push that nginx rejects is reported there and does not stop the following ones. */
-export function createDataPush(socketPath: string, onResult?: PushListener): DataPush {
+export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
   let owner: number | undefined
   const send = async (path: string, body: object): Promise<string> => {
-    const answer = await ask(socketPath, 'POST', path, JSON.stringify(body))
+    const answer = await ask(socket, 'POST', path, JSON.stringify(body))
     if (answer.status !== 201)
       throw new PushError(`nginx answered ${answer.status} to ${path}: ${answer.body.trim()}`, answer.status)
     return answer.body
@@ -62,7 +68,7 @@ export function createDataPush(socketPath: string, onResult?: PushListener): Dat
     }
   }
   const get = async (path: string): Promise<string> => {
-    const answer = await ask(socketPath, 'GET', path, '')
+    const answer = await ask(socket, 'GET', path, '')
     if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to ${path}`, answer.status)
     return answer.body
   }
@@ -90,14 +96,14 @@ export function createDataPush(socketPath: string, onResult?: PushListener): Dat
       if (!isEmpty(gone)) await post('/configuration/backends', { backends: gone })
     },
     refusedPatterns: async (patterns) => {
-      const answer = await ask(socketPath, 'POST', '/patterns', JSON.stringify(patterns))
+      const answer = await ask(socket, 'POST', '/patterns', JSON.stringify(patterns))
       if (answer.status !== 200) throw new PushError(`nginx answered ${answer.status} to /patterns`, answer.status)
       return new Map(Object.entries(JSON.parse(answer.body) as { readonly [pattern: string]: string }))
     },
     drain: async (milliseconds) => void (await send('/drain', { seconds: milliseconds / 1000 })),
     // A connection that fails costs more than a look: nginx that starts is asked every few milliseconds.
-    generation: async () => (existsSync(socketPath) ? Number(await get('/generation')) : 0),
-    isInitialized: async () => (await ask(socketPath, 'GET', '/is-dynamic-lb-initialized', '')).status === 200,
+    generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
+    isInitialized: async () => (await ask(socket, 'GET', '/is-dynamic-lb-initialized', '')).status === 200,
     status: () => get('/nginx_status'),
   }
 }
@@ -109,7 +115,7 @@ interface Answer {
 
 const answerLimitMs = 30_000
 
-function ask(socketPath: string, method: string, path: string, body: string): Promise<Answer> {
+function ask({ path: socketPath, token }: ControlSocket, method: string, path: string, body: string): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const fail = (cause: unknown): void =>
       reject(new PushError(`the control socket does not answer ${path}`, undefined, cause))
@@ -118,7 +124,7 @@ function ask(socketPath: string, method: string, path: string, body: string): Pr
         socketPath,
         method,
         path,
-        headers: { host: 'control', 'content-length': Buffer.byteLength(body) },
+        headers: { host: 'control', authorization: `Bearer ${token}`, 'content-length': Buffer.byteLength(body) },
         agent: false,
       },
       (response) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { grantedCpus } from './granted-cpus.ts'
+import { allowedCpus, grantedCpus } from './granted-cpus.ts'
 
 describe('CPUs of a control group', () => {
   it.each([
@@ -12,4 +12,8 @@ describe('CPUs of a control group', () => {
   ] as const)('%s', (_, text, cpus) => {
     expect(grantedCpus(text, 8)).toBe(cpus)
   })
+})
+
+it('counts the CPUs that a process may run on', () => {
+  expect(allowedCpus('Cpus_allowed:\t8f\nCpus_allowed_list:\t0-3,7\n')).toBe(5)
 })

@@ -1,8 +1,9 @@
 // Files of the run directory: made at start, written beside and renamed, old content-addressed ones removed.
 //
 //   nginx.conf  nginx.pid  metrics.sock   lua-HASH → the Lua files beside our bundle (link-lua.ts)
-//   control/ (0700: nobody else may reach the control socket)   files/ (password files, CAs)   temp/ (bodies)
+//   control/ (0700: the control socket and its token)   files/ (password files, CAs)   temp/ (bodies)
 
+import { randomBytes } from 'node:crypto'
 import {
   accessSync,
   chmodSync,
@@ -12,6 +13,7 @@ import {
   lstatSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -30,6 +32,8 @@ export interface NginxFiles {
   /** The candidate that is tested before it becomes `configFile`. */
   readonly candidateFile: string
   readonly controlSocket: string
+  /** What the control socket demands of every request. Never log it. */
+  readonly controlToken: string
   readonly metricsSocket: string
   readonly filesDir: string
   readonly pidFile: string
@@ -96,6 +100,7 @@ export async function createNginxFiles(
     configFile,
     candidateFile,
     controlSocket,
+    controlToken: await keptToken(join(control, 'token')),
     metricsSocket,
     filesDir,
     pidFile: join(runDir, 'nginx.pid'),
@@ -115,9 +120,18 @@ export async function createNginxFiles(
     writeConfig: (text) => writeAtomic(configFile, text, { mode: 0o600 }),
     removeSockets: () => {
       for (const dir of [control, streamDir])
-        for (const name of readdirSync(dir)) rmSync(join(dir, name), { force: true })
+        for (const name of readdirSync(dir)) if (name !== 'token') rmSync(join(dir, name), { force: true })
     },
   }
+}
+
+/** A running nginx has read the token, so a controller that takes it over must use the same one. */
+async function keptToken(file: string): Promise<string> {
+  const found = existsSync(file) ? readFileSync(file, 'utf8') : ''
+  if (/^[0-9a-f]{64}$/.test(found)) return found
+  const token = randomBytes(32).toString('hex')
+  await writeAtomic(file, token, { mode: 0o600 })
+  return token
 }
 
 /** Throws StartError where it cannot be made or written: a user other than root needs a folder of his own. */

@@ -4,6 +4,7 @@ import type { Log } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
 import { Events } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
+import { limitByNamespace } from '../cluster/limit-parallel.ts'
 
 /** One piece of news about an object. */
 export interface News {
@@ -18,21 +19,16 @@ export interface EventWriter {
   tell(news: News): void
 }
 
+/** For each namespace. */
 const waitingLimit = 1000
+const rememberedLimit = 2000
 const silenceMs = 10 * 60 * 1000
 
 /** Creates a writer; failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
   const told = new Map<string, number>()
-  const waiting: News[] = []
-  let isSending = false
-  const drain = async (): Promise<void> => {
-    isSending = true
-    for (let news = waiting.shift(); news !== undefined; news = waiting.shift()) {
-      await send(cluster, news, host).catch((error: unknown) => log.debug('event', { error: String(error) }))
-    }
-    isSending = false
-  }
+  const waiting = new Map<string, number>()
+  const limit = limitByNamespace(1, 4)
   return {
     tell: (news) => {
       const { metadata } = news.object
@@ -45,12 +41,22 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
         news.message,
       ].join('\n')
       const nowMs = Date.now()
-      const isRepeated = nowMs - (told.get(key) ?? 0) < silenceMs
-      if (isRepeated || waiting.length >= waitingLimit) return
-      if (told.size > 10_000) told.clear()
+      for (const [old, atMs] of told) {
+        if (nowMs - atMs < silenceMs && told.size <= rememberedLimit) break
+        told.delete(old)
+      }
+      const { namespace = '' } = metadata ?? {}
+      const count = waiting.get(namespace) ?? 0
+      if (told.has(key) || count >= waitingLimit) return
       told.set(key, nowMs)
-      waiting.push(news)
-      if (!isSending) void drain()
+      waiting.set(namespace, count + 1)
+      void limit(namespace, () => send(cluster, news, host))
+        .catch((error: unknown) => log.debug('event', { error: String(error) }))
+        .finally(() => {
+          const left = (waiting.get(namespace) ?? 1) - 1
+          if (left === 0) waiting.delete(namespace)
+          else waiting.set(namespace, left)
+        })
     },
   }
 }

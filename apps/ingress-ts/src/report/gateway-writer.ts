@@ -3,7 +3,7 @@
 import { createSyncLoop, type Log, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { ConfigMaps, EndpointSlices, gatewayResource, Services } from '@kubewire/informer/resources'
-import { deepEqual, type KubeObject, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject, type LoadBalancerIngress, refOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot, StatusUpdate } from '@kubewire/kube-model/gateway'
 import {
   type InfrastructureWrite,
@@ -12,7 +12,7 @@ import {
   planGatewayStatuses,
 } from '@kubewire/nginx-gen/gateway'
 import type { WantedState } from '@kubewire/nginx-gen/quarantine'
-import { limitParallel } from '../cluster/limit-parallel.ts'
+import { createWriteQueue, type Write } from './write-queue.ts'
 
 /** What the writer works with. */
 export interface GatewayWriterParts {
@@ -35,10 +35,6 @@ export interface GatewayWriter {
   close(): Promise<void>
 }
 
-const parallelWrites = 10
-/** After so many, a round starts over with the newest state. */
-const writesPerRound = 500
-
 /** Creates the writer. */
 export function createGatewayWriter({
   cluster,
@@ -51,48 +47,55 @@ export function createGatewayWriter({
   let addresses: readonly LoadBalancerIngress[] | undefined
   /** The status last sent for a version of an object, by its metadata. The store lags behind the writes. */
   const sent = new WeakMap<object, string>()
-  const loopOf = (round: (state: WantedState) => Promise<void>): SyncLoop =>
-    createSyncLoop({
+  const loopOf = (
+    what: string,
+    plan: (state: WantedState) => readonly Write[],
+  ): Pick<SyncLoop, 'markDirty' | 'close'> => {
+    const queue = createWriteQueue(what, log)
+    const loop = createSyncLoop({
       minIntervalMs: 100,
       snapshot: running,
-      plan: (state) => state,
-      apply: round,
-      onFailure: (error) =>
-        log.warn('failed to update a Gateway API status or Service, retrying', { error: String(error) }),
+      plan: (state) => state && plan(state),
+      apply: async (writes) => queue.replace(writes),
+      onFailure: (error) => log.warn(`failed to compute ${what}, retrying`, { error: String(error) }),
     })
+    return { markDirty: loop.markDirty, close: () => loop.close().then(queue.close) }
+  }
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
     const { metadata = {}, apiVersion = '' } = object
     if (!isLeader) return
-    sent.set(metadata, textOf(object.status))
     const path = resourcePath(gatewayResource(kind, apiVersion.split('/')[1] ?? ''), {
       ...metadata,
       subresource: 'status',
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
-      sent.delete(metadata)
       if (error instanceof WatchError && error.status?.code === 409) statuses.markDirty()
       throw error
     })
+    sent.set(metadata, textOf(object.status))
   }
-  const statuses = loopOf(async (state) => {
+  const statuses = loopOf('a Gateway API status', (state) => {
     const now = new Date(systemClock.nowMs()).toISOString().replace(/\.\d+/, '')
-    const due: StatusUpdate[] = []
-    for (const update of isLeader ? planGatewayStatuses(state, snapshot(), addresses, now) : []) {
-      if (sent.get(update.object.metadata ?? {}) === textOf(update.object.status) || due.push(update) < writesPerRound)
-        continue
-      statuses.markDirty()
-      break
-    }
-    await writeAll(due, writeStatus)
+    return [...(isLeader ? planGatewayStatuses(state, snapshot(), addresses, now) : [])].flatMap((update) => {
+      const { object, kind } = update
+      const text = textOf(object.status)
+      const content = `${object.metadata?.resourceVersion} ${text}`
+      return sent.get(object.metadata ?? {}) === text
+        ? []
+        : { object: refOf(object, kind), content, send: () => writeStatus(update) }
+    })
   })
-  const infrastructure = loopOf(async ({ model }) => {
+  const infrastructure = loopOf('the Service or ports of a Gateway', ({ model }) => {
     const options = model.options.gateway
-    if (options?.serviceType === undefined) return
-    const writes = [
+    if (options?.serviceType === undefined) return []
+    return [
       ...planGatewaySlices(snapshot(), options, controllerService),
       ...(isLeader ? planGatewayServices(model, snapshot()) : []),
-    ]
-    await writeAll(writes, (write) => writeObject(cluster, write))
+    ].map((write) => ({
+      object: refOf(write.object),
+      content: JSON.stringify(write),
+      send: () => writeObject(cluster, write),
+    }))
   })
   const onSynced = (isFull: boolean): void => {
     infrastructure.markDirty()
@@ -118,24 +121,6 @@ export function createGatewayWriter({
 
 function textOf(status: object): string {
   return JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value))
-}
-
-/** One failure does not stop the others. An object that is gone or has changed is no failure: its event is on the way. */
-async function writeAll<T extends { readonly object: KubeObject }>(
-  writes: readonly T[],
-  write: (one: T) => Promise<unknown>,
-): Promise<void> {
-  const limit = limitParallel(parallelWrites)
-  const failures: string[] = []
-  await Promise.all(
-    writes.map((one) =>
-      limit(() => write(one)).catch((error: Error) => {
-        if (!(error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0)))
-          failures.push(`${printRef(refOf(one.object))}: ${error.message}`)
-      }),
-    ),
-  )
-  if (failures.length > 0) throw new Error(failures.slice(0, 3).join('; '))
 }
 
 function writeObject(cluster: Cluster, { verb, object }: InfrastructureWrite): Promise<unknown> {

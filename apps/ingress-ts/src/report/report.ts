@@ -15,7 +15,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
 import { createExpiryReport } from '../certificates/expiry-report.ts'
 import type { CertificateFact, ControllerMetrics, Orphan } from '../metrics/metrics.ts'
-import type { RequestMetrics } from '../metrics/request-metrics.ts'
+import type { RequestMetrics, SeriesLabels } from '../metrics/request-metrics.ts'
 import type { Synchronizer } from '../sync/sync.ts'
 import type { EventWriter } from './events.ts'
 
@@ -48,7 +48,9 @@ export function createReporter(parts: ReportParts): Reporter {
     parts.requestMetrics?.setKnown(
       hostsOf(model),
       new Set([...served.keys(), ...routes.map(({ object }) => keyOf(object))]),
+      servedSeries(model),
     )
+    parts.metrics.forgetChecks((key) => served.has(key))
     const certificates = certificateFacts(model)
     parts.metrics.certificates(certificates)
     expiries(certificates, systemClock.nowMs())
@@ -127,6 +129,20 @@ function hostsOf(model: Model): ReadonlySet<string> {
     ...ofIngresses,
     ...listeners.flatMap(({ hostname, routes }) => [hostname, ...routes.flatMap(({ hostnames }) => hostnames)]),
   ])
+}
+
+function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
+  const paths = new Set<string>()
+  for (const { route } of model.servers.flatMap(({ locations }) => locations))
+    paths.add([route.ingress?.namespace, route.ingress?.name, route.serviceName, route.rulePath].join())
+  for (const { ref, rules } of model.gateway?.resolution.routes ?? [])
+    for (const { matches, targets } of rules)
+      for (const { path } of matches)
+        for (const { backend } of targets)
+          paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
+  const canaries = new Set(model.backends.flatMap(({ name, canary }) => (canary ? (name.split('~')[0] ?? []) : [])))
+  return ({ namespace, ingress, service, path, canary }) =>
+    paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
 }
 
 function certificateFacts(model: Model): readonly CertificateFact[] {

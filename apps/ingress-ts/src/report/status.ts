@@ -10,9 +10,12 @@ import {
   type LoadBalancerIngress,
   type Node,
   type Pod,
+  refOf,
   type Service,
 } from '@kubewire/kube-model'
 import { statusAddresses } from '@kubewire/nginx-gen'
+import { limitParallel } from '../cluster/limit-parallel.ts'
+import { createWriteQueue, type Write, type WriteQueue } from './write-queue.ts'
 
 /** What the status writer works with. */
 export interface StatusParts {
@@ -50,6 +53,7 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
     parts.onLeader(true)
     // Each Ingress gets the same addresses once per interval: another controller of this class may keep overwriting them.
     const written = new Map<string, string>()
+    const queue = createWriteQueue('Ingress status', parts.log)
     let untilMs = 0
     while (!signal.aborted) {
       if (!waker.signal.aborted || systemClock.nowMs() >= untilMs) {
@@ -57,13 +61,14 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
         untilMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
-      await writeRound(parts, written).catch((error: unknown) =>
+      await writeRound(parts, written, queue).catch((error: unknown) =>
         parts.log.warn('failed to update Ingress status, retrying at the next interval', { error: String(error) }),
       )
       await systemClock.sleep(Math.max(untilMs - systemClock.nowMs(), 0), AbortSignal.any([signal, waker.signal]))
     }
     isLeader = false
     parts.onLeader(false)
+    await queue.close()
   }
   const running = runElection(parts, closing.signal, lead)
   return {
@@ -98,7 +103,11 @@ async function runElection(
       renewDeadlineSeconds: seconds / 2,
       retryPeriodSeconds: seconds / 4,
       signal,
-      onError: (error) => parts.log.debug('leader election', { error: error.message }),
+      onError: (error) =>
+        parts.log.error('failed to read or write the Lease, retrying; only its holder writes statuses', {
+          lease: `${pod.namespace}/${election.id}`,
+          error: error.message,
+        }),
     },
     lead,
   )
@@ -139,28 +148,29 @@ const hashLabels: ReadonlySet<string> = new Set([
   'pod-template-generation',
 ])
 
-const parallelWrites = 10
-
-async function writeRound(parts: StatusParts, written: Map<string, string>): Promise<void> {
+async function writeRound(parts: StatusParts, written: Map<string, string>, queue: WriteQueue): Promise<void> {
   const addresses = await currentAddresses(parts)
   parts.onAddresses?.(addresses)
-  await writeAll(parts, addresses, written)
+  queue.replace(dueWrites(parts, addresses, written))
 }
 
-async function writeAll(
+function dueWrites(
   parts: StatusParts,
   addresses: readonly LoadBalancerIngress[],
-  written = new Map<string, string>(),
-): Promise<void> {
-  const text = JSON.stringify(addresses)
+  written: Map<string, string>,
+): readonly Write[] {
+  const content = JSON.stringify(addresses)
   const idOf = (one: Ingress): string => one.metadata?.uid ?? keyOf(one)
-  const due = parts
+  return parts
     .served()
-    .filter((one) => !deepEqual(one.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(one)) !== text)
-  for (const one of due) written.set(idOf(one), text)
-  for (let at = 0; at < due.length; at += parallelWrites) {
-    await Promise.all(due.slice(at, at + parallelWrites).map((one) => writeOne(parts, one, addresses)))
-  }
+    .filter(
+      (one) => !deepEqual(one.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(one)) !== content,
+    )
+    .map((one) => ({
+      object: refOf(one, 'Ingress'),
+      content,
+      send: () => writeOne(parts, one, addresses).then(() => written.set(idOf(one), content)),
+    }))
 }
 
 /** Clusters where a status may be replaced and not patched: the roles of ingress-nginx grant that alone. */
@@ -192,10 +202,7 @@ async function writeOne(
   } catch (error) {
     // The 403 that ruled PATCH out may have been temporary.
     replacing.delete(parts.cluster)
-    parts.log.warn('failed to update Ingress status, retrying at the next interval', {
-      ingress: `${namespace}/${name}`,
-      error: error instanceof Error ? error.message : '',
-    })
+    throw error
   }
 }
 
@@ -206,7 +213,8 @@ async function clearIfAlone(parts: StatusParts): Promise<void> {
   const others = (await controllerPods(parts)).filter(
     (one) => one.metadata?.name !== parts.pod.name && one.status?.phase === 'Running',
   )
-  if (others.length === 0) await writeAll(parts, [])
+  const limit = limitParallel(10)
+  if (others.length === 0) await Promise.allSettled(dueWrites(parts, [], new Map()).map(({ send }) => limit(send)))
 }
 
 async function read<T>(cluster: Cluster, path: string): Promise<T | undefined> {

@@ -5,7 +5,7 @@ import { createSyncLoop, type Log } from '@kubewire/daemon-kit'
 import type { ObjectKey } from '@kubewire/kube-model'
 import { externalNames } from '@kubewire/nginx-gen'
 import type { ClusterState, StateChange } from '../cluster/cluster-state.ts'
-import type { NameResolver } from '../cluster/resolve-names.ts'
+import type { NameResolver } from '../names/name-resolver.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 import type { Synchronizer, SyncScope } from './sync.ts'
 
@@ -78,9 +78,7 @@ export function createController(parts: ControllerParts): Controller {
   const followNames = (): void => {
     const model = synchronizer.running?.model
     if (model === undefined) return
-    void resolver.follow(externalNames(model)).then((isNew) => {
-      if (isNew) markDirty()
-    })
+    void resolver.follow(externalNames(model))
   }
   const loop = createSyncLoop({
     minIntervalMs: leastIntervalMs,

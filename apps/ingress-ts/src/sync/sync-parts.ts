@@ -26,8 +26,8 @@ export interface SyncParts extends SearchParts {
   readonly settle: () => Promise<boolean>
   /** Referenced Secrets that have not been read yet. */
   readonly unreadSecrets: () => ReadonlySet<ObjectKey>
-  /** Looks up the names of ExternalName Services; whether that gave new addresses. */
-  readonly resolveNames: (names: readonly string[]) => Promise<boolean>
+  /** Looks up the names of ExternalName Services. */
+  readonly resolveNames: (names: readonly string[]) => Promise<void>
   /** Whether a push has failed and all data is due again. */
   readonly takeRetry: () => boolean
   /** All that is not set aside is in force, by a reload or as data. */

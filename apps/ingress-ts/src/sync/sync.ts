@@ -82,8 +82,9 @@ export function createSynchronizer(parts: SyncParts): Synchronizer {
     waiting = new Set(
       unread.size === 0 ? [] : [...wanted.served.values()].filter((one) => hasCertificateIn(unread, one)),
     )
-    const isResolved = !hasStarted && (await parts.resolveNames(externalNames(wanted.model)))
-    return waiting.size > 0 || isResolved ? parts.renderer.render(snapshot, fateOf) : wanted
+    const names = hasStarted ? [] : externalNames(wanted.model)
+    if (names.length > 0) await parts.resolveNames(names)
+    return waiting.size > 0 || names.length > 0 ? parts.renderer.render(snapshot, fateOf) : wanted
   }
   const pushData = (change: DataChange): Promise<void> => retryPush(parts, () => parts.push.pushChange(change))
   // While a reload is under way or has to wait, what the running text can serve need not.

@@ -81,6 +81,12 @@ webhooks:
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [ingresses]
+      {{- if .Values.gatewayAPI.enabled }}
+      - apiGroups: [gateway.networking.k8s.io]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [httproutes, grpcroutes]
+      {{- end }}
     clientConfig:
       {{- with $bundle }}
       caBundle: {{ . }}

@@ -3,9 +3,8 @@
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Fault } from './conditions.ts'
-import { parentKey } from './gateways.ts'
 import { hostnamesIntersect } from './hostnames.ts'
-import { allowsNamespace, type Scope } from './references.ts'
+import { allowsNamespace, parentKey, type Scope } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
 
 /** The listeners that take the route, or why none does. */

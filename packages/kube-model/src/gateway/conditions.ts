@@ -52,3 +52,6 @@ export function ignoredOptions(path: string, options: object | undefined): reado
     ? []
     : notice(ignoredOptionsCondition, unsupported(path, `TLS options are not supported: ${keys.join(', ')}`))
 }
+
+/** A route condition of this project: a Gateway of another namespace gets the requests for one of the route's hosts. */
+export const lostHostCondition = 'kubewire/ShadowedByGateway'

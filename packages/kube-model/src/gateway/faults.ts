@@ -1,7 +1,7 @@
 // What is wrong in a resolution, as one list for logs and linters.
 
 import { type ObjectRef, printRef } from '../objects/meta.ts'
-import { type Condition, ignoredOptionsCondition } from './conditions.ts'
+import { type Condition, ignoredOptionsCondition, lostHostCondition } from './conditions.ts'
 import type { GatewayResolution } from './resolution.ts'
 import { shadowedCondition } from './status.ts'
 
@@ -18,7 +18,7 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
       const isTrouble =
         one.status === 'False'
           ? !one.reason.startsWith('ListenersNot')
-          : ['PartiallyInvalid', shadowedCondition, ignoredOptionsCondition].includes(one.type)
+          : ['PartiallyInvalid', shadowedCondition, lostHostCondition, ignoredOptionsCondition].includes(one.type)
       if (isTrouble) faults.set(`${printRef(object)} ${one.path} ${one.message}`, { ...one, object })
     }
   }

@@ -1,18 +1,12 @@
 // GatewayClasses, Gateways and their ListenerSets.
 
 import { groupBy } from '../group-by.ts'
-import {
-  type Gateway,
-  type GatewayClass,
-  type GatewayReference,
-  gatewayGroup,
-  type ListenerSet,
-} from '../objects/gateway.ts'
-import { type KubeObject, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
+import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
+import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
 import { type OpenListener, resolveListeners, type SocketClaims } from './listeners.ts'
-import { allowsNamespace, referent, resolveCertificate, type Scope } from './references.ts'
+import { allowsNamespace, parentKey, resolveCertificate, type Scope } from './references.ts'
 import type { Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
@@ -51,11 +45,6 @@ export function resolveGatewayObjects(
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
     .map((gateway) => resolveGateway(scope, gateway, sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [], claims))
-}
-
-/** `Kind namespace/name` of the parent that a reference names; empty for a parent of another API group. */
-export function parentKey(from: ObjectRef, reference: GatewayReference): string {
-  return (reference.group ?? gatewayGroup) === gatewayGroup ? printRef(referent(from, reference, 'Gateway')) : ''
 }
 
 function resolveGateway(

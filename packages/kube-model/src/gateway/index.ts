@@ -32,10 +32,10 @@ export {
 } from '../snapshot.ts'
 export { type Condition, type Fault, ignoredOptionsCondition, isFault, isTrue } from './conditions.ts'
 export { type ObjectFault, resolutionFaults } from './faults.ts'
-export { parentKey } from './gateways.ts'
 export { anyHostname, coveringHostnames, coversHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'
 export { frontendValidation } from './listeners.ts'
 export { compareMatches } from './matches.ts'
+export { parentKey } from './references.ts'
 export type {
   BackendTls,
   GatewayResolution,

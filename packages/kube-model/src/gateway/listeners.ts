@@ -8,6 +8,7 @@ import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from '
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { noValidCa, resolveCaBundles, resolveCertificate, type Scope } from './references.ts'
 import type { ResolvedListener, ResolvedRoute } from './resolution.ts'
+import { listenerId } from './shared-hosts.ts'
 
 /** A listener while routes attach to it. */
 export interface OpenListener extends ResolvedListener {
@@ -32,7 +33,9 @@ export function resolveListeners(
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
     const placed = scope.options.socketOf?.(gateway, listener) ?? `${keyOf(gateway)}:${listener.port}`
     const socket = isFault(placed) ? '' : placed
-    const conflict = here(conflictOf(listener, listeners, claims.get(socket)))
+    const conflict = here(
+      conflictOf(listener, listeners, claims.get(socket)) ?? scope.taken.get(listenerId(owner, listener)),
+    )
     const kinds = kindsOf(listener)
     const certificates = certificatesOf(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)

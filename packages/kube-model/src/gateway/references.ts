@@ -11,6 +11,8 @@ import type { ResolveOptions } from './resolution.ts'
 
 /** What references are resolved against. */
 export interface Scope {
+  /** Listeners that would take a host from an older Gateway, by `listenerId`. */
+  readonly taken: ReadonlyMap<string, Fault>
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
   /** By namespace. */
@@ -105,4 +107,9 @@ export function resolveCaBundles(
 /** The fault of a list of CA references of which none is usable. */
 export function noValidCa(cause: Fault | undefined): Fault {
   return { message: 'no CA certificate is given', ...cause, reason: 'NoValidCACertificate' }
+}
+
+/** `Kind namespace/name` of the parent that a reference names; empty for a parent of another API group. */
+export function parentKey(from: ObjectRef, reference: GatewayReference): string {
+  return (reference.group ?? gatewayGroup) === gatewayGroup ? printRef(referent(from, reference, 'Gateway')) : ''
 }

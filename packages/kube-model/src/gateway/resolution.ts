@@ -32,6 +32,8 @@ export interface ResolveOptions {
   readonly checkRegex?: (pattern: string) => string | undefined
   /** Checks the ExtensionRef filters of one backend of a rule. Default: none resolves. */
   readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
+  /** Checks the size of a route. `copies` counts the pairs of a listener and a hostname that it attaches to. */
+  readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
   /** Status codes that can be retried. Default: all. */
   readonly retryCodes?: readonly number[]
 }

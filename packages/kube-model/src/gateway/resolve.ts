@@ -8,15 +8,16 @@ import { type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import { attachRoute } from './attach.ts'
 import { resolveBackend, resolveTlsPolicies, type TlsPolicies } from './backends.ts'
-import { condition, isFault, notice } from './conditions.ts'
-import { parentKey, resolveClasses, resolveGatewayObjects } from './gateways.ts'
-import { anyHostname } from './hostnames.ts'
+import { condition, isFault, notice, unsupported } from './conditions.ts'
+import { resolveClasses, resolveGatewayObjects } from './gateways.ts'
+import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { OpenListener } from './listeners.ts'
 import type { Scope } from './references.ts'
-import { referent } from './references.ts'
+import { parentKey, referent } from './references.ts'
 import type { GatewayResolution, ResolvedGateway, ResolvedPolicy, ResolvedRoute, ResolveOptions } from './resolution.ts'
 import { type RouteRules, type RuleLookups, resolveRules } from './rules.ts'
 import { wellFormed } from './schema.ts'
+import { takenListeners, withLostHosts } from './shared-hosts.ts'
 
 /** Resolves one snapshot after another. `checkRegex` and `retryCodes` must stay the same. */
 export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOptions) => GatewayResolution
@@ -36,9 +37,16 @@ export function resolveGateways(snapshot: GatewaySnapshot, options: ResolveOptio
 export function createGatewayResolver(): GatewayResolver {
   let memory: RuleMemory = new Map()
   return (snapshot, options) => {
+    const first = resolve(snapshot, options, new Map())
+    const taken = takenListeners(first.gateways)
+    return withLostHosts(taken.size === 0 ? first : resolve(snapshot, options, taken))
+  }
+
+  function resolve(snapshot: GatewaySnapshot, options: ResolveOptions, taken: Scope['taken']): GatewayResolution {
     const scope: Scope = {
       snapshot,
       options,
+      taken,
       grants: groupBy(wellFormed('ReferenceGrant', snapshot.referenceGrants), ({ metadata }) => metadata?.namespace),
     }
     const classes = resolveClasses(scope)
@@ -98,14 +106,20 @@ function resolveRoute(
   const parentRefs = object.spec?.parentRefs ?? []
   if (!parentRefs.some((one) => listenersOf.has(parentKey(ref, one))))
     return { ref, object, hostnames, rules: [], parents: [] }
-  const { rules, rejection, dropped, unresolved } = rulesOf(ref, object)
-  const attached = new Set<OpenListener>()
-  const parents = parentRefs.flatMap((parentRef, at) => {
+  const resolved = rulesOf(ref, object)
+  const attachments = parentRefs.map((parentRef) => {
     const candidates = listenersOf.get(parentKey(ref, parentRef))
-    if (candidates === undefined) return []
-    const listeners = attachRoute(scope, ref, hostnames, parentRef, candidates)
-    if (!isFault(listeners)) for (const listener of listeners) attached.add(listener)
-    const fault = isFault(listeners) ? { ...listeners, path: `spec.parentRefs[${at}]` } : rejection
+    return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
+  })
+  const attached = new Set(attachments.flatMap((found) => (found === undefined || isFault(found) ? [] : found)))
+  const copies = [...attached].reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
+  const excess = scope.options.checkSize?.(ref, resolved.rules, copies)
+  const { rules, rejection, dropped, unresolved } =
+    excess === undefined ? resolved : { ...resolved, rules: [], rejection: unsupported('spec', excess) }
+  const parents = parentRefs.flatMap((parentRef, at) => {
+    const found = attachments[at]
+    if (found === undefined) return []
+    const fault = isFault(found) ? { ...found, path: `spec.parentRefs[${at}]` } : rejection
     return {
       parentRef,
       conditions: [

@@ -7,7 +7,14 @@ import { quoteFound } from '../problem.ts'
 import { type Fault, isFault, unsupported } from './conditions.ts'
 import { combineFilters, filtersFault, mayProtect } from './filters.ts'
 import { resolveMatch } from './matches.ts'
-import type { ResolvedMatch, ResolvedRule, ResolveOptions, RuleTarget, ServiceBackend } from './resolution.ts'
+import type {
+  ResolvedFilters,
+  ResolvedMatch,
+  ResolvedRule,
+  ResolveOptions,
+  RuleTarget,
+  ServiceBackend,
+} from './resolution.ts'
 
 /** Everything outside the route that its rules depend on. */
 export interface RuleLookups {
@@ -119,13 +126,17 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     )
     return undefined
   }
+  let shared: ResolvedFilters | undefined
+  const ruleFilters = (): ResolvedFilters => {
+    shared ??= rule.filters?.length ? combineFilters(rule.filters, mirrorBackend) : noFilters
+    return shared
+  }
   const target = (
     weight: number,
     own: readonly RouteFilter[],
     outcome: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
-    const all = [...(rule.filters ?? []), ...own]
-    const filters = all.length === 0 ? noFilters : combineFilters(all, mirrorBackend)
+    const filters = own.length === 0 ? ruleFilters() : combineFilters([...(rule.filters ?? []), ...own], mirrorBackend)
     const fault = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
     if (fault !== undefined) return { weight, filters: noFilters, ...report(fault, 'filters') }
     return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }

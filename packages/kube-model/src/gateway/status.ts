@@ -4,7 +4,14 @@ import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
 import type { KubeObject } from '../objects/meta.ts'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
-import { type Condition, condition, type Fault, ignoredOptionsCondition, isTrue } from './conditions.ts'
+import {
+  type Condition,
+  condition,
+  type Fault,
+  ignoredOptionsCondition,
+  isTrue,
+  lostHostCondition,
+} from './conditions.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 
 /** What the data plane has made of a Gateway. */
@@ -68,6 +75,7 @@ const ownTypes: ReadonlySet<string> = new Set([
   'InsecureFrontendValidationMode',
   'PartiallyInvalid',
   shadowedCondition,
+  lostHostCondition,
   ignoredOptionsCondition,
 ])
 

@@ -3,6 +3,7 @@
 // status 200 would turn a refusal into a permission (CVE-2026-24513).
 
 import { block, type ConfigNode, directive, interpolated, literal, type TextArgument, word } from '../config/node.ts'
+import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
 import { hashText } from '../encoding/hash.ts'
 import { snippetNode } from '../lua/set-misc.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
@@ -36,10 +37,12 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || isExempt) return []
-  const body = renderQuestion(value, context)
+  const pass = renderSubrequest(subrequestOf(value, context), context)
+  const body = [...renderQuestion(value, context), ...pass.location]
   const path = `/_external-auth-${hashText(JSON.stringify(body))}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
+    inHttp(pass.http),
     at('auth', ...renderAsking(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
     ...(value.signin === undefined ? [] : renderSignin(value, context)),
@@ -47,6 +50,19 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   if (value.cacheKey !== undefined) placed.push(inHttp(cachePath(context.tempDir)))
   if (value.keepalive !== undefined) placed.push(inHttp(renderAuthUpstream(value.keepalive)))
   return placed
+}
+
+function subrequestOf(value: ExternalAuth, { settings }: RenderContext): Subrequest {
+  const { url, host, requestRedirect = '', setHeaders, keepalive, snippet = '' } = value
+  const isGlobal = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
+  return {
+    use: 'auth',
+    url,
+    host,
+    headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
+    // A keepalive upstream has checked endpoints, and a snippet's author counts as an administrator.
+    isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
+  }
 }
 
 function renderAsking(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
@@ -126,12 +142,9 @@ function renderQuestion(value: ExternalAuth, context: RenderContext): readonly C
       ? [escapedRequestUri(context)]
       : []),
     ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
-
-    // A variable makes nginx resolve the name at the request: an unknown one cannot stop a reload.
     ...(value.keepalive === undefined
       ? [directive('set', '$auth_target', interpolated(withPath(value.url)))]
       : renderKeptTarget(value.keepalive, value.url)),
-    directive('proxy_pass', '$auth_target'),
   ]
 }
 

@@ -1,6 +1,7 @@
 // auth-url and what belongs to it, and the same for all Ingresses by ConfigMap: another service allows or refuses each
 // request. Whatever is wrong with it denies. Source: ingress-nginx 1.15 annotations/authreq, authreqglobal.
 
+import { whyForbiddenUrl } from '../destinations/subrequest.ts'
 import {
   type AnnotationReader,
   defineAnnotation,
@@ -185,6 +186,10 @@ export const externalAuth: Family<ExternalAuth | undefined> = defineFamily({
     if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
+    // The ConfigMap already sends requests to its own URL, so an Ingress may repeat it.
+    const forbidden =
+      target === context.settings['global-auth-url'] ? undefined : whyForbiddenUrl(target, 'auth', context.options)
+    if (forbidden !== undefined) context.deny(authUrl, forbidden)
     if (context.options.validatesAnnotations && read(authRequestRedirect)?.includes('$')) {
       context.warn(
         authRequestRedirect,

@@ -2,8 +2,9 @@
 // Source: ingress-nginx 1.15 annotations/mirror.
 
 import { block, directive, interpolated, literal } from '../config/node.ts'
+import { renderSubrequest, whyForbiddenUrl } from '../destinations/subrequest.ts'
 import { hashText } from '../encoding/hash.ts'
-import { at, defineAnnotation, defineFamily, type Family, inServer } from '../model/annotation.ts'
+import { at, defineAnnotation, defineFamily, type Family, inHttp, inServer } from '../model/annotation.ts'
 import { hostWithVariables, onOff, textOf } from '../values/values.ts'
 import { withKnownVariables } from './variables.ts'
 
@@ -20,7 +21,7 @@ const mirrorTarget = defineAnnotation({
   scope: 'ingress',
   risk: 'High',
   value: textOf(
-    /^https?:\/\/(?!unix:)[A-Za-z0-9\-._~[\]:]+(?:[/?][A-Za-z0-9\-._~/:?&=,%+${}]*|\$(?:request_)?uri[\w$?&=]*)?$/,
+    /^https?:\/\/(?![Uu][Nn][Ii][Xx]:)[A-Za-z0-9\-._~[\]:]+(?:[/?][A-Za-z0-9\-._~/:?&=,%+${}]*|\$(?:request_)?uri[\w$?&=]*)?$/,
     'an http or https URL',
   ),
   // The original leaves a mirror directive without location behind; better no Ingress than a broken file.
@@ -63,14 +64,21 @@ export const mirror: Family<Mirror | undefined> = defineFamily({
     const given = withKnownVariables(mirrorHost, read(mirrorHost), context)
     const withBody = read(mirrorRequestBody) !== 'off'
     if (target === undefined) return undefined
-    const host = /^https?:\/\/([^/:?$]+|\[[^\]]*\])/.exec(target)?.[1] ?? ''
-    return { target, host: given ?? host, withBody }
+    const forbidden = whyForbiddenUrl(target, 'mirror', context.options)
+    if (forbidden !== undefined) {
+      context.warn(mirrorTarget, forbidden, 'requests are not mirrored')
+      return undefined
+    }
+    return { target, host: given ?? hostOf(target), withBody }
   },
-  render: (value) => {
+  render: (value, context) => {
     if (value === undefined) return []
+    const { target: url, host } = value
+    const pass = renderSubrequest({ use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false }, context)
     const path = `/_mirror-${hashText(JSON.stringify(value))}`
     return [
       at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),
+      inHttp(pass.http),
       inServer(
         block(
           'location',
@@ -80,12 +88,15 @@ export const mirror: Family<Mirror | undefined> = defineFamily({
             ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
             directive('proxy_set_header', 'Host', interpolated(value.host)),
             ...(value.withBody ? [] : [directive('proxy_set_header', 'Content-Length', literal(''))]),
-            // A variable makes nginx resolve the name at the request: an unknown one cannot stop a reload.
             directive('set', '$mirror_target', interpolated(value.target)),
-            directive('proxy_pass', '$mirror_target'),
+            ...pass.location,
           ],
         ),
       ),
     ]
   },
 })
+
+function hostOf(url: string): string {
+  return /^https?:\/\/(\[[^\]]*\]|[^/:?$]+)/.exec(url)?.[1] ?? ''
+}

@@ -1,10 +1,13 @@
 // Annotations of whole hosts: server-alias, ssl-ciphers, ssl-prefer-server-ciphers, ssl-passthrough, http2-push-preload.
 // The first Ingress of a host that sets one wins (translate/servers.ts).
 
+import { quoteFound } from '@kubewire/kube-model'
 import { directive } from '../config/node.ts'
-import { at, defineAnnotation, defineFamily, type Family } from '../model/annotation.ts'
+import { at, defineAnnotation, defineFamily, type Family, type ResolveContext } from '../model/annotation.ts'
+import { budgets } from '../model/budgets.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
 import { textOrExpression } from '../settings/values.ts'
+import { nativePattern } from '../values/native-pattern.ts'
 import { flag, listOf, serverName, textOf } from '../values/values.ts'
 
 /** What an Ingress wants of its hosts. */
@@ -68,13 +71,29 @@ const sslPassthrough = defineAnnotation({
 export const serverWishes: Family<ServerWishes> = defineFamily({
   name: 'server',
   annotations: [serverAlias, sslCiphers, sslPreferServerCiphers, sslPassthrough],
-  resolve: (read) => ({
-    aliases: read(serverAlias) ?? [],
+  resolve: (read, context) => ({
+    aliases: affordableAliases(read(serverAlias) ?? [], context),
     ciphers: read(sslCiphers),
     prefersServerCiphers: read(sslPreferServerCiphers),
     passthrough: read(sslPassthrough) ?? false,
   }),
 })
+
+/** nginx tries a regex alias on the requests of every host without an exact server name, also those of other namespaces. */
+function affordableAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
+  const regexes = aliases.filter((alias) => alias.startsWith('~'))
+  if (regexes.length > budgets.regexAliases) {
+    context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
+    return []
+  }
+  const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
+  if (slow === undefined) return aliases
+  context.refuse(
+    serverAlias,
+    `the regex ${quoteFound(slow)} can backtrack too long; avoid nested or adjacent repetitions`,
+  )
+  return []
+}
 
 const http2PushPreload = defineAnnotation({
   names: ['http2-push-preload'],

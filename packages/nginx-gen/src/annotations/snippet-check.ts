@@ -25,8 +25,8 @@ function forbiddenName(tree: ConfigTree): string | undefined {
     if (node.kind !== 'directive' && node.kind !== 'block') continue
     if (forbidden.test(node.name)) return node.name
     const target = node.args[0]
-    if (node.name === 'proxy_pass' && target?.kind !== 'list' && /unix:/.test(target?.text ?? ''))
-      return 'proxy_pass to unix:'
+    if (node.name.endsWith('_pass') && target?.kind !== 'list' && /unix:/i.test(target?.text ?? ''))
+      return `${node.name} to unix:`
     const inner = node.kind === 'block' && !hasKeys(node.name) ? forbiddenName(node.children) : undefined
     if (inner !== undefined) return inner
     if (node.kind === 'block' && node.children.some((child) => 'name' in child && child.name === 'include'))

@@ -2,17 +2,13 @@
 // routes by host. Changing it reloads nothing. The Lua side reads these names: lua/kubewire/backends.lua, certificates.lua
 // and routes.lua.
 
-import {
-  type Backend,
-  type BackendEndpoint,
-  type Balancing,
-  backendLabel,
-  type CookieAffinity,
-} from '../model/backend.ts'
+import { whyForbidden } from '../destinations/policy.ts'
+import { type Backend, type Balancing, backendLabel, type CookieAffinity } from '../model/backend.ts'
 import { socketName } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { Certificate } from '../model/tls.ts'
+import { type ControllerOptions, defaultControllerOptions } from '../options/controller-options.ts'
 import { listenerKey } from '../routes/gateway-entry.ts'
 import type { RouteTable } from '../routes/table.ts'
 
@@ -44,22 +40,26 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
     for (const [hostname, id] of Object.entries(port.certificates))
       servers.push([listenerKey(socketName(port), hostname), id])
   return {
-    backends: backendTexts(model.backends, resolve),
+    backends: backendTexts(model.backends, resolve, model.options),
     servers: Object.fromEntries(servers.sort(([a], [b]) => (a < b ? -1 : 1))),
     certificates: Object.fromEntries(certificates),
     routes,
   }
 }
 
-/** The data of some backends: name → JSON. */
+/** The data of some backends: name → JSON. Resolved addresses that tenants may not reach under `options` are omitted. */
 export function backendTexts(
   backends: readonly Backend[],
   resolve: ResolveName = () => [],
+  options: ControllerOptions = defaultControllerOptions,
 ): { readonly [name: string]: string } {
   return Object.fromEntries(
     backends.flatMap((one) => {
       const isFixed = one.endpoints.every(({ address }) => isAddress(address))
-      const entry = [one.name, isFixed ? fixedText(one) : JSON.stringify(backendData(one, resolve))] as const
+      const entry = [
+        one.name,
+        isFixed ? fixedText(one) : JSON.stringify(backendData(resolved(one, resolve, options))),
+      ] as const
       const name = backendLabel(one.name)
       return name === one.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
     }),
@@ -68,7 +68,7 @@ export function backendTexts(
 
 const pemOf = oncePerObject(({ certificate, key }: Certificate) => `${certificate.trim()}\n${key.trim()}\n`)
 
-const fixedText = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend, () => [])))
+const fixedText = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend)))
 
 /** DNS names among the endpoints of a model, sorted: what the daemon must look up. */
 export function externalNames(model: Model): readonly string[] {
@@ -76,14 +76,14 @@ export function externalNames(model: Model): readonly string[] {
   return [...new Set(names.filter((address) => !isAddress(address)))].sort()
 }
 
-function backendData(backend: Backend, resolve: ResolveName): { readonly [key: string]: unknown } {
+function backendData(backend: Backend): { readonly [key: string]: unknown } {
   const { balancing, affinity, canary } = backend
   return {
     name: backendLabel(backend.name),
     algorithm: algorithmOf(balancing, affinity),
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
-    endpoints: backend.endpoints.flatMap((endpoint) => addressesOf(endpoint, resolve)),
+    endpoints: backend.endpoints.map(({ address, port }) => ({ address, port: String(port) })),
     affinity: affinity && affinityData(affinity),
     canary,
     // COMPAT: of several canaries of one backend only the first is ever used.
@@ -113,12 +113,15 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
   }
 }
 
-function addressesOf(
-  { address, port }: BackendEndpoint,
-  resolve: ResolveName,
-): { readonly address: string; readonly port: string }[] {
-  const addresses = isAddress(address) ? [address] : resolve(address)
-  return addresses.map((one) => ({ address: one, port: String(port) }))
+function resolved(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
+  // Only the backends of `auth-keepalive` have names and no Service.
+  const use = backend.service === undefined ? 'auth' : 'endpoint'
+  const endpoints = backend.endpoints.flatMap(({ address: name, port }) =>
+    (isAddress(name) ? [name] : resolve(name))
+      .filter((address) => whyForbidden({ address, port, use }, options) === undefined)
+      .map((address) => ({ address, port })),
+  )
+  return { ...backend, endpoints }
 }
 
 function isAddress(text: string): boolean {

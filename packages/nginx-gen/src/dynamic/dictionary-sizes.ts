@@ -19,17 +19,17 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
 
 /**
  * The dictionaries that need more than their configured size. Each has room for its data twice, since new entries are
- * written before old ones are removed. A new size costs a reload, so sizes double and never shrink.
+ * written before old ones are removed. A new size costs a reload, so sizes double, and shrink only once
+ * the data needs less than an eighth.
  */
 export function grownDictionaries(data: DynamicData, settings: Settings, before: DictionarySizes): DictionarySizes {
   const sizes = configuredDicts(settings)
   const grown: Record<string, string> = {}
   for (const [kind, name] of Object.entries(dictionaryOf)) {
     const configured = bytesOf(sizes[name] ?? '0')
-    const needed = Math.max(
-      2 * storedBytes(data[kind as keyof DynamicData]) + 16 * pageBytes,
-      bytesOf(before[name] ?? '0'),
-    )
+    const least = 2 * storedBytes(data[kind as keyof DynamicData]) + 16 * pageBytes
+    const current = bytesOf(before[name] ?? '0')
+    const needed = 8 * least < current ? least : Math.max(least, current)
     if (needed > configured) grown[name] = `${2 ** Math.max(0, Math.ceil(Math.log2(needed / 2 ** 20)))}m`
   }
   return grown

@@ -13,6 +13,7 @@ import {
 } from '@kubewire/kube-model'
 import { type Gateway, type GatewaySnapshot, gatewayGroup, type ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { hashText } from '../encoding/hash.ts'
+import { budgets } from '../model/budgets.ts'
 import type { GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { type GatewayOptions, gatewayPortRange, sharesAddress } from '../options/gateway-options.ts'
@@ -34,11 +35,18 @@ export function gatewayServiceName(gateway: string): string {
   return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
 }
 
-/** Whether the controller created this Service for a Gateway. */
-export function isGatewayService({ metadata }: Service, { controllerName }: GatewayOptions): boolean {
+/** Whether the controller created this Service for a Gateway that still exists. */
+export function isGatewayService(
+  { metadata }: Service,
+  { controllerName }: GatewayOptions,
+  { gateways }: GatewaySnapshot,
+): boolean {
+  const owner = metadata?.ownerReferences?.[0]
+  if (owner?.kind !== 'Gateway' || metadata?.annotations?.[controllerAnnotation] !== controllerName) return false
+  const { name = '' } = owner
+  const gateway = gateways?.get(name, metadata.namespace)
   return (
-    metadata?.annotations?.[controllerAnnotation] === controllerName &&
-    metadata.name === gatewayServiceName(metadata.ownerReferences?.[0]?.name ?? '')
+    gateway !== undefined && owner.uid === (gateway.metadata?.uid ?? '') && metadata.name === gatewayServiceName(name)
   )
 }
 
@@ -49,7 +57,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     options: { gateway: options },
   } = model
   if (gateway === undefined || options?.serviceType === undefined) return []
-  const existing = [...snapshot.services].filter((service) => isGatewayService(service, options))
+  const existing = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
   const gateways = gateway.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
   const portsOf = groupBy(gateway.ports, (port) => port.gateway)
   const wanted = gateways.flatMap(({ ref, object }) => {
@@ -62,7 +70,8 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const isDue = (service: Service): boolean => {
     const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
     return (
-      found === undefined || (isGatewayService(found, options) && !deepEqual(essentials(found), essentials(service)))
+      found === undefined ||
+      (isGatewayService(found, options, snapshot) && !deepEqual(essentials(found), essentials(service)))
     )
   }
   // An address is hard to get back, so a missing GatewayClass deletes nothing. Garbage collection follows the Gateway.
@@ -95,9 +104,23 @@ function planPorts(
   const { first, last } = gatewayPortRange
   const size = last - first + 1
   const recorded = recordedPorts(record)
+  const sockets = [...groupBy(gateways, ({ ref }) => ref.namespace).values()].flatMap((ofNamespace) =>
+    ofNamespace
+      .flatMap((one) => [...listenersBySocket(one).keys()])
+
+      // Recorded ports come first and stay, also those that an earlier release allocated beyond the budget.
+      .sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
+      .filter((socket, at) => at < budgets.gatewayPortsPerNamespace || recorded.has(socket)),
+  )
+  const wanted = new Set(sockets)
   const taken = new Set<unknown>([
     ...recorded.values(),
-    ...services.flatMap(({ spec }) => (spec?.ports ?? []).map(({ targetPort }) => targetPort)),
+    // A Gateway's owner can edit its Service, so only a port of one of its listeners is reserved.
+    ...services.flatMap(({ metadata, spec }) =>
+      (spec?.ports ?? []).flatMap(({ port, targetPort }) =>
+        wanted.has(`${metadata?.namespace}/${metadata?.ownerReferences?.[0]?.name}:${port}`) ? [targetPort] : [],
+      ),
+    ),
     ...stream.map(({ port }) => port),
     ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
   ])
@@ -112,9 +135,7 @@ function planPorts(
     }
     return undefined
   }
-  const entries = gateways
-    .flatMap((one) => [...listenersBySocket(one).keys()])
-    .map((socket) => [recorded.get(socket) ?? allocate(), socket] as const)
+  const entries = sockets.map((socket) => [recorded.get(socket) ?? allocate(), socket] as const)
   const data = { ...Object.fromEntries(entries.filter(([port]) => port !== undefined)), allocated: String(count) }
   if (record === undefined ? entries.length === 0 : deepEqual(record.data, data)) return []
   const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
@@ -193,7 +214,7 @@ export function planGatewaySlices(
   const sources = indexSlices(snapshot)(namespace, name)
   const recorded = recordedPorts(portsConfigMapOf(snapshot, options))
   const services = [...snapshot.services].filter(
-    (service) => isGatewayService(service, options) && !service.metadata?.deletionTimestamp,
+    (service) => isGatewayService(service, options, snapshot) && !service.metadata?.deletionTimestamp,
   )
   return services.flatMap((service) =>
     (service.spec?.ipFamilies ?? ['IPv4']).flatMap((family): readonly InfrastructureWrite[] => {

@@ -11,6 +11,7 @@ import {
   type StatusUpdate,
 } from '@kubewire/kube-model/gateway'
 import type { NginxState } from '../dynamic/plan-update.ts'
+import { budgets } from '../model/budgets.ts'
 import type { GatewayModel } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
@@ -84,7 +85,8 @@ function ownAddresses(
     return 'the Gateway is not listed in --shared-gateways, and without --gateway-service-type it gets no Service'
   const service = serviceOf(resolved, snapshot)
   if (service === undefined) return "the Gateway's Service has not been created yet"
-  if (!isGatewayService(service, options)) return `Service ${keyOf(service)} exists and does not belong to this Gateway`
+  if (!isGatewayService(service, options, snapshot))
+    return `Service ${keyOf(service)} exists and does not belong to this Gateway`
   return service.spec?.type === 'LoadBalancer'
     ? (service.status?.loadBalancer?.ingress ?? [])
     : (service.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
@@ -110,7 +112,10 @@ function pendingPorts(
   )
   return open.length === listenersBySocket(resolved).size
     ? undefined
-    : { reason: 'Pending', message: 'a new port is being opened' }
+    : {
+        reason: 'Pending',
+        message: `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`,
+      }
 }
 
 /** The features of the conformance suite that this nginx has. */

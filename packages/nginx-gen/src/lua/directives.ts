@@ -104,7 +104,8 @@ export function luaLog(): ConfigNode {
 }
 
 /**
- * The server on the control socket: pushes of backends and certificates, readiness, nginx's own counters.
+ * The server on the control socket: pushes of backends and certificates, readiness, nginx's own counters. Every request
+ * needs the token of the file `control/token` below nginx's prefix, as a bearer token.
  *
  * @param more - directives of the server
  * @param controlSocket - path; nginx makes it with mode 0666, so its folder must be closed to everybody else
@@ -117,7 +118,10 @@ export function luaServer(controlSocket: string, more: readonly ConfigNode[] = [
       directive('listen', list('', 'unix:', literal(controlSocket))),
       directive('server_name', literal('')),
       ...more,
+      lua('rewrite_by_lua_block', 'kubewire.authenticate()'),
       directive('access_log', 'off'),
+      // At level debug nginx would log the header with the token.
+      directive('error_log', 'stderr', 'error'),
       directive('keepalive_timeout', '0'),
       directive('client_max_body_size', 0),
       // A push stays in memory, keys of certificates with it; nginx takes no more than it needs.

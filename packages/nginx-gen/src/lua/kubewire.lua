@@ -7,20 +7,39 @@ local canary = require("kubewire.canary")
 local certificates = require("kubewire.certificates")
 local clienthello = require("ngx.ssl.clienthello")
 local control = require("kubewire.control")
+local control_auth = require("kubewire.control_auth")
 local drain = require("kubewire.drain")
 local external_auth = require("kubewire.external_auth")
 local gateway_action = require("kubewire.gateway_action")
 local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
 local route = require("kubewire.route")
+local routes = require("kubewire.routes")
 local ssl = require("ngx.ssl")
 
 local _M = {}
+
+local swept_backends, swept_routes
+
+-- Frees what the worker has decoded for backends, certificates and hosts that no longer exist.
+local function forget_deleted()
+  local of_backends, of_routes = backends.version(), routes.version()
+  if of_backends ~= swept_backends then
+    backends.forget_deleted()
+    certificates.forget_deleted()
+  end
+  -- An exiting worker keeps the routes that fit its own configuration.
+  if of_routes ~= swept_routes and not ngx.worker.exiting() then
+    routes.forget_deleted(of_routes)
+  end
+  swept_backends, swept_routes = of_backends, of_routes
+end
 
 -- init_worker: seeds the worker's random numbers, tells that a new configuration runs, starts the metrics timer.
 function _M.init_worker(max_batch_size)
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
   control.note_start()
+  ngx.timer.every(2, forget_deleted)
   if max_batch_size > 0 then
     metrics.start(max_batch_size)
   end
@@ -106,8 +125,12 @@ end
 
 -- init: fills shared dictionaries that are new, before a worker reads them.
 function _M.init()
+  control_auth.load()
   return control.load_seed()
 end
+
+-- rewrite of the control socket.
+_M.authenticate = control_auth.check
 
 -- content of the control socket.
 function _M.control()

@@ -10,6 +10,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/canary.lua',
   'kubewire/certificates.lua',
   'kubewire/control.lua',
+  'kubewire/control_auth.lua',
   'kubewire/drain.lua',
   'kubewire/ewma.lua',
   'kubewire/external_auth.lua',

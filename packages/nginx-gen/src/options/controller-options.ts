@@ -58,6 +58,18 @@ export interface ControllerOptions {
   readonly nginxVersion?: string | undefined
   /** Listen backlog (`net.core.somaxconn`). Default: that of nginx. */
   readonly backlog?: number | undefined
+  /** Ports on loopback, link-local and the controller's own addresses that tenants' objects may send traffic to. */
+  readonly allowedLocalPorts?: readonly string[] | undefined
+  /** What a running controller knows about its network. Offline tools omit it. */
+  readonly host?:
+    | {
+        /** The addresses of its interfaces. */
+        readonly addresses: readonly string[]
+        readonly webhookPort: number | undefined
+        /** Whether the controller answers nginx's DNS queries for the names that tenants choose. */
+        readonly hasResolver: boolean
+      }
+    | undefined
   /** Turns Gateway API on. Only `renderRouted` renders it. */
   readonly gateway?: GatewayOptions | undefined
 }

@@ -70,7 +70,11 @@ export const ingressFlags: IngressFlagTable = {
   'healthz-host': { kind: 'string', default: '', help: 'Address of health checks and metrics.' },
   'health-check-path': { kind: 'string', default: '/healthz', help: 'Path of the health check.' },
   'health-check-timeout': { kind: 'int', default: 10, help: 'Ignored: health checks have a fixed timeout.' },
-  'status-port': { kind: 'int', default: 10246, help: 'Port of /nginx_status on the loopback.' },
+  'status-port': {
+    kind: 'int',
+    default: 10246,
+    help: 'Port on the loopback: /nginx_status over TCP, and DNS for nginx over UDP.',
+  },
   'stream-port': {
     kind: 'int',
     default: 10247,
@@ -202,6 +206,11 @@ export const ingressFlags: IngressFlagTable = {
     kind: 'bool',
     default: false,
     help: 'Allow Lua, include, root, alias and similar directives in snippet annotations. Anyone who can write an Ingress can then read every Secret that the controller can.',
+  },
+  'allow-local-ports': {
+    kind: 'list',
+    default: [],
+    help: "Ports on loopback, link-local and the controller's own addresses that auth-url, mirror-target, ExternalName Services and endpoints of every namespace may reach, such as that of an auth sidecar.",
   },
   'temp-directory': {
     kind: 'string',
@@ -375,4 +384,10 @@ type DurationFlag = 'reload-drain' | 'sync-period' | 'election-ttl' | 'maxmind-r
 
 type FloatFlag = 'sync-rate-limit' | 'bucket-factor'
 
-type ListFlag = 'exclude-socket-metrics' | 'time-buckets' | 'length-buckets' | 'size-buckets' | 'shared-gateways'
+type ListFlag =
+  | 'allow-local-ports'
+  | 'exclude-socket-metrics'
+  | 'time-buckets'
+  | 'length-buckets'
+  | 'size-buckets'
+  | 'shared-gateways'

@@ -22,6 +22,7 @@ const optionOfFlag: { readonly [N in keyof IngressFlags]?: keyof ControllerOptio
   'annotations-prefix': 'annotationsPrefix',
   'enable-annotation-validation': 'validatesAnnotations',
   'allow-unsafe-snippet-directives': 'allowsUnsafeSnippets',
+  'allow-local-ports': 'allowedLocalPorts',
   'deep-inspect': 'deepInspect',
   'enable-ssl-passthrough': 'sslPassthrough',
   'enable-topology-aware-routing': 'topologyAwareRouting',
@@ -53,7 +54,7 @@ export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
 export function toControllerOptions(flags: Partial<IngressFlags>): Partial<ControllerOptions> {
   const entries = Object.entries(optionOfFlag).flatMap(([name, option]) => {
     const value = flags[name as keyof IngressFlags]
-    const isUnset = value === undefined || (value === '' && defaultControllerOptions[option] === undefined)
+    const isUnset = value === undefined || (String(value) === '' && defaultControllerOptions[option] === undefined)
     return isUnset ? [] : [[option, value] as const]
   })
   return {
@@ -87,6 +88,7 @@ export function controllerOptionsOfArgs(args: readonly string[]): Partial<Contro
     const { kind } = ingressFlags[name]
     const text = inline ?? args[at + 1] ?? ''
     if (kind === 'bool') flags[name] = flag.parse(inline ?? 'true')
+    else if (kind === 'list') flags[name] = text.split(',')
     else flags[name] = kind === 'int' ? integer.parse(text) : text
   }
   return toControllerOptions(flags)

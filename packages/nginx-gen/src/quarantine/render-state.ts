@@ -144,7 +144,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
       const model = refreshEndpoints(state.model, snapshot, services)
       if (model === undefined) return undefined
       const changed = model.backends.filter((backend, at) => backend !== state.model.backends[at])
-      const backends = { ...state.data.backends, ...backendTexts(changed, resolve) }
+      const backends = { ...state.data.backends, ...backendTexts(changed, resolve, model.options) }
       return { ...state, model, data: { ...state.data, backends } }
     },
     accept: (state) => {

@@ -142,6 +142,8 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
       directive('listen', listenArgument('127.0.0.1', options.statusPort)),
       ...withoutModsecurity(settings, options),
       directive('access_log', 'off'),
+      // Only proxied requests and auth subrequests have these headers.
+      ...['$http_x_real_ip', '$http_x_forwarded_for'].map((name) => block('if', [name], [directive('return', 444)])),
       block('location', ['=', literal(options.healthCheckPath)], [directive('return', 200)]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),
       ...(options.balancing === 'dynamic'

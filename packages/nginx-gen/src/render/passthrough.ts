@@ -1,11 +1,12 @@
 // SSL passthrough by SNI. The first hop adds a PROXY header for every target, since nginx cannot decide that per name; a
 // second hop removes it for backends that must see plain TLS.
 
-import { joinHostPort } from '@kubewire/kube-model'
+import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { type Argument, block, type ConfigNode, directive, literal, word } from '../config/node.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { Model } from '../model/model.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import { renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
 
 /** The map and the servers, for the `stream` block. */
@@ -14,9 +15,16 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
   // Named by target: workers of the previous configuration must keep reaching the same backend.
   const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
-  const hosts = servers.flatMap(({ host, passthrough }) =>
-    passthrough === undefined ? [] : [{ host, target: joinHostPort(passthrough.address, passthrough.port) }],
-  )
+  const hosts = servers.flatMap(({ host, passthrough, locations }) => {
+    if (passthrough === undefined) return []
+    const target = joinHostPort(passthrough.address, passthrough.port)
+    const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
+    const pass =
+      parseIp(passthrough.address) === undefined
+        ? renderNamedTarget(passthrough, namespace, options)
+        : [directive('proxy_pass', literal(target))]
+    return [{ host, target, pass }]
+  })
   const entries = new Map(hosts.map(({ host, target }) => [host, socketOf(target)]))
   for (const name of namesUnderWildcards(
     model,
@@ -62,9 +70,9 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
         directive('proxy_pass', '$passthrough_target'),
       ],
     ),
-    ...[...new Set(hosts.map(({ target }) => target))]
-      .sort()
-      .map((target) =>
+    ...[...new Map(hosts.map(({ target, pass }) => [target, pass]))]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([target, pass]) =>
         block(
           'server',
           [],
@@ -72,7 +80,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
             directive('listen', socketOf(target), 'proxy_protocol'),
             directive('set_real_ip_from', 'unix:'),
             timeout,
-            directive('proxy_pass', literal(target)),
+            ...pass,
           ],
         ),
       ),

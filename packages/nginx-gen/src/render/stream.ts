@@ -11,6 +11,7 @@ import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
+import { renderNamedTarget } from './stream-target.ts'
 
 /** The whole block; nothing when no port is exposed. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
@@ -26,7 +27,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         renderErrorLog(model, paths),
         ...renderStreamRealIp(model),
         ...renderResolver(model, paths),
-        ...model.stream.filter((service) => !isLookedUp(service, paths)).map(renderUpstream),
+        ...model.stream.filter((service) => !isLookedUp(service, model, paths)).map(renderUpstream),
         ...model.stream.map((service) => renderService(service, model, paths)),
         ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
         ...snippet.map((text) => raw(text)),
@@ -47,8 +48,9 @@ function renderUpstream(service: StreamService): ConfigNode {
 }
 
 /** Whether nginx looks the endpoint up at each connection: in an upstream a name that does not exist stops every change. */
-function isLookedUp({ endpoints }: StreamService, { resolvers }: ConfigPaths): boolean {
-  return resolvers.length > 0 && endpoints.some(({ address }) => parseIp(address) === undefined)
+function isLookedUp({ endpoints }: StreamService, { options }: Model, { resolvers }: ConfigPaths): boolean {
+  const canResolve = resolvers.length > 0 || options.host?.hasResolver === true
+  return canResolve && endpoints.some(({ address }) => parseIp(address) === undefined)
 }
 
 /** The sender of a PROXY header counts as the client, towards Services that get such a header, too. */
@@ -73,17 +75,15 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths)
       directive('proxy_next_upstream', settings['proxy-stream-next-upstream'] ? 'on' : 'off'),
       directive('proxy_next_upstream_timeout', literal(settings['proxy-stream-next-upstream-timeout'])),
       directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
-      ...renderTarget(service, paths),
+      ...renderTarget(service, model, paths),
       ...(service.sendsProxyProtocol ? [directive('proxy_protocol', 'on')] : []),
     ],
   )
 }
 
-function renderTarget(service: StreamService, paths: ConfigPaths): ConfigNode[] {
+function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const [first] = service.endpoints
-  if (first === undefined || !isLookedUp(service, paths)) return [directive('proxy_pass', upstreamName(service))]
-  return [
-    directive('set', '$stream_target', literal(joinHostPort(first.address, first.port))),
-    directive('proxy_pass', '$stream_target'),
-  ]
+  return first === undefined || !isLookedUp(service, model, paths)
+    ? [directive('proxy_pass', upstreamName(service))]
+    : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)
 }

@@ -3,8 +3,10 @@
 
 import { groupBy } from '@kubewire/kube-model'
 import type { HeaderChange, RequestRedirect } from '@kubewire/kube-model/gateway'
+import { hashText } from '../encoding/hash.ts'
 import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from './path-index.ts'
 import type { RouteEntry } from './route.ts'
+import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
 
 /** The key of a listener's entry. */
 export function listenerKey(socket: string, hostname: string): string {
@@ -79,21 +81,64 @@ export interface CorsEntry {
   readonly maxAge: number
 }
 
-/** Indexes matches that are in order of precedence. Those with the same path form a chain. */
-export function rulesEntry(name: string, matches: readonly MatchEntry[]): RulesEntry {
-  const routes: MatchEntry[] = []
+/** The key of an action. Every entry that uses the action names it, so the table holds it once. */
+export function actionKey(text: string): string {
+  return `A${hashText(text)}`
+}
+
+/** A match as it is written into the table. Its targets have the key of their action, and lack `$location_path`. */
+export interface StoredMatch extends Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
+  /** The JSON of the match without its targets, and with `path`, the value of `$location_path`. */
+  readonly text: string
+  /** The JSON of its targets. */
+  readonly targets: string
+}
+
+/** The entry for matches in order of precedence. Those with the same path form a chain, and equal targets are shared. */
+export function printRulesEntry(name: string, matches: readonly StoredMatch[]): string {
+  const routes: string[] = []
   const paths: IndexedPath[] = []
+  const targets = new Map<string, number>()
   // Equal regexes stay apart, because another one may rank between them.
   const chains = groupBy(matches, (match) =>
     match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
   )
   for (const chain of chains.values()) {
     const route = routes.length
-    const { exact, prefix, pattern } = chain[0] as MatchEntry
+    const { exact, prefix, pattern } = chain[0] as StoredMatch
     if (pattern !== undefined) paths.push({ start: '', pattern, route })
     else paths.push({ match: exact === undefined ? 'prefix' : 'exact', path: exact ?? `${prefix}/`, route })
-    for (const [at, match] of chain.entries())
-      routes.push(at + 1 < chain.length ? { ...match, next: route + at + 1 } : match)
+    for (const [at, match] of chain.entries()) {
+      if (!targets.has(match.targets)) targets.set(match.targets, targets.size)
+      const next = at + 1 < chain.length ? `,"next":${route + at + 1}` : ''
+      routes.push(`${match.text.slice(0, -1)},"targets":${targets.get(match.targets)}${next}}`)
+    }
   }
-  return { name, ...indexPaths(paths), routes, isBySegment: true, isCaseSensitive: true }
+  const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
+  const head = JSON.stringify({ name, ...withoutEmptyPaths(index), routes: undefined })
+  return `${head.slice(0, -1)},"routes":[${routes.join()}],"targets":[${[...targets.keys()].join()}]}`
+}
+
+type StoredTarget = Omit<TargetEntry, 'action'> & { readonly action?: string }
+
+/** Reads an entry of `printRulesEntry`, with its targets and actions in place. */
+export function parseRulesEntry(text: string, table: RouteTable): RulesEntry {
+  const { routes, targets, ...index } = JSON.parse(text) as Omit<RulesEntry, 'routes'> & {
+    readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path: string; readonly targets: number })[]
+    readonly targets: readonly (readonly StoredTarget[])[]
+  }
+  const withActions = targets.map((list) =>
+    list.map(
+      ({ action, ...target }): TargetEntry =>
+        action ? { ...target, action: JSON.parse(table[action] ?? '') } : target,
+    ),
+  )
+  return {
+    ...emptyParts,
+    ...index,
+    routes: routes.map(({ path, targets: at, ...match }) => ({
+      ...match,
+      targets: (withActions[at] ?? []).map((target) => ({ ...target, set: [...target.set, 'location_path', path] })),
+    })),
+  }
 }

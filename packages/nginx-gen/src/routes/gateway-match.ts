@@ -3,10 +3,17 @@
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { compilePattern, mayHitMatchLimit } from '../values/pattern.ts'
-import { listenerKey, type MatchEntry, type RulesEntry, rulesKey, type ValueEntry } from './gateway-entry.ts'
+import {
+  listenerKey,
+  type MatchEntry,
+  parseRulesEntry,
+  type RulesEntry,
+  rulesKey,
+  type ValueEntry,
+} from './gateway-entry.ts'
 import type { RoutedRequest } from './match.ts'
 import { candidateRoutes } from './path-index.ts'
-import { emptyParts, type RouteTable } from './table.ts'
+import type { RouteTable } from './table.ts'
 
 /** What the router reads of a request. */
 export interface GatewayRequest extends Pick<RoutedRequest, 'host' | 'uri' | 'args'> {
@@ -38,7 +45,7 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
   const entries = names.flatMap((name) => {
     const key = rulesKey(socket, listener, name)
     const text = table[key]
-    if (text !== undefined && !parsed.has(key)) parsed.set(key, { ...emptyParts, ...(JSON.parse(text) as RulesEntry) })
+    if (text !== undefined && !parsed.has(key)) parsed.set(key, parseRulesEntry(text, table))
     return parsed.get(key) ?? []
   })
   const { uri } = request

@@ -1,44 +1,19 @@
 // The listeners and rules of Gateways as entries of the routing table, with the settings classes that they enter.
 
-import type { ObjectRef } from '@kubewire/kube-model'
 import {
   compareMatches,
   hostnamesIntersect,
   type ResolvedListener,
-  type ResolvedMatch,
   type ResolvedRoute,
-  type ResolvedRule,
-  type RuleTarget,
-  type ServiceBackend,
-  type ValueMatch,
 } from '@kubewire/kube-model/gateway'
-import { rewrite } from '../annotations/rewrite.ts'
-import { featureOf } from '../model/annotation.ts'
-import {
-  caBundleFile,
-  extensionKey,
-  type GatewayModel,
-  type GatewayPort,
-  gatewayBackendName,
-  socketName,
-  wholeMatch,
-} from '../model/gateway.ts'
-import type { FeatureValues, Route } from '../model/location.ts'
-import { isSameList } from '../model/once-per-object.ts'
+import { type GatewayModel, socketName } from '../model/gateway.ts'
+import { isSameList, oncePerObject } from '../model/once-per-object.ts'
 import type { RenderModel } from '../render/render-model.ts'
-import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
-import { commonTransports, createTargetSplitter, mirrorSlots, type SplitTarget } from './gateway-class.ts'
-import {
-  listenerKey,
-  type MatchEntry,
-  rulesEntry,
-  rulesKey,
-  type TargetEntry,
-  type ValueEntry,
-} from './gateway-entry.ts'
+import { createTargetSplitter } from './gateway-class.ts'
+import { listenerKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
+import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SettingsClass } from './settings-class.ts'
 import type { SplitOnce } from './split.ts'
-import { withoutEmptyPaths } from './table.ts'
 
 /** The Gateway API part of a table. */
 export interface GatewayTable {
@@ -46,54 +21,56 @@ export interface GatewayTable {
   readonly classes: readonly SettingsClass[]
 }
 
-interface RenderedRules {
-  /** What it was rendered from. */
-  readonly inputs: readonly unknown[]
-  readonly text: string
-  readonly classes: ReadonlySet<SettingsClass>
-}
-
-interface RulesContext {
-  readonly gateway: GatewayModel
-  readonly port: GatewayPort
-  readonly render: RenderModel
-  readonly split: SplitTarget
-}
-
-/** Creates a renderer that keeps the entries whose rules have not changed. */
+/** Creates a renderer that keeps the routes and entries that have not changed. */
 export function createGatewayTable(render: RenderModel, splitOnce: SplitOnce): (gateway: GatewayModel) => GatewayTable {
   const split = createTargetSplitter(render, splitOnce)
-  let known = new Map<string, RenderedRules>()
+  const renderedWith = oncePerObject((_: GatewayModel['features']) =>
+    oncePerObject((_: ResolvedRoute['rules']) => new Map<string, RenderedRoute>()),
+  )
+  let known = new Map<string, { readonly routes: readonly RenderedRoute[]; readonly text: string }>()
   return (gateway) => {
     const entries = new Map<string, string>()
-    const rendered = new Map<string, RenderedRules>()
-    const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, false)
-    const classes = new Set(
-      commonTransports.map((transport) => split(anyRoute, featuresOf(gateway, ''), transport).settingsClass),
-    )
+    const before = known
+    known = new Map()
+    const used = new Set<RenderedRoute>()
     for (const port of gateway.ports) {
+      const { clientPairFile } = port
+      const rendered = (route: ResolvedRoute): RenderedRoute => {
+        const variants = renderedWith(gateway.features)(route.rules)
+        const variant = `${clientPairFile} ${gateway.denied}`
+        const found =
+          variants.get(variant) ?? renderRoute(route, { gateway, clientPairFile, headers: render.headers, split })
+        variants.set(variant, found)
+        used.add(found)
+        return found
+      }
       for (const listener of port.listeners) {
         entries.set(
           listenerKey(socketName(port), listener.hostname),
           JSON.stringify({ name: listener.hostname, port: listener.object.port }),
         )
-        for (const [hostname, routes] of routesByHostname(listener)) {
+        for (const [hostname, attached] of routesByHostname(listener)) {
           const key = rulesKey(socketName(port), listener.hostname, hostname)
-          const inputs = [gateway.features, gateway.denied, port.clientPairFile, ...routes.map(({ rules }) => rules)]
-          const before = known.get(key)
-          const rules =
-            before !== undefined && isSameList(before.inputs, inputs)
-              ? before
-              : { inputs, ...renderRules(hostname, routes, { gateway, port, render, split }) }
-          rendered.set(key, rules)
-          entries.set(key, rules.text)
-          for (const one of rules.classes) classes.add(one)
+          const routes = attached.map(rendered)
+          const old = before.get(key)
+          const text = old !== undefined && isSameList(old.routes, routes) ? old.text : entryOf(hostname, routes)
+          known.set(key, { routes, text })
+          entries.set(key, text)
         }
       }
     }
-    known = rendered
-    return { entries, classes: [...new Map([...classes].map((one) => [one.name, one])).values()] }
+    const classes = new Map(commonClasses(gateway, split).map((one) => [one.name, one]))
+    for (const route of used) {
+      for (const [key, text] of route.actions) entries.set(key, text)
+      for (const one of route.classes) classes.set(one.name, one)
+    }
+    return { entries, classes: [...classes.values()] }
   }
+}
+
+function entryOf(hostname: string, routes: readonly RenderedRoute[]): string {
+  const matches = routes.flatMap((route) => route.matches).sort((a, b) => compareMatches(a.match, b.match))
+  return printRulesEntry(hostname, matches)
 }
 
 // Precedence goes by the hostname as the route writes it, not by its intersection with the listener's.
@@ -106,104 +83,4 @@ function routesByHostname({ hostname, routes }: ResolvedListener): ReadonlyMap<s
     }
   }
   return byName
-}
-
-function renderRules(
-  name: string,
-  routes: readonly ResolvedRoute[],
-  context: RulesContext,
-): Omit<RenderedRules, 'inputs'> {
-  const classes = new Set<SettingsClass>()
-  const matches = routes
-    .flatMap(({ ref, rules }) => rules.flatMap((rule) => rule.matches.map((match) => ({ ref, rule, match }))))
-    .sort((a, b) => compareMatches(a.match, b.match))
-    .map(
-      ({ ref, rule, match }): MatchEntry => ({
-        ...conditionsOf(match),
-        source: [ref.kind, ref.namespace ?? '', ref.name, rule.index],
-        targets: rule.targets.map((target) => {
-          const { entry, settingsClass } = renderTarget(ref, rule, match, target, context)
-          classes.add(settingsClass)
-          return entry
-        }),
-      }),
-    )
-  return { classes, text: JSON.stringify(withoutEmptyPaths(rulesEntry(name, matches))) }
-}
-
-function conditionsOf({
-  pathType,
-  path,
-  pathSuffix,
-  method,
-  headers,
-  queryParams,
-}: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
-  const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
-    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
-  return {
-    ...(pathType === 'Exact'
-      ? { exact: path }
-      : pathType === 'PathPrefix'
-        ? { prefix: path }
-        : { pattern: wholeMatch(path) }),
-    suffix: pathSuffix,
-    method,
-    headers: unlessEmpty(headers.map(entryOf)),
-    query: unlessEmpty(queryParams.map(entryOf)),
-  }
-}
-
-function renderTarget(
-  ref: ObjectRef,
-  rule: ResolvedRule,
-  match: ResolvedMatch,
-  target: RuleTarget,
-  { gateway, port, render, split }: RulesContext,
-): { readonly entry: TargetEntry; readonly settingsClass: SettingsClass } {
-  const { backend, filters, weight } = target
-  const features = featuresOf(gateway, extensionKey(ref.namespace, filters.extensions))
-  const action =
-    gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', render.headers) : { status: 503 }
-  const tls = backend?.tls
-  const { route, settingsClass } = split(
-    routeOf(ref, match, backend, featureOf(features, rewrite).target !== undefined),
-    features,
-    {
-      isHttp2: backend?.isHttp2 ?? false,
-      hasAction: action !== undefined,
-      mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
-      retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
-      tls: tls && {
-        hostname: tls.hostname,
-        caFile: tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name,
-        pairFile: port.clientPairFile,
-      },
-    },
-  )
-  return { settingsClass, entry: { ...route, weight, backend: backend && gatewayBackendName(backend), action } }
-}
-
-function featuresOf({ features }: GatewayModel, key: string): FeatureValues {
-  return features[key] as FeatureValues
-}
-
-/** A match as the annotation families see it. `rewrite-target` reads the path as a regex. */
-function routeOf(
-  source: ObjectRef,
-  { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
-  backend: ServiceBackend | undefined,
-  isRewritten: boolean,
-): Route {
-  const isRegex = pathType === 'RegularExpression'
-  return {
-    match: isRegex || isRewritten ? 'regex' : 'prefix',
-    path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,
-    rulePath: path || '/',
-    pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
-    backend: backend === undefined ? '' : gatewayBackendName(backend),
-    ingress: source,
-    serviceName: backend?.service.metadata?.name ?? '',
-    servicePort: String(backend?.port.port ?? ''),
-  }
 }

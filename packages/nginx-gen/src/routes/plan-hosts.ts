@@ -9,7 +9,7 @@ import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
 import type { RenderedSettings } from '../render/render-model.ts'
-import { compilePattern } from '../values/pattern.ts'
+import { createCoverage } from './covered-names.ts'
 import { readsCaptures, whyRealLocation, whyServerBlocks } from './snippet-safety.ts'
 
 /** What becomes of one host. */
@@ -62,6 +62,7 @@ export function planHosts(servers: readonly Server[], reasons: ReadonlyMap<Serve
   // One pattern in a server block gives every wildcard host its block, which then covers hosts in turn.
   const ownPatterns = own.flatMap(namesOf).filter(isPattern)
   const patterns = ownPatterns.length === 0 ? [] : [...ownPatterns, ...servers.flatMap(namesOf).filter(isPattern)]
+  const coveringPattern = createCoverage(patterns)
   const aliases = new Set(own.flatMap(({ aliases }) => aliases))
   return servers.map((server): HostPlan => {
     const { host } = server
@@ -69,7 +70,7 @@ export function planHosts(servers: readonly Server[], reasons: ReadonlyMap<Serve
     if (reason !== undefined) return { host, kind: 'static', reason }
     if (host === catchAllHost) return { host, kind: 'routed' }
     const names = namesOf(server)
-    const covering = patterns.find((pattern) => names.some((name) => isPattern(name) || covers(pattern, name)))
+    const covering = names.some(isPattern) ? patterns[0] : names.map(coveringPattern).find(Boolean)
     if (covering !== undefined) return { host, kind: 'static', reason: `the server of ${covering} would take it` }
     if (server.aliases.some((alias) => aliases.has(alias))) {
       return { host, kind: 'static', reason: 'a server shares an alias with it' }
@@ -85,12 +86,6 @@ function namesOf({ host, aliases }: Server): readonly string[] {
 /** Whether a server name is a wildcard or a regex. */
 export function isPattern(name: string): boolean {
   return name.startsWith('~') || name.includes('*') || name.startsWith('.')
-}
-
-function covers(pattern: string, name: string): boolean {
-  if (pattern.startsWith('~')) return compilePattern(pattern.slice(1), true)?.test(name) ?? true
-  if (pattern.endsWith('.*')) return name.startsWith(pattern.slice(0, -1))
-  return `.${name}` === pattern || name.endsWith(pattern.replace(/^\*/, ''))
 }
 
 // `rewrite` and the texts that travel with the route have a pattern of their own.

@@ -36,30 +36,12 @@ export interface SplitSettings {
 /** Variables of the answers that a class gives before anything else: nginx gives them while it looks for a location. */
 export const earlyAnswers = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
-/** Gives a class its name by its text. */
-export type NameClass = (text: string) => string
-
-/** Names by hash. Whoever searches collisions finds a name of their own: no text ever stands for another. */
-export function createClassNames(): NameClass {
-  const texts = new Map<string, string>()
-  return (text) => {
-    let name = `@class-${hashText(text)}`
-    while ((texts.get(name) ?? text) !== text) name += '0'
-    texts.set(name, text)
-    return name
-  }
-}
-
 /**
  * Splits the settings part of a location into its class and what travels with the route.
  *
  * @param outer - what http and the server say already, for the size of bodies
  */
-export function splitSettings(
-  settings: RenderedSettings,
-  outer: readonly ConfigNode[],
-  nameClass: NameClass,
-): SplitSettings {
+export function splitSettings(settings: RenderedSettings, outer: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
   // A snippet may change any variable after the router has run.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
@@ -79,7 +61,7 @@ export function splitSettings(
     block('map', [literal(''), `$${variable}`], [directive('default', literal(''))]),
   )
   const http = [...declared, ...settings.http]
-  const name = nameClass(JSON.stringify([body, server, http]))
+  const name = `@class-${hashText(JSON.stringify([body, server, http]))}`
   const location = block('location', [name], [...renderEarlyAnswers(), ...body])
   return {
     settingsClass: { name, location, server, http, maxBodyBytes: maxBodyBytes([...outer, ...settings.body]) },

@@ -9,13 +9,7 @@ import { routeVariables } from '../render/location.ts'
 import type { RenderedSettings, RenderModel } from '../render/render-model.ts'
 import { literalStart } from './literal-start.ts'
 import type { PathPattern, RouteEntry } from './route.ts'
-import {
-  type CarriedText,
-  createClassNames,
-  type SettingsClass,
-  type SplitSettings,
-  splitSettings,
-} from './settings-class.ts'
+import { type CarriedText, type SettingsClass, type SplitSettings, splitSettings } from './settings-class.ts'
 import { parseTemplate } from './template.ts'
 
 /** A location of a routed host. */
@@ -32,9 +26,8 @@ export type SplitOnce = (settings: RenderedSettings) => SplitSettings
 /** A splitter that remembers; `outer` is what http and the server say about bodies. */
 export function createSplitter(outer: readonly ConfigNode[]): SplitOnce {
   const known = new WeakMap<RenderedSettings, SplitSettings>()
-  const nameClass = createClassNames()
   return (settings) => {
-    const found = known.get(settings) ?? splitSettings(settings, outer, nameClass)
+    const found = known.get(settings) ?? splitSettings(settings, outer)
     known.set(settings, found)
     return found
   }

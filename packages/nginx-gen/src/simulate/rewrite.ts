@@ -1,7 +1,7 @@
 // The directives of the rewrite module: `set`, `if`, `return`, `rewrite`, `break`, in the order of the file.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
-import { capturesOf, compilePattern } from '../values/pattern.ts'
+import { capturesOf, compilePattern, type PatternMatch } from '../values/pattern.ts'
 import type { SourceNode } from './source-tree.ts'
 import { expand, type RequestState } from './variables.ts'
 
@@ -109,7 +109,7 @@ function holds(node: SourceNode, state: RequestState): boolean {
   return Boolean(match) !== operator.startsWith('!')
 }
 
-function remember(match: RegExpExecArray, state: RequestState): void {
+function remember(match: PatternMatch, state: RequestState): void {
   state.captures = capturesOf(match)
   for (const [name, text] of state.captures) if (!/^\d/.test(name)) state.values.set(name, text)
 }

@@ -10,6 +10,7 @@ import {
   type ServicePort,
   serviceNameLabel,
 } from '@kubewire/kube-model'
+import { whyForbidden } from '../destinations/policy.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 
@@ -48,7 +49,7 @@ export function endpointsOf(
   slicesOf: SlicesOf,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
-  if (service.spec?.type === 'ExternalName') return externalEndpoint(service, port)
+  if (service.spec?.type === 'ExternalName') return externalEndpoint(service, port, options)
   const zone = hintedZone(service, options)
   const found = new Map<string, BackendEndpoint>()
   const { namespace = 'default', name = '' } = service.metadata ?? {}
@@ -58,7 +59,7 @@ export function endpointsOf(
       if (endpoint.conditions?.ready === false) continue
       for (const number of ports) {
         for (const address of endpoint.addresses ?? []) {
-          if (isForbidden(address)) continue
+          if (whyForbidden({ address, port: number, use: 'endpoint' }, options) !== undefined) continue
           found.set(`${address} ${number}`, { address, port: number })
         }
       }
@@ -67,19 +68,18 @@ export function endpointsOf(
   return [...found.values()]
 }
 
-/** A loopback or wildcard address: nothing of ours may be reached by proxying (reference: control socket). */
-function isForbidden(address: string): boolean {
-  const ip = parseIp(address)
-  return ip === undefined || /^(?:127\.|0\.|::1$|::$)/.test(ip.text)
-}
-
-function externalEndpoint(service: Service, port: ServicePort): readonly BackendEndpoint[] {
-  const name = (service.spec?.externalName ?? '').replace(/\.$/, '')
+function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {
+  const written = service.spec?.externalName ?? ''
+  const name = written.replace(/\.$/, '')
   const target = Number(port.targetPort ?? port.port)
   const number = Number.isInteger(target) && target > 0 ? target : port.port
-  if (parseIp(name) !== undefined) return isForbidden(name) ? [] : [{ address: name, port: number }]
+  if (parseIp(name) !== undefined) {
+    const endpoint = { address: name, port: number }
+    return whyForbidden({ ...endpoint, use: 'endpoint' }, options) === undefined ? [endpoint] : []
+  }
   const isName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/.test(name)
-  return !isName || name === 'localhost' || /^[0-9.]+$/.test(name) ? [] : [{ address: name, port: number }]
+  // A final dot stays: it keeps the search list from applying.
+  return !isName || name === 'localhost' || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
 }
 
 function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | 'UDP'): readonly number[] {

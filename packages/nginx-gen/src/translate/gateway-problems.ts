@@ -48,7 +48,8 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
     }
   return {
     code: 'NGX_GATEWAY',
-    severity: type === shadowedCondition || type === ignoredOptionsCondition ? 'warning' : 'error',
+    // The conditions of this project have a prefix, and report on objects that are accepted.
+    severity: type.startsWith('kubewire/') ? 'warning' : 'error',
     object,
     path,
     message: `${message} (${reason})`,
@@ -59,6 +60,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
 function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
   if (type === ignoredOptionsCondition) return 'they are ignored'
+  if (type === 'kubewire/ShadowedByGateway') return 'the route gets no requests for that hostname'
   if (type === 'Programmed') return 'none of its routes is served'
   if (type === 'PartiallyInvalid') return 'the other rules are served'
   if (reason === 'InvalidRouteKinds') return 'routes of those kinds do not attach'

@@ -19,6 +19,7 @@ import {
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
 import { balancing } from '../annotations/balancing.ts'
+import { rewrite } from '../annotations/rewrite.ts'
 import { readCertificate } from '../encoding/certificate.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
@@ -32,6 +33,7 @@ import { compiles } from '../values/compiles.ts'
 import { portEndpoints } from './backends.ts'
 import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
+import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import { type RouteExtension, readExtension, withRouteDefaults } from './gateway-extensions.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
 import { gatewayFaults, gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
@@ -56,6 +58,13 @@ export function withGateways<T extends WithProblems<Model>>(
   const extensions = new Map<string, RouteExtension | Fault>()
   const resolved = memory.resolveGateways(snapshot, {
     ...resolveOptions(context, options.gateway),
+    checkSize: ({ namespace }, rules, copies) =>
+      whyRouteTooLarge(rules, copies, (filters) => {
+        const read = extensions.get(extensionKey(namespace, filters.extensions))
+        const isRewritten =
+          read !== undefined && !isFault(read) && featureOf(read.features, rewrite).target !== undefined
+        return isRewritten ? settingsBytes(read.features) : 0
+      }),
     checkExtensions: (namespace, references) => {
       const key = extensionKey(namespace, references)
       const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')

@@ -23,6 +23,7 @@ import type { NginxProblemCode } from '../problem-codes.ts'
 import type { RiskLevel } from '../settings/security.ts'
 import { parseValue } from '../values/values.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
+import { whyIngressTooLarge } from './expanded-size.ts'
 import { type Lookup, lookupsHold, recordLookups } from './recorded-lookups.ts'
 import { ruleParts } from './rule-parts.ts'
 import { emptyMemory, type TranslationMemory } from './translation-memory.ts'
@@ -30,8 +31,8 @@ import { emptyMemory, type TranslationMemory } from './translation-memory.ts'
 /** Reads Ingresses of one translation. */
 export type IngressReader = (ingress: Ingress | undefined) => ReadIngress
 
-/** More texts of feature values than this are forgotten: an Ingress that keeps changing leaves one each time. */
-const mostFeatures = 20_000
+/** An Ingress that changes leaves the text of its old values behind; they are forgotten once they outnumber the others. */
+const spareFeatures = 100
 
 /**
  * Makes a reader. Families without an annotation in the Ingress are resolved once for all, and equal values become one
@@ -42,14 +43,15 @@ export function createIngressReader(context: ReadContext, memory: TranslationMem
   const recorder = recordLookups(context.snapshot)
   const heard = { ...context, snapshot: recorder.snapshot }
   const { defaults, builtIn } = readCommon(heard, recorder.take, memory)
-  for (const texts of [memory.features, memory.byText]) if (texts.size > mostFeatures) texts.clear()
+  for (const texts of [memory.features, memory.byText])
+    if (texts.size > 2 * context.snapshot.ingresses.size + spareFeatures) texts.clear()
   return (ingress) => {
     if (ingress === undefined) return builtIn
     const known = memory.readings.get(ingress)
     if (known !== undefined && lookupsHold(known.lookups, context.snapshot)) return known.value
     const annotations = textOf(ingress.metadata?.annotations, context.options.annotationsPrefix)
     const alike = memory.byText.get(annotations)
-    if (alike !== undefined) {
+    if (alike !== undefined && whyIngressTooLarge(ingress, annotations.length) === undefined) {
       const value = resultOf(ingress, alike, cleanReading)
       memory.readings.set(ingress, { value, lookups: [] })
       return value
@@ -61,11 +63,13 @@ export function createIngressReader(context: ReadContext, memory: TranslationMem
     reading.checkUnapplied(context.unapplied ?? [])
     const changed = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
     const text = JSON.stringify(changed, (_, value: unknown) => (value === undefined ? '\0' : value))
+    const lookups = recorder.take()
+    // What was read from ConfigMaps is copied like the annotations.
+    reading.checkSize(lookups.length === 0 ? annotations.length : Math.max(annotations.length, text.length))
     const features =
       memory.features.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
     memory.features.set(text, features)
     const value = resultOf(ingress, features, reading)
-    const lookups = recorder.take()
     memory.readings.set(ingress, { value, lookups })
     if (lookups.length === 0 && reading.isTextAlone()) memory.byText.set(annotations, features)
     return value
@@ -161,6 +165,8 @@ const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
     annotations: new Map(named.map(({ name, annotation }) => [name, annotation])),
   }
 })
+
+const rejected = 'the Ingress is rejected; other Ingresses are not affected'
 
 /** Collects what is found while one Ingress is read. */
 class Reading {
@@ -277,6 +283,14 @@ class Reading {
     if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
   }
 
+  checkSize(annotationBytes: number): void {
+    const message = whyIngressTooLarge(this.#ingress ?? {}, annotationBytes)
+    if (message === undefined) return
+    this.isRefused = true
+    const object = refOf(this.#ingress ?? {}, 'Ingress')
+    this.problems.push({ code: 'NGX_BUDGET', severity: 'error', object, path: 'spec', message, fallback: rejected })
+  }
+
   checkBlockedWords(): void {
     const words = this.context.settings['annotation-value-word-blocklist']
     for (const [name, value] of Object.entries(this.#values)) {
@@ -330,7 +344,7 @@ class Reading {
 
   #refuse(code: NginxProblemCode, annotation: Pick<Annotation<unknown>, 'names'>, reason: string): void {
     this.isRefused = true
-    this.#report(code, 'error', annotation, reason, 'the Ingress is rejected; other Ingresses are not affected')
+    this.#report(code, 'error', annotation, reason, rejected)
   }
 
   #report(

@@ -113,11 +113,11 @@ function keyText(ingress: Ingress): string {
 
 // Deep inspection of the original: texts that only an attack holds.
 const hostile: readonly RegExp[] = [
-  /\s*alias\s*.*;/s,
-  /\s*root\s*.*;/s,
+  /alias.*;/s,
+  /root.*;/s,
   /\/etc\/(?:passwd|shadow|group|nginx|ingress-controller)/,
   /\/var\/run\/secrets/,
-  /.*_by_lua.*/,
+  /_by_lua/,
 ]
 
 const controlCharacter = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/

@@ -9,7 +9,7 @@ import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
-import { isSameList } from '../model/once-per-object.ts'
+import { isSameList, oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { CollectedBackends } from './backends.ts'
 import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
@@ -153,6 +153,7 @@ export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, Serv
 function placeRules(one: ReadIngress, { servers, backends, kept, problems, troubled }: Building): void {
   const redirectsFromWww = featureOf(one.features, wwwRedirect)
   const wish = featureOf(one.features, affinity)
+  const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
   let last: ServerDraft | undefined
   for (const { host, location } of one.paths) {
     if (kept.has(host)) continue
@@ -167,7 +168,7 @@ function placeRules(one: ReadIngress, { servers, backends, kept, problems, troub
     if (problems.length > before) troubled.add(host)
     if (!backend.isOrdinary) continue
     backend.affinityMode ??= wish.mode
-    if (wish.isOn) gatherAffinity(wish, backend, location.path, [host, ...aliasesOf(server, servers)])
+    if (wish.isOn) gatherAffinity(wish, backend, location.path, namesOf(server))
   }
 }
 
@@ -182,15 +183,16 @@ function takenByCanary(one: ReadIngress, path: string, backend: string): Problem
   }
 }
 
+/** The position of each path and type in `locations`, which starts with the root. */
+const placesOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
+
 function placePath(server: ServerDraft, placed: LocationDraft, problems: Problem[]): boolean {
   const { path, pathType } = placed
   // The original compares with the first location of the path only and so writes some blocks twice, which stops
   // every later change; we keep the first of each path and type.
-  let at = 0
-  for (const location of server.locations) {
-    if (location.path === path && location.pathType === pathType) break
-    at++
-  }
+  const places = placesOf(server)
+  const at = places.get(`${pathType} ${path}`) ?? server.locations.length
+  places.set(`${pathType} ${path}`, at)
   const taken = server.locations[at]
   if (taken === undefined || taken.isDefaultBackend) {
     server.locations[at] = placed
@@ -213,8 +215,12 @@ function gatherAffinity(
   path: string,
   hosts: readonly string[],
 ): void {
-  const locations = { ...backend.affinity?.locations }
-  for (const host of hosts) locations[host] = [...(locations[host] ?? []), path]
+  // A draft with affinity is never kept for the next translation, so its lists can grow in place.
+  const locations = (backend.affinity?.locations ?? {}) as Record<string, string[]>
+  for (const host of hosts) {
+    if (Object.hasOwn(locations, host)) locations[host]?.push(path)
+    else locations[host] = [path]
+  }
   // COMPAT: the cookie's details are those of the last Ingress (controller.go getBackendServers).
   backend.affinity = { ...wish.cookie, mode: 'balanced', locations }
 }

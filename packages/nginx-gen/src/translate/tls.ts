@@ -104,8 +104,8 @@ function aliasCertificate(
 
 function secretFor(host: string, one: ReadIngress, store: CertificateStore): string | undefined {
   const tls = one.ingress.spec?.tls ?? []
-  const listed = tls.find((entry) => entry.hosts?.some((name) => name.toLowerCase() === host.toLowerCase()))
-  if (listed !== undefined) return listed.secretName ?? ''
+  const listed = listedSecrets(tls).get(host.toLowerCase())
+  if (listed !== undefined) return listed
   // COMPAT: here the Common Name does not count (extractTLSSecretName).
   const covering = tls.find(({ secretName }) => {
     const found = secretName ? store.read(one.namespace, secretName) : ''
@@ -113,6 +113,18 @@ function secretFor(host: string, one: ReadIngress, store: CertificateStore): str
   })
   return covering?.secretName
 }
+
+/** Host → the Secret of the first entry that lists it. */
+const listedSecrets = oncePerObject(
+  (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) =>
+    new Map(
+      tls
+        .flatMap(({ hosts, secretName }) =>
+          (hosts ?? []).map((host) => [host.toLowerCase(), secretName ?? ''] as const),
+        )
+        .reverse(),
+    ),
+)
 
 const secretReader = oncePerObject((matches: KeyMatcher) =>
   oncePerObject((secret: Secret) => readSecret(secret, matches)),

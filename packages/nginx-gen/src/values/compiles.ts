@@ -14,7 +14,8 @@ export function compiles(pattern: string): boolean {
   if (plain === undefined || lenientInJavaScript.some((trap) => trap.test(plain))) return false
   try {
     new RegExp(plain)
-    const groups = new RegExp(`(?:${plain})|`).exec('')?.length ?? 1
+    // The empty alternative comes first, so the pattern itself never runs.
+    const groups = new RegExp(`|${plain}`).exec('')?.length ?? 1
     return backReferences(plain).every((number) => number < groups)
   } catch {
     return false

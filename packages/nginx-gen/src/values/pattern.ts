@@ -1,38 +1,46 @@
-// PCRE patterns of a configuration as JavaScript expressions. What JavaScript cannot say is reported, not guessed.
+// PCRE patterns for the simulators. A match runs on JavaScript's engine where its work is known to be small, and else on
+// RE2, which takes linear time. What neither can do is reported, not guessed.
 
-import { pcreSource } from './pcre-source.ts'
+import { RE2JS } from 're2js'
+import { oncePerObject } from '../model/once-per-object.ts'
+import { type NativePattern, nativePattern } from './native-pattern.ts'
 
-const nestedRepetition = /[+*][^()]*\)[+*]/
+/** The whole match and its groups. */
+export type PatternMatch = readonly (string | undefined)[] & {
+  readonly groups?: { readonly [name: string]: string | undefined } | undefined
+}
 
-/** Whether matching may take exponential time. PCRE then stops at its match limit; JavaScript has none. */
+/** A pattern that never takes long. It matches nothing where `mayHitMatchLimit` says so. */
+export interface Pattern {
+  exec(subject: string): PatternMatch | null
+  test(subject: string): boolean
+}
+
+const maxNativeSteps = 1e8
+/** Above this the work is probably exponential, and PCRE would stop at its match limit. */
+const maxPcreSteps = 1e13
+/** Even exponential work stays below that limit on a subject of this length. */
+const shortSubject = 20
+
+/** Whether the result for this subject is unknown, because PCRE may give up or no engine here can tell in bounded time. */
 export function mayHitMatchLimit(pattern: string, subject: string): boolean {
-  return nestedRepetition.test(pattern) && /[^/.]{24}/.test(subject)
+  const native = nativePattern(pattern, false)
+  return native.regex !== undefined && engineOf(native, subject) === undefined
 }
-
-class GuardedPattern extends RegExp {
-  override exec(subject: string): RegExpExecArray | null {
-    return mayHitMatchLimit(this.source, subject) ? null : super.exec(subject)
-  }
-}
-
-const cache = new Map<string, RegExp | undefined>()
 
 /**
- * Compiles a pattern; `undefined` where JavaScript has no equal.
+ * Compiles a pattern; `undefined` where JavaScript has no equivalent.
  *
  * @param ignoresCase - for `~*`
  */
-export function compilePattern(pattern: string, ignoresCase: boolean): RegExp | undefined {
-  const key = `${ignoresCase ? 'i' : ''}/${pattern}`
-  if (cache.has(key)) return cache.get(key)
-  const compiled = compile(pattern, ignoresCase)
-  if (cache.size > 10_000) cache.clear()
-  cache.set(key, compiled)
-  return compiled
+export function compilePattern(pattern: string, ignoresCase: boolean): Pattern | undefined {
+  const native = nativePattern(pattern, ignoresCase)
+  const exec = (subject: string): PatternMatch | null => engineOf(native, subject)?.exec(subject) ?? null
+  return native.regex && { exec, test: (subject) => exec(subject) !== null }
 }
 
 /** Groups of a match as nginx variables: `1`, `2`, … and names. */
-export function capturesOf(match: RegExpExecArray): ReadonlyMap<string, string> {
+export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
   const captures = new Map<string, string>()
   match.slice(1).forEach((text, index) => {
     captures.set(String(index + 1), text ?? '')
@@ -41,14 +49,25 @@ export function capturesOf(match: RegExpExecArray): ReadonlyMap<string, string> 
   return captures
 }
 
-function compile(pattern: string, ignoresCase: boolean): RegExp | undefined {
-  const isRedundant = ignoresCase && !pattern.includes('(?-')
-  const rewritten = pcreSource(isRedundant ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
-  if (!rewritten?.isExact) return undefined
+function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
+  if (regex === undefined || steps(length) <= maxNativeSteps) return regex
+  return steps(length) <= maxPcreSteps || length <= shortSubject ? linearEngine(regex) : undefined
+}
+
+const linearEngine = oncePerObject(({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undefined => {
   try {
-    const Pattern = nestedRepetition.test(pattern) ? GuardedPattern : RegExp
-    return new Pattern(rewritten.source, [...new Set(rewritten.flags + (ignoresCase ? 'i' : ''))].join(''))
+    const compiled = RE2JS.compile(flags === '' ? source : `(?${flags})${source}`)
+    return {
+      exec: (subject) => {
+        const matcher = compiled.matcher(subject)
+        if (!matcher.find()) return null
+        const texts = Array.from({ length: compiled.groupCount() + 1 }, (_, at) => matcher.group(at) ?? undefined)
+        const named = Object.entries(compiled.namedGroups()).map(([name, at]) => [name, texts[Number(at)]])
+        return Object.assign(texts, { groups: Object.fromEntries(named) })
+      },
+    }
   } catch {
+    // RE2 has no look-around and no back references.
     return undefined
   }
-}
+})

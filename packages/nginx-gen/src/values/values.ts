@@ -282,5 +282,5 @@ export function hostOfUrl(text: string): string | undefined {
   const match =
     /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:?#@[\] ]+)(?::(?:[0-9]{1,5}(?:\$[a-z_]+)?|\$[a-z_]+))?(?:[/?].*)?$/i.exec(text)
   const host = match?.[1]?.replace(/\$(?:request_)?uri\b.*/, '')
-  return !host || host === 'unix' || host.includes('..') || text.includes(' ') ? undefined : host
+  return !host || host.toLowerCase() === 'unix' || host.includes('..') || text.includes(' ') ? undefined : host
 }

@@ -55,6 +55,15 @@ function _M.get(name, version)
   return backend
 end
 
+-- Drops the decoded backends that are no longer in the dictionary.
+function _M.forget_deleted()
+  for name in pairs(known) do
+    if not dict:ttl("backend:" .. name) then
+      known[name] = nil
+    end
+  end
+end
+
 -- The backend of the current request. Where several Services share a name, the route's own Service decides.
 function _M.of_request(version)
   local var = ngx.var

@@ -6,6 +6,8 @@ local ngx_balancer = require("ngx.balancer")
 
 local _M = {}
 
+local no_timeouts = {}
+
 -- Endpoints that failed in this request already, by key.
 local function failed_peers(ctx)
   local last = ctx.kubewire_last_peer
@@ -39,7 +41,7 @@ end
 
 -- Limits a try by the timeouts of a Gateway API rule; false when the request has no time left.
 local function limit_time(ctx)
-  local action, now = ctx.kubewire_action, ngx.now()
+  local action, now = ctx.kubewire_action or no_timeouts, ngx.now()
   local seconds = action.backendTimeout
   if action.requestTimeout then
     seconds = math.min(seconds or math.huge, ngx.req.start_time() + action.requestTimeout - now)
@@ -103,6 +105,8 @@ function _M.balance_question()
     return ngx.exit(ngx.HTTP_BAD_GATEWAY)
   end
   ctx.kubewire_backend = backend
+  -- The location of an auth subrequest has no proxy_next_upstream_tries.
+  ctx.kubewire_retries = ctx.kubewire_retries or 2
   return dial(backend, ctx)
 end
 

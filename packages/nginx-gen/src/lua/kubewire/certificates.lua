@@ -50,6 +50,15 @@ function _M.is_registered(host, version)
   return known
 end
 
+-- Drops the parsed certificates that are no longer in the dictionary.
+function _M.forget_deleted()
+  for _, id in ipairs(parsed:get_keys()) do
+    if not pems:ttl(id) then
+      parsed:delete(id)
+    end
+  end
+end
+
 local function load(id)
   local pair = parsed:get(id)
   if pair then

@@ -1,5 +1,5 @@
 -- The control socket: takes backends, certificates and routes as JSON, whole or as changes, and puts them into the shared
--- dictionaries. Reachable only through a unix socket in a directory that nobody else may enter.
+-- dictionaries. control_auth.lua has authenticated every request that arrives here.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -135,16 +135,16 @@ end
 
 -- Everything under `/`: POST of the two kinds of data, and two questions: have backends arrived, how many starts.
 function _M.handle()
-  -- An auth-url whose host is a variable could name this socket; every auth subrequest has this header.
-  if ngx.var.http_x_sent_from then
-    return answer(403)
-  end
   local uri = ngx.var.uri
   if uri == "/is-dynamic-lb-initialized" then
     return answer(configuration:get("initialized") and 200 or 503)
   end
   if uri == "/generation" then
     return answer(200, tostring(configuration:get("generation") or 0))
+  end
+  if uri == "/lua-heap" then
+    collectgarbage()
+    return answer(200, tostring(math.floor(collectgarbage("count") * 1024)))
   end
   if uri == "/owner" then
     return owner()

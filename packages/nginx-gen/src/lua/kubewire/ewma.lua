@@ -5,6 +5,8 @@ local averages = ngx.shared.balancer_ewma
 local touched = ngx.shared.balancer_ewma_last_touched_at
 
 local decay_seconds = 10
+-- An average has decayed to nothing by then, and its endpoint may be gone.
+local keep_seconds = 30 * decay_seconds
 
 local _M = {}
 _M.__index = _M
@@ -33,8 +35,8 @@ function _M:start_at_mean(old)
   end
   for _, peer in ipairs(self.peers) do
     if not is_old[peer.key] then
-      averages:set(self.prefix .. peer.key, sum / count)
-      touched:set(self.prefix .. peer.key, ngx.now())
+      averages:set(self.prefix .. peer.key, sum / count, keep_seconds)
+      touched:set(self.prefix .. peer.key, ngx.now(), keep_seconds)
     end
   end
 end
@@ -86,8 +88,8 @@ function _M:after(peer)
   local key = self.prefix .. peer.key
   local now = ngx.now()
   local weight = math.exp(-math.max(now - (touched:get(key) or 0), 0) / decay_seconds)
-  averages:set(key, (averages:get(key) or 0) * weight + rtt * (1 - weight))
-  touched:set(key, now)
+  averages:set(key, (averages:get(key) or 0) * weight + rtt * (1 - weight), keep_seconds)
+  touched:set(key, now, keep_seconds)
 end
 
 return _M

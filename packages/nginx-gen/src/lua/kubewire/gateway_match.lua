@@ -49,12 +49,12 @@ function _M.site(socket, host, version)
   return site
 end
 
--- The match of the highest precedence, and the route hostname that has it.
+-- The match of the highest precedence, and the entry that has it.
 function _M.find(site, uri)
   for i = 1, #site do
     local match = find_route(site[i], uri)
     if match then
-      return match, site[i].name
+      return match, site[i]
     end
   end
 end
@@ -62,8 +62,9 @@ end
 local golden_ratio = 0.6180339887498949
 
 -- A target by weight. Steps of the golden ratio spread even a few requests in proportion.
-function _M.draw(match)
-  local targets = match.targets
+function _M.draw(match, entry)
+  -- The controller of an earlier release wrote the targets into each match.
+  local targets = entry.targets and entry.targets[match.targets + 1] or match.targets
   if not targets[2] then
     return targets[1]
   end

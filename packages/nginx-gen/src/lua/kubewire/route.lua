@@ -97,19 +97,27 @@ local function route_site(var, socket, site, version, restart, unmatched)
     return ngx.exit(421)
   end
   local uri = var.uri
-  local match, hostname = gateway_match.find(site, uri)
+  local match, entry = gateway_match.find(site, uri)
   if not match then
     return unmatched()
   end
-  local target = gateway_match.draw(match)
-  -- Another worker may have replaced the route and removed its backend since the version was read.
-  if target.backend and not backends.get(target.backend) and routes.latest_version() ~= version then
-    return restart()
+  local target = gateway_match.draw(match, entry)
+  local action, hostname = target.action, entry.name
+  if type(action) == "string" then
+    action = routes.get(action, version)
   end
+  -- Another worker may have replaced the route and removed its action or backend since the version was read.
+  local lacks_action = target.action and not action
+  if (lacks_action or target.backend and not backends.get(target.backend)) and routes.latest_version() ~= version then
+    return restart()
+  elseif lacks_action then
+    return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
+  end
+  var.location_path = match.path
   -- The key of the authentication cache has this name, so it must tell hosts apart.
   var.route_host = byte(hostname) == 42 and var.host or hostname
-  if target.action then
-    gateway_action.hand_over(target.action, match.prefix, site.port)
+  if action then
+    gateway_action.hand_over(action, match.prefix, site.port)
   end
   return enter(var, target, uri)
 end

@@ -103,6 +103,17 @@ function _M.of_host(host, version)
   return entry, label
 end
 
+-- Drops the decoded entries that are no longer in the table.
+function _M.forget_deleted(version)
+  for _, entries in ipairs({ young, old }) do
+    for name, entry in pairs(entries) do
+      if entry.version ~= version and not dict:ttl("host:" .. name) and not read(name, version) then
+        entries[name] = nil
+      end
+    end
+  end
+end
+
 -- The version of this very moment.
 function _M.latest_version()
   seen_at = nil

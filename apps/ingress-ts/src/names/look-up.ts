@@ -1,0 +1,57 @@
+// One lookup of a host name: /etc/hosts, then DNS with the search list. It runs on c-ares, so it occupies no thread and
+// waits for no other lookup.
+
+import { Resolver } from 'node:dns/promises'
+import { isIP } from 'node:net'
+import { parseSearchList, searchNames } from '@kubewire/nginx-gen/internal'
+import { readText } from '../read-text.ts'
+
+/** The result of a lookup. */
+export interface NameAnswer {
+  /** Sorted; empty if the name does not exist. */
+  readonly addresses: readonly string[]
+  readonly ttlSeconds: number
+  /** A name server failed, so the name may have other addresses. */
+  readonly hasFailed: boolean
+}
+
+/** Looks up a name and never rejects. With `isAbsoluteFirst`, the search list applies only if the name itself does not exist. */
+export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<NameAnswer>
+
+/** How soon a name without addresses is tried again. */
+const negativeTtlSeconds = 2
+
+/** Creates a lookup with the system's resolv.conf. */
+export function createLookUp(): LookUp {
+  const resolver = new Resolver({ timeout: 2000, tries: 2 })
+  const search = parseSearchList(readText('/etc/resolv.conf'))
+  return async (host, isAbsoluteFirst) => {
+    const listed = listedAddresses(readText('/etc/hosts'), host.replace(/\.$/, ''))
+    if (listed.length > 0) return { addresses: listed, ttlSeconds: negativeTtlSeconds, hasFailed: false }
+    let hasFailed = false
+    for (const name of searchNames(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
+      // COMPAT: AAAA records count only for a name without A records (ingress-nginx 1.15 util/dns.lua).
+      for (const method of ['resolve4', 'resolve6'] as const) {
+        const found = await resolver[method](name, { ttl: true }).catch((error: NodeJS.ErrnoException) => error)
+        if (Array.isArray(found)) {
+          if (found.length === 0) continue
+          const ttlSeconds = Math.min(...found.map(({ ttl }) => ttl))
+          return { addresses: found.map(({ address }) => address).sort(), ttlSeconds, hasFailed }
+        }
+        if (found.code === 'ENODATA') continue
+        hasFailed ||= found.code !== 'ENOTFOUND' && found.code !== 'EBADNAME'
+        break
+      }
+    }
+    return { addresses: [], ttlSeconds: negativeTtlSeconds, hasFailed }
+  }
+}
+
+function listedAddresses(hosts: string, name: string): readonly string[] {
+  const all = hosts.split('\n').flatMap((line) => {
+    const [address = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/)
+    return names.includes(name) && isIP(address) ? [address] : []
+  })
+  const ipv4 = all.filter((address) => isIP(address) === 4)
+  return (ipv4.length > 0 ? ipv4 : all).sort()
+}

@@ -1,0 +1,39 @@
+import { fakeClock } from '@kubewire/daemon-kit'
+import { expect, it } from 'vitest'
+import { createNameResolver } from './name-resolver.ts'
+
+function open() {
+  const clock = fakeClock()
+  const state = { asked: [], changed: [], answer: { addresses: ['192.0.2.1'], ttlSeconds: 30, hasFailed: false } }
+  const lookUp = (host) => {
+    state.asked.push(host)
+    return host.startsWith('silent') ? new Promise(() => {}) : Promise.resolve(state.answer)
+  }
+  return { clock, state, resolver: createNameResolver(lookUp, (name) => state.changed.push(name), clock) }
+}
+
+it('follows a name by its TTL, keeps it through an outage, and drops it when it is deleted', async () => {
+  const { clock, state, resolver } = open()
+  await resolver.follow(['a.test'])
+  await clock.advance(29_000)
+  expect(state.asked).toHaveLength(1)
+  state.answer = { addresses: [], ttlSeconds: 2, hasFailed: true }
+  await clock.advance(60_000)
+  expect(resolver.resolve('a.test')).toEqual(['192.0.2.1'])
+  state.answer = { addresses: [], ttlSeconds: 2, hasFailed: false }
+  await clock.advance(2000)
+  expect([resolver.resolve('a.test'), state.changed]).toEqual([[], ['a.test', 'a.test']])
+  await resolver.follow([])
+  const count = state.asked.length
+  await clock.advance(60_000)
+  expect(state.asked).toHaveLength(count)
+})
+
+it('limits the lookups of one namespace, and still answers another', async () => {
+  const { state, resolver } = open()
+  const query = (host, namespace) => resolver.query({ host, port: 80, use: 'auth', namespace })
+  for (let at = 0; at < 500; at++) void query(`silent${at}`, 'tenant')
+  expect(state.asked).toHaveLength(100)
+  expect(await query('a.test', 'tenant')).toBeUndefined()
+  expect(await query('a.test', 'victim')).toEqual({ addresses: ['192.0.2.1'], ttlSeconds: 30 })
+})

@@ -1,0 +1,62 @@
+// Writes to the API server. Each object has its own retries and back-off, and each namespace its share of the requests
+// in flight, so a write that is rejected or hangs delays no other.
+
+import type { Log } from '@kubewire/daemon-kit'
+import { createWorkQueue, rateLimiters, WatchError } from '@kubewire/informer'
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import { limitByNamespace } from '../cluster/limit-parallel.ts'
+
+/** A write that is due. */
+export interface Write {
+  readonly object: ObjectRef
+  /** What it writes. While this stays the same, a failed write keeps its back-off. */
+  readonly content: string
+  readonly send: () => Promise<unknown>
+}
+
+/** The queue. */
+export interface WriteQueue {
+  /** Replaces the writes that are due. */
+  replace(writes: Iterable<Write>): void
+  /** Drops what is waiting, and lets the requests in flight finish. */
+  close(): Promise<void>
+}
+
+/** Creates a queue. `what` completes "failed to update …" in the log. */
+export function createWriteQueue(what: string, log: Log): WriteQueue {
+  const queue = createWorkQueue<string>({ rateLimiter: rateLimiters.exponential({ baseMs: 250, maxMs: 30_000 }) })
+  const limit = limitByNamespace(8, 32)
+  let due = new Map<string, Write>()
+  const attempt = async (key: string): Promise<void> => {
+    const write = due.get(key)
+    try {
+      await write?.send()
+    } catch (error) {
+      // The object is gone or has changed, and its event will bring a new plan.
+      if (!(error instanceof WatchError && [404, 409].includes(error.status?.code ?? 0))) {
+        log.warn(`failed to update ${what}, retrying`, { object: key, error: String(error) })
+        return queue.addRateLimited(key)
+      }
+    }
+    if (due.get(key)?.content === write?.content) due.delete(key)
+    queue.forget(key)
+  }
+  const dispatch = async (key: string): Promise<void> => {
+    await limit(due.get(key)?.object.namespace ?? '', () => attempt(key))
+    queue.done(key)
+  }
+  void (async () => {
+    for (let key = await queue.take(); key !== undefined; key = await queue.take()) void dispatch(key)
+  })()
+  return {
+    replace: (writes) => {
+      const before = due
+      due = new Map(Array.from(writes, (write) => [printRef(write.object), write]))
+      for (const [key, { content }] of due) if (before.get(key)?.content !== content) queue.add(key)
+    },
+    close: () => {
+      due = new Map()
+      return queue.shutDown({ isDraining: true })
+    },
+  }
+}

@@ -1,0 +1,31 @@
+// Whether an HTTPRoute or GRPCRoute may be written. Only its size can deny it: every other fault is for its status.
+
+import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { tooLarge } from '../model/budgets.ts'
+import type { ControllerOptions } from '../options/controller-options.ts'
+import { collectionOf } from '../quarantine/collection-of.ts'
+import { translateIngresses } from '../translate/translate.ts'
+import type { Admission } from './admit-ingress.ts'
+
+/** Answers whether `route`, which has its `kind`, may be created or replace the one of its name. */
+export function admitRoute(
+  snapshot: GatewaySnapshot,
+  route: GatewayRoute,
+  options: Partial<ControllerOptions>,
+): Admission {
+  const none = collectionOf<never>([])
+  const only = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
+    route.kind === kind && !route.metadata?.deletionTimestamp ? collectionOf([route]) : none
+  const alone: GatewaySnapshot = {
+    ...snapshot,
+    ingresses: none,
+    endpointSlices: none,
+    httpRoutes: only('HTTPRoute'),
+    grpcRoutes: only('GRPCRoute'),
+  }
+  const { problems } = translateIngresses(alone, options)
+  const message = problems.find(
+    ({ object, message }) => object.kind === route.kind && message.startsWith(tooLarge),
+  )?.message
+  return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
+}

@@ -1,0 +1,165 @@
+// The rules of one route as stored matches, with the actions and settings classes that they name.
+
+import type { ObjectRef } from '@kubewire/kube-model'
+import type {
+  ResolvedMatch,
+  ResolvedRoute,
+  ResolvedRule,
+  RuleTarget,
+  ServiceBackend,
+  ValueMatch,
+} from '@kubewire/kube-model/gateway'
+import { rewrite } from '../annotations/rewrite.ts'
+import { featureOf } from '../model/annotation.ts'
+import { caBundleFile, extensionKey, type GatewayModel, gatewayBackendName, wholeMatch } from '../model/gateway.ts'
+import type { FeatureValues, Route } from '../model/location.ts'
+import type { RequestHeader } from '../render/request-headers.ts'
+import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
+import { commonTransports, mirrorSlots, type SplitTarget } from './gateway-class.ts'
+import { type ActionEntry, actionKey, type MatchEntry, type StoredMatch, type ValueEntry } from './gateway-entry.ts'
+import type { SettingsClass } from './settings-class.ts'
+
+/** A rendered route. It does not depend on the hostname or the listener. */
+export interface RenderedRoute {
+  readonly matches: readonly (StoredMatch & { readonly match: ResolvedMatch })[]
+  /** Key → JSON. */
+  readonly actions: ReadonlyMap<string, string>
+  readonly classes: ReadonlySet<SettingsClass>
+}
+
+/** What a route is rendered with. */
+export interface RulesContext {
+  readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
+  readonly clientPairFile: string | undefined
+  readonly headers: readonly RequestHeader[]
+  readonly split: SplitTarget
+}
+
+/** The classes that nginx always has. */
+export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarget): readonly SettingsClass[] {
+  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, false)
+  return commonTransports.map((transport) => split(anyRoute, featuresOf(gateway, ''), transport).settingsClass)
+}
+
+/** Renders the rules of a route. */
+export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext): RenderedRoute {
+  const actions = new Map<string, string>()
+  const classes = new Set<SettingsClass>()
+  const matches = rules.flatMap((rule) => {
+    const ofTargets = actionsOf(ref, rule, context)
+    for (const { key, text } of ofTargets) if (key !== undefined) actions.set(key, text)
+    return rule.matches.map((match) => {
+      const conditions = conditionsOf(match)
+      const targets = rule.targets.map((target, at) => {
+        const { action, key } = ofTargets[at] as StoredAction
+        const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context)
+        classes.add(settingsClass)
+        const set = route.set.toSpliced(
+          route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
+          2,
+        )
+        const backend = target.backend && gatewayBackendName(target.backend)
+        return { ...route, set, weight: target.weight, backend, action: key }
+      })
+      const source = [ref.kind, ref.namespace ?? '', ref.name, rule.index]
+      const text = JSON.stringify({ ...conditions, path: match.path || '/', source })
+      return { ...conditions, match, text, targets: JSON.stringify(targets) }
+    })
+  })
+  return { matches, actions, classes }
+}
+
+interface StoredAction {
+  readonly action: ActionEntry | undefined
+  readonly key: string | undefined
+  readonly text: string
+}
+
+/** The action of each target. Targets without filters of their own share one. */
+function actionsOf(ref: ObjectRef, rule: ResolvedRule, { gateway, headers }: RulesContext): readonly StoredAction[] {
+  const all: StoredAction[] = []
+  for (const target of rule.targets) {
+    const same = rule.targets.findIndex(
+      ({ filters, failure, backend }) =>
+        filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
+    )
+    const create = (): StoredAction => {
+      const action =
+        gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', headers) : { status: 503 }
+      const text = JSON.stringify(action ?? null)
+      return { action, text, key: action && actionKey(text) }
+    }
+    all.push(all[same] ?? create())
+  }
+  return all
+}
+
+function conditionsOf({
+  pathType,
+  path,
+  pathSuffix,
+  method,
+  headers,
+  queryParams,
+}: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
+  const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
+    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
+  return {
+    ...(pathType === 'Exact'
+      ? { exact: path }
+      : pathType === 'PathPrefix'
+        ? { prefix: path }
+        : { pattern: wholeMatch(path) }),
+    suffix: pathSuffix,
+    method,
+    headers: unlessEmpty(headers.map(entryOf)),
+    query: unlessEmpty(queryParams.map(entryOf)),
+  }
+}
+
+function splitTarget(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  match: ResolvedMatch,
+  { backend, filters }: RuleTarget,
+  action: ActionEntry | undefined,
+  { gateway, clientPairFile, split }: RulesContext,
+): ReturnType<SplitTarget> {
+  const features = featuresOf(gateway, extensionKey(ref.namespace, filters.extensions))
+  const tls = backend?.tls
+  return split(routeOf(ref, match, backend, featureOf(features, rewrite).target !== undefined), features, {
+    isHttp2: backend?.isHttp2 ?? false,
+    hasAction: action !== undefined,
+    mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
+    retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
+    tls: tls && {
+      hostname: tls.hostname,
+      caFile: tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name,
+      pairFile: clientPairFile,
+    },
+  })
+}
+
+function featuresOf({ features }: RulesContext['gateway'], key: string): FeatureValues {
+  return features[key] as FeatureValues
+}
+
+/** A match as the annotation families see it. `rewrite-target` reads the path as a regex. */
+function routeOf(
+  source: ObjectRef,
+  { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
+  backend: ServiceBackend | undefined,
+  isRewritten: boolean,
+): Route {
+  const isRegex = pathType === 'RegularExpression'
+  return {
+    match: isRegex || isRewritten ? 'regex' : 'prefix',
+    path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,
+    rulePath: path || '/',
+    pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
+    backend: backend === undefined ? '' : gatewayBackendName(backend),
+    ingress: source,
+    serviceName: backend?.service.metadata?.name ?? '',
+    servicePort: String(backend?.port.port ?? ''),
+  }
+}

@@ -1,0 +1,57 @@
+// Estimates of what an Ingress or route adds to nginx's configuration and data, taken before anything is expanded.
+
+import type { Ingress } from '@kubewire/kube-model'
+import type { ResolvedFilters, ResolvedRule } from '@kubewire/kube-model/gateway'
+import { whyTooLarge } from '../model/budgets.ts'
+import type { FeatureValues } from '../model/location.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+
+/** The size of the settings of one location, with what they took from ConfigMaps. */
+export const settingsBytes: (features: FeatureValues) => number = oncePerObject(
+  (features: FeatureValues) => JSON.stringify(features).length,
+)
+
+/** Why an Ingress is rejected for its size. Each path and host gets a copy of `annotationBytes`. */
+export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
+  const { rules = [], tls = [] } = spec ?? {}
+  const places = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
+  const listed = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
+  // A host that no `tls` entry lists is compared with every certificate.
+  const comparisons = rules.filter(({ host = '' }) => !listed.has(host)).length * tls.length
+  return whyTooLarge(places * (1024 + annotationBytes) + 64 * comparisons, 'split it, or shorten its annotations')
+}
+
+/**
+ * Why a route is rejected for its size.
+ *
+ * @param copies - the pairs of a listener and a hostname that it attaches to
+ * @param rewriteBytes - the size of the settings of ExtensionRef filters that have a `rewrite-target`, else 0
+ */
+export function whyRouteTooLarge(
+  rules: readonly ResolvedRule[],
+  copies: number,
+  rewriteBytes: (filters: ResolvedFilters) => number,
+): string | undefined {
+  const { perCopy, once } = bytesOfRules(rules)
+  let bytes = copies * perCopy + once
+  // A rewrite has the path as its pattern, so its settings are rendered and stored for each match.
+  for (const { matches, targets } of rules)
+    for (const { filters } of targets) bytes += matches.length * copies * rewriteBytes(filters)
+  return whyTooLarge(bytes, 'split it, or give it fewer hostnames or parents')
+}
+
+const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
+  const sum = <T>(items: Iterable<T>, of: (item: T) => number): number =>
+    [...items].reduce((total, item) => total + of(item), 0)
+  const filters = new Set(rules.flatMap(({ targets }) => targets.map((target) => target.filters)))
+  return {
+    perCopy: sum(rules, ({ matches, targets }) => 2 * JSON.stringify(matches).length + 512 * targets.length),
+    once: sum(
+      filters,
+      ({ requestHeaders, responseHeaders, redirect, rewrite, cors, mirrors }) =>
+        sum([...requestHeaders, ...responseHeaders], ({ name, value = '' }) => 64 + name.length + value.length) +
+        JSON.stringify([redirect, rewrite, cors]).length +
+        128 * mirrors.length,
+    ),
+  }
+})

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest'
+import { compiles } from './compiles.ts'
+import { nativePattern } from './native-pattern.ts'
+import { compilePattern, mayHitMatchLimit } from './pattern.ts'
+
+it.each([
+  '^(?<sub>.+)\\.example\\.com$',
+  '^([a-z0-9-]+\\.)*example\\.com$',
+  '^(www\\.)?(\\w+)-(\\w+)\\.(\\w+)\\.(\\w+)(\\.\\w+)*$',
+  '^/api(/|$)(.*)',
+  '^/(?!admin|api)(.*)',
+  '^(dev|stage|prod)\\.(.+)\\.(.+)\\.test$',
+])('%s has a small bound', (pattern) => {
+  expect(nativePattern(pattern, true).steps(64)).toBeLessThan(1e8)
+})
+
+it.each([
+  '^(.|.)*x$',
+  '(a+)+b',
+  '(a*)*b',
+  '^(a|aa)+b',
+  '(a?|b?){40}x',
+  '.*.*.*.*.*.*.*.*x',
+  '^(\\w+\\d*)*x',
+  '(?=(a+)+b)',
+  '^(A|a)*x',
+])('%s never runs on a backtracking engine', (pattern) => {
+  expect(compiles(pattern)).toBe(true)
+  expect(compilePattern(pattern, true)?.test('a'.repeat(60))).toBe(false)
+  expect(mayHitMatchLimit(pattern, 'a'.repeat(60))).toBe(true)
+})
+
+it('a pattern with a large polynomial bound is matched in linear time, with its groups', () => {
+  const match = compilePattern('^/(?<first>.*)/(.*)/(.*)/(.*)/x$', false)?.exec(`/a/b/c/${'d'.repeat(100)}/x`)
+  expect([match?.groups?.['first'], match?.[3]]).toEqual(['a', 'c'])
+})

@@ -1,0 +1,139 @@
+// An upper bound on the work of a backtracking regex engine, from the pattern and the length of the subject alone.
+// A choice costs nothing where the next character decides it, as in `([a-z]+\.)*`; every other choice multiplies the work.
+
+/** Characters as bits: ASCII, one for all others, one for the end of the subject, and one for the end of the pattern. */
+type Characters = bigint
+const endOfSubject = 1n << 129n
+const endOfPattern = 1n << 130n
+const anyCharacter = (1n << 130n) - 1n
+
+interface Part {
+  /** What a match can start with. */
+  readonly first: Characters
+  readonly mayBeEmpty: boolean
+  /** In how many ways it can match, given what may follow it. */
+  readonly ways: (follow: Characters) => Ways
+}
+
+type Ways = (length: number) => number
+
+const oneWay: Ways = () => 1
+const empty: Part = { first: 0n, mayBeEmpty: true, ways: () => oneWay }
+
+const token =
+  /\\k<\w+>|\\[1-9]\d*|\\x[0-9a-f]{2}|\\u[0-9a-f]{4}|\\c[a-z]|\\.|\[(?:\\.|[^\]\\])*\]|\(\?(?:<?[=!]|<\w+>|:)|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gis
+
+/** The bound for a valid pattern in JavaScript syntax, as a function of the subject's length. It may be `Infinity`. */
+export function backtrackingSteps(source: string): (length: number) => number {
+  const tokens = source.match(token) ?? []
+  let at = 0
+  const alternatives = (): Part[] => {
+    const options: Part[][] = [[]]
+    for (let text = tokens[at++]; text !== undefined && text !== ')'; text = tokens[at++]) {
+      const items = options.at(-1) as Part[]
+      const counts = countsOf(text)
+      if (text === '|') options.push([])
+      else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
+      else if (text[0] !== '(') items.push(atom(text))
+      else items.push(/[=!]$/.test(text) ? lookAround(choice(alternatives())) : choice(alternatives()))
+    }
+    return options.map(sequence)
+  }
+  const options = alternatives()
+  const ways = choice(options).ways(endOfPattern)
+  const isAnchored = tokens[0] === '^' && options.length === 1
+  return (length) => ways(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
+}
+
+function countsOf(text: string): readonly [min: number, max: number] | undefined {
+  if (/^[*+?]/.test(text)) return [text[0] === '+' ? 1 : 0, text[0] === '?' ? 1 : Infinity]
+  const [, min, comma, max] = /^\{(\d+)(,?)(\d*)\}/.exec(text) ?? []
+  return min === undefined ? undefined : [Number(min), comma === '' ? Number(min) : Number(max || Infinity)]
+}
+
+function atom(text: string): Part {
+  if (text === '^' || text === '\\b' || text === '\\B') return empty
+  // A back reference.
+  if (/^\\(?:[1-9]|k<)/.test(text)) return { first: anyCharacter, mayBeEmpty: true, ways: () => (length) => length + 1 }
+  const first = text === '$' ? endOfSubject | (1n << 10n) : charactersOf(text)
+  return { first, mayBeEmpty: false, ways: () => oneWay }
+}
+
+/** Both cases of a letter count, so the bound holds with and without the flag `i`. */
+function charactersOf(text: string): Characters {
+  if (text.length === 1 && text !== '.')
+    return bitOf(text.toLowerCase().charCodeAt(0)) | bitOf(text.toUpperCase().charCodeAt(0))
+  const matchers = [new RegExp(text, 's'), new RegExp(text, 'is')]
+  let characters = /^\.|^\[\^|\\[sSDWxu0-7]|[^\0-\x7f]/.test(text) ? bitOf(128) : 0n
+  for (let code = 0; code < 128; code++)
+    if (matchers.some((one) => one.test(String.fromCharCode(code)))) characters |= bitOf(code)
+  return characters
+}
+
+function bitOf(code: number): Characters {
+  return 1n << BigInt(Math.min(code, 128))
+}
+
+function startOf({ first, mayBeEmpty }: Part, follow: Characters): Characters {
+  return mayBeEmpty ? first | follow : first
+}
+
+function sequence(items: readonly Part[]): Part {
+  return {
+    first: items.reduceRight((follow, item) => startOf(item, follow), 0n),
+    mayBeEmpty: items.every(({ mayBeEmpty }) => mayBeEmpty),
+    ways: (follow) => {
+      const factors: Ways[] = []
+      let next = follow
+      for (const item of items.toReversed()) {
+        factors.push(item.ways(next))
+        next = startOf(item, next)
+      }
+      const choices = factors.filter((ways) => ways !== oneWay)
+      return choices.length === 0 ? oneWay : (length) => choices.reduce((product, ways) => product * ways(length), 1)
+    },
+  }
+}
+
+function choice(options: readonly Part[]): Part {
+  return {
+    first: options.reduce((all, { first }) => all | first, 0n),
+    mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
+    ways: (follow) => {
+      const all = options.map((option) => ({ start: startOf(option, follow), ways: option.ways(follow) }))
+      // Only options that can start with the same character are tried one after the other.
+      const rivals = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
+      return (length) => Math.max(1, ...sums(rivals, all, length))
+    },
+  }
+}
+
+function sums(
+  groups: readonly (readonly { ways: Ways }[])[],
+  all: readonly { ways: Ways }[],
+  length: number,
+): number[] {
+  const values = new Map(all.map((one) => [one, one.ways(length)]))
+  return groups.map((group) => group.reduce((sum, one) => sum + (values.get(one) ?? 1), 0))
+}
+
+function lookAround(body: Part): Part {
+  const ways = body.ways(endOfPattern)
+  return { ...empty, ways: () => (length) => ways(length) * (length + 1) }
+}
+
+function repeat(body: Part, [min, max]: readonly [number, number]): Part {
+  return {
+    first: body.first,
+    mayBeEmpty: min === 0 || body.mayBeEmpty,
+    ways: (follow) => {
+      const inner = body.ways(max > 1 ? body.first | follow : follow)
+      const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
+      return (length) => {
+        const rounds = Math.min(max, Math.max(min, length))
+        const each = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
+        return each === 1 ? (hasChoice ? rounds + 1 : 1) : each ** rounds * (hasChoice ? 2 : 1)
+      }
+    },
+  }
+}

@@ -1,0 +1,16 @@
+// No namespace can harm another, on a real nginx. The scenarios are in lab/isolation.ts.
+
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import { whyNoNetns } from '../harness/netns.ts'
+import { isolationScenarios } from './lab/isolation.ts'
+import { openLab } from './lab/open-lab.ts'
+
+describe.skipIf(whyNoNetns() !== undefined)('between namespaces', () => {
+  let lab: Awaited<ReturnType<typeof openLab>>
+  beforeAll(async () => {
+    lab = await openLab('isolation', ['--election-ttl=8s'])
+  })
+  afterAll(() => lab?.close())
+
+  it.each(Object.keys(isolationScenarios))('%s', (name) => lab.run(name), 150_000)
+})

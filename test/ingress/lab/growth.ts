@@ -1,0 +1,40 @@
+// Churn with ever-new names: Services, hosts, paths, Ingresses and routes come and go, and each gets a request.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { get, type Lab, until } from './lab.ts'
+import { addresses, ingress, route, service } from './objects.ts'
+
+const alive = 20
+const samplesPerRun = 60
+
+/** One sample for each sixtieth of the run. */
+export async function growth(lab: Lab, { seconds }) {
+  const samples = []
+  const generations = []
+  const startMs = Date.now()
+  for (let count = 0; samples.length < samplesPerRun; count++) {
+    const name = `s${count}`
+    const host = `${name}.tenant.test`
+    const backends = service('tenant', name, [addresses.tenant])
+    // Every third change gives an Ingress that stays a new Service and path.
+    const owner = [
+      ingress('tenant', name, {}, { service: name }),
+      route('tenant', name, { rules: [{ backendRefs: [{ name, port: 80 }] }] }),
+      ingress('tenant', 'stays', {}, { host, service: name, paths: [`/${name}`] }),
+    ][count % 3]
+    lab.apply(...backends, owner)
+    await until(() => get(host, `/${name}`), '200 tenant', 90_000)
+    generations.push(count % 3 === 2 ? backends : [owner, ...backends])
+    if (generations.length > alive) lab.remove(...generations.shift())
+    await sleep(Math.max(0, startMs + count * 500 - Date.now()))
+    if (Date.now() - startMs < ((samples.length + 1) * seconds * 1000) / samplesPerRun) continue
+    for (const event of lab.api.list('Event')) lab.remove({ ...event, kind: 'Event' })
+    samples.push({
+      names: count + 1,
+      luaHeapMiB: Number(await lab.control('/lua-heap')) / 2 ** 20,
+      series: (await lab.health('/metrics')).split('\n').filter((line) => /^\w/.test(line)).length,
+      residentMiB: lab.memory(),
+    })
+  }
+  return samples
+}

@@ -1,0 +1,138 @@
+// The controller with its nginx, an API server, a name server and backends. It must run inside a network namespace whose
+// resolv.conf names 127.0.0.1. The workers run as the controller's user, as in a Pod.
+
+import { createSocket } from 'node:dgram'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { createServer, request } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
+import { decode, encode } from 'dns-packet'
+import { startProgram } from '../../harness/process.ts'
+import { addresses, configMap, gateway, gatewayApi, ingress, route, service } from './objects.ts'
+
+/** Sends a request; the status and body, or the error's code. */
+export function ask(options, body?: string): Promise<string> {
+  return new Promise((resolve) => {
+    const sent = request({ host: '127.0.0.1', agent: false, timeout: 10_000, ...options }, async (response) => {
+      const answer = await text(response).catch(() => '')
+      resolve(`${response.statusCode} ${answer.startsWith('<html') ? '' : answer}`.trim())
+    })
+    sent.on('timeout', () => sent.destroy(new Error('timeout')))
+    sent.on('error', (error) => resolve(error.code ?? error.message)).end(body)
+  })
+}
+
+export const get = (host, path = '/', headers = {}) => ask({ port: 80, path, headers: { host, ...headers } })
+
+/** Resolves with the milliseconds until `read` gives `wanted`. */
+export async function until(read, wanted: unknown = true, limitMs = 30_000): Promise<number> {
+  const startMs = Date.now()
+  for (let found = await read(); found !== wanted; found = await read()) {
+    if (Date.now() - startMs > limitMs) throw new Error(`expected ${wanted} of ${read}, got ${found}`)
+    await sleep(25)
+  }
+  return Date.now() - startMs
+}
+
+/** Answers from `records`: name → addresses, or `silent`. Every other name does not exist. */
+function startNameServer() {
+  const dns = { records: new Map(), queries: [], ttl: 1 }
+  const socket = createSocket('udp4').on('message', (message, { port, address }) => {
+    const { id, questions } = decode(message)
+    const [{ name, type }] = questions
+    const found = dns.records.get(name)
+    dns.queries.push(name)
+    if (found === 'silent') return
+    const answers = (found ?? [])
+      .filter((data) => data.includes(':') === (type === 'AAAA'))
+      .map((data) => ({ name, type, ttl: dns.ttl, data }))
+    socket.send(encode({ id, type: 'response', flags: 0x180 | (found ? 0 : 3), questions, answers }), port, address)
+  })
+  socket.bind(53, '127.0.0.1')
+  return dns
+}
+
+export type Lab = Awaited<ReturnType<typeof startLab>>
+
+/** Starts it. `shop.victim.test` is an Ingress, and `menu.victim.test` a route of the shared Gateway. */
+export async function startLab(controllerFile: string, flags: readonly string[] = []) {
+  const runDir = mkdtempSync(join(tmpdir(), 'kw-lab-'))
+  /** The latest requests that each backend got. `sidecar` listens on loopback. */
+  const seen = { victim: [], tenant: [], sidecar: [] }
+  for (const [name, address] of Object.entries({ ...addresses, sidecar: '127.0.0.1' }))
+    createServer((received, response) => {
+      if (seen[name].push({ url: received.url, headers: received.headers }) > 100) seen[name].shift()
+      response.end(name)
+    }).listen(8080, address)
+  const dns = startNameServer()
+  const api = await createMiniApiServer({ isPlainHttp: true })
+  const apply = (...objects) => {
+    for (const object of objects) api.apply(object)
+  }
+  const configure = (data) => apply(configMap('ingress', 'settings', { 'worker-processes': '1', ...data }))
+  apply(
+    ...gatewayApiDefinitions(),
+    ...['ingress', 'victim', 'tenant'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+    {
+      apiVersion: gatewayApi,
+      kind: 'GatewayClass',
+      metadata: { name: 'kubewire' },
+      spec: { controllerName: 'kubewire/ingress-ts' },
+    },
+    gateway('ingress', 'edge', [{ allowedRoutes: { namespaces: { from: 'All' } } }]),
+    ...service('ingress', 'controller', ['192.0.2.100']),
+    ...Object.entries(addresses).flatMap(([namespace, address]) => service(namespace, 'web', [address])),
+    ingress('victim', 'shop'),
+    route('victim', 'menu'),
+  )
+  configure({})
+  const start = () =>
+    startProgram({
+      program: process.execPath,
+      args: [
+        controllerFile,
+        ...[`--apiserver-host=${api.url}`, `--run-directory=${runDir}`, '--configmap=ingress/settings'],
+        ...['--nginx-user=root', '--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--enable-metrics'],
+        ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
+        ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
+        ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp', ...flags],
+      ],
+      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+    })
+  const socketPath = join(runDir, 'control/control.sock')
+  const lab = {
+    api,
+    apply,
+    configure,
+    dns,
+    seen,
+    runDir,
+    socketPath,
+    controller: start(),
+    start,
+    token: () => readFileSync(join(runDir, 'control/token'), 'utf8'),
+    /** The body of an authenticated GET on the control socket. */
+    control: async (path) =>
+      (await ask({ socketPath, path, headers: { authorization: `Bearer ${lab.token()}` } })).slice(4),
+    health: (path = '/healthz') => ask({ port: 10254, path }),
+    /** A field of the controller's /proc/PID/status, in MiB. */
+    memory: (field = 'VmRSS') =>
+      Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${lab.controller.pid}/status`, 'utf8'))[1]) /
+      1024,
+    remove: (...objects) => {
+      for (const { kind, metadata } of objects)
+        if (api.get(kind, metadata.name, metadata.namespace)) api.delete(kind, metadata.name, metadata.namespace)
+    },
+    close: async () => {
+      await lab.controller.stop()
+      rmSync(runDir, { recursive: true, force: true })
+    },
+  }
+  await until(() => get('menu.victim.test'), '200 victim', 90_000).catch((error) => {
+    throw new Error(`${error}\n${lab.controller.output()}`)
+  })
+  return lab
+}

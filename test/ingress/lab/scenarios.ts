@@ -1,0 +1,6 @@
+import { boundary } from './boundary.ts'
+import { growth } from './growth.ts'
+import { isolationScenarios } from './isolation.ts'
+
+/** Everything that can run in a lab, by name. */
+export const scenarios = { ...isolationScenarios, boundary, growth }
