@@ -3,6 +3,7 @@
 // hosts as data beside hosts as servers: `pnpm bench:ingress data|static|requests [hosts]`. Read the ratios.
 // `peer [hosts]` compares with Traefik; `start [certificates]` measures starts with invalid Ingresses and many certificates.
 // `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses.
+// `changes [hosts]` compares the cost of a change with that at 100 hosts.
 
 import { measureKernel } from './ingress/kernel.ts'
 import { measureLibrary } from './ingress/library.ts'
@@ -14,6 +15,7 @@ const hosts = Number(words.find((word) => /^[0-9]+$/.test(word)) ?? 5000)
 
 if (words.includes('peer')) console.table(await measureInNamespace('peer', hosts))
 else if (words.includes('gateway')) console.table(await measureInNamespace('gateway', hosts))
+else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('start')) console.table(await measureInNamespace('start', hosts))
 else if (words.includes('requests')) console.table(await measureRequests(hosts))
 else if (words.includes('data')) console.table(await measureForm(hosts, 'data'))

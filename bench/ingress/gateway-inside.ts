@@ -121,7 +121,7 @@ async function newRoutes(api: MiniApiServer, pid: number): Promise<Row> {
   return { 'new route, ms': median(times), 'PSS, MiB': Math.round(sumOverTree(pid, pssMiB)) }
 }
 
-/** Alternates with a second controller that has as many Ingresses and no Gateway API. Each round forces a full sync. */
+/** Alternates with a second controller that has as many Ingresses and no Gateway API. Each round changes an unrelated object. */
 function requests(routesApi: MiniApiServer, pid: number): Promise<Row> {
   return withApi((api) => {
     for (let at = 0; at < count; at++) api.put(site(`h${at}`))

@@ -40,11 +40,23 @@ export const pssMiB = (pid: number): number =>
   Number(/Pss:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
 
 /** Microseconds of CPU that a process and its children spend on one request. */
-export async function cpuPerRequest(pid: number, host: string, seconds: number, port = 80): Promise<number> {
+export async function cpuPerRequest(
+  pid: number,
+  host: string,
+  seconds: number,
+  port = 80,
+  headers: readonly string[] = [],
+): Promise<number> {
   const beforeMs = sumOverTree(pid, cpuMs)
   const report = await mustRun({
     program: 'wrk',
-    args: ['-t1', '-c16', `-d${seconds}s`, '-H', `Host: ${host}`, `http://127.0.0.1:${port}/`],
+    args: [
+      '-t1',
+      '-c16',
+      `-d${seconds}s`,
+      ...[`Host: ${host}`, ...headers].flatMap((one) => ['-H', one]),
+      `http://127.0.0.1:${port}/`,
+    ],
   })
   if (report.includes('Non-2xx')) throw new Error(report)
   return (1000 * (sumOverTree(pid, cpuMs) - beforeMs)) / Number(/(\d+) requests in/.exec(report)?.[1])

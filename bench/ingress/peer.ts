@@ -1,15 +1,18 @@
-// Runs peer-inside.ts or gateway-inside.ts in a network namespace of its own.
+// Runs one of the *-inside.ts programs in a network namespace of its own.
 
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns } from '../../test/harness/netns.ts'
 
 /** `peer` and `gateway` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
-export async function measureInNamespace(what: 'peer' | 'start' | 'gateway', hosts: number): Promise<unknown> {
+export async function measureInNamespace(
+  what: 'peer' | 'start' | 'gateway' | 'changes',
+  hosts: number,
+): Promise<unknown> {
   const netns = await createNetns('peer')
   try {
     await netns.addAddresses(['10.244.1.5'])
     const args = [
-      await bundleDaemon(what === 'gateway' ? 'bench/ingress/gateway-inside.ts' : 'bench/ingress/peer-inside.ts'),
+      await bundleDaemon(`bench/ingress/${what === 'start' ? 'peer' : what}-inside.ts`),
       what,
       String(hosts),
       await bundleDaemon('ingress-ts'),

@@ -11,19 +11,19 @@ const measures = {
 /** The figures as Markdown, and whether the two halves of the last third of the run are within 5% of each other. */
 export async function runGrowth(minutes: number): Promise<{ readonly text: string; readonly isLevel: boolean }> {
   const lab = await openLab('growth')
-  const samples = await lab.run('growth', { seconds: minutes * 60 }).finally(lab.close)
+  const samples: Record<string, number>[] = await lab.run('growth', { seconds: minutes * 60 }).finally(lab.close)
   const rows = Object.entries(measures).map(([field, title]) => {
     const sixths = [0, 1, 2, 3, 4, 5].map(
-      (at) => samples.slice(at * 10, at * 10 + 10).reduce((sum, one) => sum + one[field], 0) / 10,
+      (at) => samples.slice(at * 10, at * 10 + 10).reduce((sum, one) => sum + (one[field] ?? 0), 0) / 10,
     )
-    const change = sixths[5] / sixths[4] - 1
+    const change = (sixths[5] ?? 0) / (sixths[4] ?? 0) - 1
     return {
       change,
       line: `| ${title} | ${sixths.map((value) => value.toFixed(value < 10 ? 2 : 0)).join(' | ')} | ${(100 * change).toFixed(1)}% |`,
     }
   })
   const lines = [
-    `ingress-ts, ${minutes} minutes, ${samples.at(-1).names} new Services and hosts. Means of each sixth of the run:`,
+    `ingress-ts, ${minutes} minutes, ${samples.at(-1)?.['names']} new Services and hosts. Means of each sixth of the run:`,
     '',
     '| | 1 | 2 | 3 | 4 | 5 | 6 | change from 5 to 6 |',
     '| --- | --- | --- | --- | --- | --- | --- | --- |',

@@ -23,7 +23,8 @@ export interface AdmissionParts {
   readonly listen: string
   readonly certificateFile: string
   readonly keyFile: string
-  readonly snapshot: () => ClusterSnapshot
+  /** It needs only the Ingresses that can conflict with this one. */
+  readonly snapshot: (ingress: Ingress) => ClusterSnapshot
   /** Waits for Secrets that were asked for the first time; whether to ask again. */
   readonly settle: () => Promise<boolean>
   readonly options: Partial<ControllerOptions>
@@ -94,7 +95,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   }
   if (kind?.group === gatewayGroup && (kind.kind === 'HTTPRoute' || kind.kind === 'GRPCRoute')) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
-    return reply(review, uid, admitRoute(parts.snapshot(), route, parts.options))
+    return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options))
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
     return reply(review, uid, {
@@ -106,15 +107,15 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   }
   const startMs = systemClock.nowMs()
   let checkedMs = startMs
-  let admission = admitIngress(withoutGatewayKinds(parts.snapshot()), object, parts.options)
+  let admission = admitIngress(withoutGatewayKinds(parts.snapshot(object)), object, parts.options)
   if (await parts.settle()) {
     checkedMs = systemClock.nowMs()
-    admission = admitIngress(withoutGatewayKinds(parts.snapshot()), object, parts.options)
+    admission = admitIngress(withoutGatewayKinds(parts.snapshot(object)), object, parts.options)
   }
   const endMs = systemClock.nowMs()
   const { namespace = '', name = '' } = object.metadata ?? {}
   parts.onAnswer(admission.isAllowed ? 'success' : 'error', namespace, name, {
-    ingresses: parts.snapshot().ingresses.size,
+    ingresses: parts.snapshot(object).ingresses.size,
     checkSeconds: (endMs - checkedMs) / 1000,
     totalSeconds: (endMs - startMs) / 1000,
     configBytes: admission.configBytes,

@@ -7,14 +7,17 @@ import { connect, createServer, type Server } from 'node:net'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
-import { ingressFlags, inspectState, type NginxState } from '@kubewire/nginx-gen'
+import { ingressFlags, inspectState } from '@kubewire/nginx-gen'
 
 const usage = 'Usage: dbg [--run-directory DIR] backends all|list|get NAME | certs get HOST | conf | general\n'
 
 const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
 /** Answers `dbg` commands about the running state. */
-export async function serveDbg(runDir: string, running: () => NginxState | undefined): Promise<Server> {
+export async function serveDbg(
+  runDir: string,
+  running: () => Parameters<typeof inspectState>[0] | undefined,
+): Promise<Server> {
   const path = socketIn(runDir)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   rmSync(path, { force: true })

@@ -10,6 +10,7 @@ export interface HealthParts {
   readonly port: number
   readonly healthPath: string
   readonly metrics: Metrics
+  readonly beforeScrape: () => void
   readonly nginx: NginxProcess
   readonly push: DataPush
   readonly isShuttingDown: () => boolean
@@ -33,7 +34,10 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
     log: parts.log,
     routes: {
       [parts.healthPath]: health,
-      '/metrics': async () => ({ contentType: metrics.contentType, body: await metrics.text() }),
+      '/metrics': async () => {
+        parts.beforeScrape()
+        return { contentType: metrics.contentType, body: await metrics.text() }
+      },
       '/syncz': () => ({ contentType: 'application/json', body: JSON.stringify(parts.progress()) }),
       '/build': () => ({ contentType: 'application/json', body: JSON.stringify({ name: 'ingress-ts' }) }),
     },

@@ -1,5 +1,4 @@
-// The wiring, top to bottom: cluster → snapshots → wanted states → nginx, and what stands around it.
-// Order of the start and of the end: reference, process and start-up, graceful shutdown.
+// Wires the daemon: informers feed the pipeline, the synchronizer applies its output to nginx, and reports follow.
 
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -8,7 +7,8 @@ import { type Log, type Shutdown, systemClock } from '@kubewire/daemon-kit'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { luaFiles } from '@kubewire/nginx-gen'
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { createStateRenderer, type NamedExtension, type StateRendererOptions } from '@kubewire/nginx-gen/quarantine'
+import { Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
+import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 import { serveAdmission } from './admission.ts'
 import { type Base, createBase } from './base.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
@@ -31,8 +31,8 @@ import { findRunningNginx, type RunningNginx } from './nginx/running-nginx.ts'
 import { createStaticPush } from './nginx/static-push.ts'
 import { trackPushFailures } from './report/push-failures.ts'
 import { checkCluster, checkPorts, ownPod, StartError, zoneOfPod } from './start-checks.ts'
-import { reportSyncs, startGatewayWriter, startRequestMetrics, startStatus } from './start-reporting.ts'
-import { firstExtension, type ReloadHistory, startSynchronizer, useExtension } from './start-sync.ts'
+import { firstExtension, useExtension } from './start-extension.ts'
+import { startReporting } from './start-reporting.ts'
 import { type Controller, createController } from './sync/controller.ts'
 
 /** Runs until a signal ends it. Resolves with the exit status. */
@@ -85,17 +85,16 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   const state = await watchCluster(base, () => {
     log.info('IngressClasses are readable now, honouring spec.ingressClassName')
     options.hasIngressClasses = true
-    renderer.configure(options)
-    controller.markDirty()
+    pipeline.configure(options)
+    synchronizer.dispatch({ kind: 'changed' })
   })
-  const requestMetrics = await startRequestMetrics(base, files.metricsSocket)
   const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, base.pod, log) : undefined
   const options = {
     ...controllerOptions(flags, state.hasIngressClasses, zone),
     nginxVersion: await nginxVersion,
     gateway: toGatewayOptions(flags, base.pod.namespace),
   }
-  const { onResult, takeRetry } = trackPushFailures(base, () => controller.markDirty())
+  const onResult = trackPushFailures(base, () => synchronizer.dispatch({ kind: 'data-lost' }))
   const push = flags.dynamic
     ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
     : createStaticPush(() => nginx.pid)
@@ -107,47 +106,38 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
       onExit: (status) => {
         log.error('nginx exited, restarting it', { status })
         restoreLinks(files.runDir, luaFolder(), log)
-        synchronizer.forgetRunning()
-        controller.markDirty()
+        synchronizer.dispatch({ kind: 'exited' })
       },
     },
     found?.pid,
   )
   registerNginxMetrics(metrics, labels, { status: push.status, masterPid: () => nginx.pid })
-  const resolver = createNameResolver(createLookUp(), () => controller.markDirty())
+  const resolver = createNameResolver(createLookUp(), (key) => controller.note({ kind: 'names', key }))
   await serveNames(resolver, options, log)
   shutdown.defer('name resolver', () => resolver.close())
-  const rendererOptions: StateRendererOptions = {
-    options,
-    paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
-    routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
-    filesDir: files.filesDir,
-    fallbackCertificate,
-    resolve: resolver.resolve,
-  }
-  const renderer = createStateRenderer(rendererOptions)
-  const history: ReloadHistory = { reloads: 0, reasons: [] }
-  const parts = {
-    renderer,
-    gateway: state.routeIndex && { renderer: createStateRenderer(rendererOptions), index: state.routeIndex },
-    files,
-    nginx,
-    push,
-    found: found?.config,
-    settle: state.settle,
-    takeRetry,
-    unreadSecrets: state.unreadSecrets,
-    resolveNames: resolver.follow,
-  }
-  const synchronizer = startSynchronizer(base, parts, history)
-  await serveDbg(files.runDir, () => synchronizer.running)
-  const gateways = options.gateway && startGatewayWriter(base, state, synchronizer)
-  const status = startStatus(base, synchronizer, gateways)
-  const controller = createController({
-    ...{ state, synchronizer, resolver, nginx, log },
-    onSynced: reportSyncs(base, requestMetrics, synchronizer, status, gateways),
+  const pipeline = new Pipeline(
+    { ...state, resolve: resolver.resolve },
+    {
+      options,
+      paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
+      routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
+      filesDir: files.filesDir,
+      fallbackCertificate,
+    },
+  )
+  const { report, refresh, status } = await startReporting(base, {
+    state,
+    pipeline,
+    metricsSocket: files.metricsSocket,
   })
-  if (extension !== undefined) useExtension(base, extension, { renderer, controller })
+  const controller = createController({ pipeline, state, resolver, found, files, nginx, push, flags, log, report })
+  const { synchronizer } = controller
+  await serveDbg(files.runDir, () =>
+    synchronizer.state.hasStarted
+      ? { model: pipeline.model(), data: wholeData(pipeline.outputs), text: synchronizer.text }
+      : undefined,
+  )
+  if (extension !== undefined) useExtension(base, extension, { pipeline, controller })
   let isShuttingDown = false
   const endpoints = await serveHealth({
     address: flags['healthz-host'],
@@ -155,7 +145,8 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     healthPath: flags['health-check-path'],
     ...{ metrics, nginx, push, log },
     isShuttingDown: () => isShuttingDown,
-    progress: () => ({ ...controller.progress(), ...history }),
+    progress: controller.progress,
+    beforeScrape: refresh,
   })
   shutdown.defer('health endpoint', () => endpoints.close())
   // Whoever has taken over goes on with it.
@@ -171,7 +162,7 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   })
   // The kubelet sends its own SIGTERM after the preStop hook, during the wait below.
   process.on('SIGTERM', () => {})
-  await followCluster(base, { state, controller, options })
+  await followCluster(base, { state, controller, pipeline, options })
   await shutdown.done
   const seconds = flags['post-shutdown-grace-period']
   log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
@@ -198,19 +189,24 @@ type AdmissionOptions = Parameters<typeof serveAdmission>[0]['options']
 /** Waits for the first state, then lets every change of the cluster reach the controller. */
 async function followCluster(
   base: Base,
-  parts: { readonly state: ClusterState; readonly controller: Controller; readonly options: AdmissionOptions },
+  parts: {
+    readonly state: ClusterState
+    readonly controller: Controller
+    readonly pipeline: Pipeline
+    readonly options: AdmissionOptions
+  },
 ): Promise<void> {
   const { flags, log, shutdown } = base
-  const { state, controller, options } = parts
+  const { state, controller } = parts
   log.info('waiting for informer caches to sync')
   // A signal closes the informers, which then can never be in sync.
   await Promise.race([state.synced().catch((error) => unlessEnding(error, shutdown)), shutdown.done])
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
-  const changes = state.changes$.subscribe((change) => controller.markDirty(change))
+  const changes = state.changes$.subscribe((change) => change.previous === undefined && controller.note(change))
   shutdown.defer('changes', () => changes.unsubscribe())
-  controller.markDirty()
+  controller.note({ kind: 'kinds', key: '' })
   if (flags['validating-webhook'] !== '') {
-    const webhook = await startAdmission(base, state, options)
+    const webhook = await startAdmission(base, parts)
     shutdown.defer('admission webhook', () => webhook.close())
   }
 }
@@ -241,13 +237,16 @@ async function watchCluster(
   return state
 }
 
-function startAdmission(base: Base, state: ClusterState, options: AdmissionOptions): ReturnType<typeof serveAdmission> {
+function startAdmission(
+  base: Base,
+  { state, pipeline, options }: Parameters<typeof followCluster>[1],
+): ReturnType<typeof serveAdmission> {
   const { flags, log, controllerMetrics } = base
   return serveAdmission({
     listen: flags['validating-webhook'],
     certificateFile: flags['validating-webhook-certificate'],
     keyFile: flags['validating-webhook-key'],
-    snapshot: state.snapshot,
+    snapshot: (ingress) => pipeline.snapshotAround(ingress),
     settle: state.settle,
     options,
     onAnswer: controllerMetrics.admission,

@@ -1,30 +1,54 @@
+// Wires what reports on a sync: the log, Events, metrics and statuses.
+
+import { keyOf } from '@kubewire/kube-model'
+import type { Pipeline, SyncReport } from '@kubewire/nginx-gen/internal'
 import type { Base } from './base.ts'
 import type { ClusterState } from './cluster/cluster-state.ts'
 import { requestMetricsOf } from './controller-options.ts'
 import { type RequestMetrics, serveBatches } from './metrics/request-metrics.ts'
 import { createGatewayWriter, type GatewayWriter } from './report/gateway-writer.ts'
-import { createReporter } from './report/report.ts'
+import { createReporter, type Reporter } from './report/report.ts'
 import { createStatusWriter, type StatusWriter } from './report/status.ts'
-import type { Synchronizer } from './sync/sync.ts'
 
-/** Tells of each sync that left nothing waiting. */
-export function reportSyncs(
-  { controllerMetrics, events, flags, log }: Base,
-  requestMetrics: RequestMetrics | undefined,
-  synchronizer: Synchronizer,
-  status: StatusWriter | undefined,
-  gateways: GatewayWriter | undefined,
-): (isFull: boolean) => void {
-  const tellsSyncs = !flags['disable-sync-events']
-  const report = createReporter({ metrics: controllerMetrics, requestMetrics, events, tellsSyncs, log })
-  return (isFull) => {
-    report(isFull ? 'now' : 'soon', synchronizer)
-    if (isFull) status?.wake()
-    gateways?.onSynced(isFull)
+/** How often Secrets and series that nothing references are forgotten, if no scrape does it. */
+const sweepMs = 300_000
+
+/** Starts the reporter and the writers. The caller closes `status` before the sync stops. */
+export async function startReporting(
+  base: Base,
+  {
+    state,
+    pipeline,
+    metricsSocket,
+  }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly metricsSocket: string },
+): Promise<Reporter & { readonly status: StatusWriter | undefined }> {
+  const { flags, cluster, log, shutdown } = base
+  const reporter = createReporter(base, pipeline, await startRequestMetrics(base, metricsSocket))
+  const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
+  const gateways = flags['enable-gateway-api']
+    ? createGatewayWriter({ cluster, log, pipeline, controllerService })
+    : undefined
+  if (gateways !== undefined) shutdown.defer('Gateway API writer', () => gateways.close())
+  const status = startStatus(base, pipeline, gateways)
+  state.changes$.subscribe((change) => {
+    gateways?.onChange(change)
+    if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
+    if (change.kind === 'services' && change.key === flags['publish-service']) status?.wake()
+  })
+  setInterval(() => {
+    state.sweep((key) => pipeline.references({ kind: 'secrets', key }))
+    reporter.refresh()
+  }, sweepMs).unref()
+  const report = (news: SyncReport): void => {
+    reporter.report(news)
+    if (news.kind !== 'accepted') return
+    gateways?.onAccepted(news)
+    if (news.ingresses.length > 0) status?.wake(news.ingresses.map(keyOf))
   }
+  return { report, refresh: reporter.refresh, status }
 }
 
-export async function startRequestMetrics(base: Base, socket: string): Promise<RequestMetrics | undefined> {
+async function startRequestMetrics(base: Base, socket: string): Promise<RequestMetrics | undefined> {
   const requestMetrics = requestMetricsOf(base.flags, base.metrics, base.labels)
   if (requestMetrics === undefined) return undefined
   const batches = await serveBatches(socket, requestMetrics, base.log)
@@ -32,9 +56,9 @@ export async function startRequestMetrics(base: Base, socket: string): Promise<R
   return requestMetrics
 }
 
-export function startStatus(
+function startStatus(
   base: Base,
-  synchronizer: Synchronizer,
+  { quarantine, view }: Pipeline,
   gateways: GatewayWriter | undefined,
 ): StatusWriter | undefined {
   const { flags, cluster, pod, log, controllerMetrics } = base
@@ -42,7 +66,13 @@ export function startStatus(
   return createStatusWriter({
     cluster,
     pod,
-    served: () => [...(synchronizer.running?.served.values() ?? [])],
+    served: (keys) => {
+      const [{ ingresses: served }, { ingresses }] = [quarantine.lastGood, view.snapshot()]
+      return [...(keys ?? served.keys())].flatMap((key) => {
+        const { name = '', namespace } = served.get(key)?.metadata ?? {}
+        return ingresses.get(name, namespace) ?? []
+      })
+    },
     published: flags['publish-status-address'],
     publishService: flags['publish-service'],
     usesInternalAddresses: flags['report-node-internal-ip-address'],
@@ -58,22 +88,4 @@ export function startStatus(
     onAddresses: gateways?.onAddresses,
     log,
   })
-}
-
-export function startGatewayWriter(
-  { flags, cluster, log, shutdown }: Base,
-  state: ClusterState,
-  synchronizer: Synchronizer,
-): GatewayWriter {
-  const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
-  const writer = createGatewayWriter({
-    cluster,
-    log,
-    controllerService,
-    snapshot: state.snapshot,
-    running: () => synchronizer.running,
-  })
-  state.changes$.subscribe((change) => change.kind === 'status' && writer.onStatus(change.previous))
-  shutdown.defer('Gateway API writer', () => writer.close())
-  return writer
 }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ask, get, type Lab, until } from './lab.ts'
 import { addresses, configMap, externalName, gateway, ingress, route, service, times } from './objects.ts'
 
@@ -15,6 +16,8 @@ export async function settle(lab: Lab, ...objects): Promise<void> {
   // A new timeout needs a reload, which also serves every settings class that came before.
   lab.apply(ingress('victim', 'change', { 'proxy-read-timeout': String(100 + changes) }, { host }))
   await until(() => get(host), '200 victim', 60_000)
+  // Old workers accept connections for another 100 ms.
+  await sleep(300)
 }
 
 const conditionsOf = (lab: Lab, { kind, metadata }): string => {
@@ -33,7 +36,7 @@ const eventsOf = (lab: Lab, name: string): string =>
 const basic = (user: string) => ({ authorization: `Basic ${btoa(`${user}:`)}` })
 
 /** A route within the limits of the CRD whose filters would be copied 4,096 times. */
-export function wideRoute(name: string, valueOf = (_rule: number, _backend: number) => '', rules = 2) {
+export function wideRoute(name: string, ownValue = (_rule: number, _backend: number) => '', rules = 2) {
   const filters = (value: string, count: number) => [
     {
       type: 'RequestHeaderModifier',
@@ -48,7 +51,7 @@ export function wideRoute(name: string, valueOf = (_rule: number, _backend: numb
       backendRefs: times(16, (at) => ({
         name: 'web',
         port: 80,
-        ...(valueOf(rule, at) && { filters: filters(valueOf(rule, at), 1) }),
+        ...(ownValue(rule, at) && { filters: filters(ownValue(rule, at), 1) }),
       })),
     })),
   })

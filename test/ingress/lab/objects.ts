@@ -2,8 +2,7 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** The backend of each namespace answers with the namespace's name. */
-export const addresses = { victim: '192.0.2.1', tenant: '192.0.2.2' }
+export { addresses } from './addresses.ts'
 
 export const gatewayApi = 'gateway.networking.k8s.io/v1'
 

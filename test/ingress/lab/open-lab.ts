@@ -2,7 +2,7 @@
 
 import { bundleDaemon, startDaemon } from '../../harness/daemon.ts'
 import { createNetns } from '../../harness/netns.ts'
-import { addresses } from './objects.ts'
+import { addresses } from './addresses.ts'
 
 export async function openLab(label: string, flags: readonly string[] = []) {
   const netns = await createNetns(label, {

@@ -20,6 +20,7 @@ import {
 } from '@kubewire/informer/resources'
 import {
   type ClusterSnapshot,
+  deepEqual,
   type EndpointSlice,
   emptySnapshot,
   type Ingress,
@@ -30,9 +31,10 @@ import {
   objectKey,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import type { RouteIndex } from '@kubewire/nginx-gen/gateway'
-import { EMPTY, map, merge, type Observable, Subject } from 'rxjs'
-import type { GatewayChange, GatewayObjects } from './gateway-objects.ts'
+import type { Change } from '@kubewire/nginx-gen/internal'
+import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
+import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
+import type { GatewayObjects } from './gateway-objects.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
 
 /** What is watched, and where. */
@@ -49,18 +51,15 @@ export interface ClusterStateOptions {
   readonly onIngressClasses: () => void
 }
 
-/** What changed. */
-export type StateChange =
-  | { readonly kind: 'endpoints'; readonly services: readonly ObjectKey[] }
-  | { readonly kind: 'ingress'; readonly key: ObjectKey }
-  | { readonly kind: 'new-service'; readonly namespace: string; readonly name: string }
-  | GatewayChange
+/** An object that changed. With `previous`, only its status did. */
+export interface StateChange extends Change {
+  readonly previous?: KubeObject
+}
 
 /** The watched part of the cluster. */
 export interface ClusterState {
   readonly snapshot: () => ClusterSnapshot
-  /** Present with Gateway API. */
-  readonly routeIndex: RouteIndex | undefined
+  slicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Emits on every change of what is watched. */
   readonly changes$: Observable<StateChange>
   /** Whether IngressClasses may be read; the original turns class support off when not. */
@@ -71,8 +70,8 @@ export interface ClusterState {
   settle(): Promise<boolean>
   /** Referenced Secrets that have not been read yet. */
   unreadSecrets(): ReadonlySet<ObjectKey>
-  /** Says that a translation of everything has asked for all that it needs. */
-  sweep(): void
+  /** Forgets the Secrets that were not referenced at this call and the one before. */
+  sweep(isReferenced: (secret: ObjectKey) => boolean): void
   synced(): Promise<void>
   close(): Promise<void>
 }
@@ -86,8 +85,8 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   const period = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
   const always = {
     ingresses: factory.informer(leanIngresses, { ...scope, ...period }),
-    services: factory.informer(leanServices, scope),
-    endpointslices: factory.informer(leanSlices, scope),
+    services: factory.informer(Services, scope),
+    endpointslices: factory.informer(EndpointSlices, scope),
     configmaps: factory.informer(ConfigMaps, { ...scope, labelSelector: 'OWNER!=TILLER' }),
     ...(options.watchesNamespaces
       ? { namespaces: factory.informer(Namespaces, { labelSelector: 'OWNER!=TILLER' }) }
@@ -101,7 +100,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   const classChanges = new Subject<StateChange>()
   const watchClasses = (): Informer<IngressClass> => {
     const informer = factory.informer(IngressClasses)
-    informer.changes$.subscribe(() => classChanges.next({ kind: 'other' }))
+    changesOf('ingressClasses', informer).subscribe(classChanges)
     informers.ingressclasses = informer
     factory.start()
     return informer
@@ -113,9 +112,9 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
     void untilListable(cluster, closing.signal)
       .then(() => watchClasses().synced())
       .then(options.onIngressClasses, () => {})
-  const others = [always.configmaps.changes$, always.namespaces?.changes$ ?? EMPTY] as const
+  const slices = always.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
   return {
-    routeIndex: gateways && indexRoutes(gateways, always.endpointslices),
+    slicesOf: (service) => slices.byIndex('service', service),
     snapshot: () => ({
       ...emptySnapshot,
       ingresses: informers.ingresses.store,
@@ -128,21 +127,12 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       ...gateways?.collections(),
     }),
     changes$: merge(
-      informers.endpointslices.changes$.pipe(map(endpointChange)),
-      secrets.changes$.pipe(
-        // Nothing has to be translated for it, but the version has been seen.
-        map((what): StateChange => (what === 'content' ? { kind: 'other' } : { kind: 'endpoints', services: [] })),
-      ),
-      informers.ingresses.changes$.pipe(map(({ object }): StateChange => ({ kind: 'ingress', key: keyOf(object) }))),
-      informers.services.changes$.pipe(
-        map(
-          ({ type, object: { metadata } }): StateChange =>
-            type === 'added'
-              ? { kind: 'new-service', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }
-              : { kind: 'other' },
-        ),
-      ),
-      merge(...others).pipe(map((): StateChange => ({ kind: 'other' }))),
+      informers.endpointslices.changes$.pipe(mergeMap(endpointChanges)),
+      secrets.changes$.pipe(map((key): StateChange => ({ kind: 'secrets', key }))),
+      informers.ingresses.changes$.pipe(map(ingressChange)),
+      changesOf('services', informers.services),
+      changesOf('configMaps', informers.configmaps),
+      always.namespaces === undefined ? EMPTY : changesOf('namespaces', always.namespaces),
       classChanges,
       gateways?.changes$ ?? EMPTY,
     ),
@@ -164,9 +154,18 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   }
 }
 
-function indexRoutes({ routesOf }: GatewayObjects, slices: Informer<EndpointSlice>): RouteIndex {
-  const { store } = slices.addIndexers({ service: (slice) => [serviceOf(slice)] })
-  return { routesOf, slicesOf: (service) => store.byIndex('service', service) }
+function changesOf<T extends KubeObject>(kind: Change['kind'], { changes$ }: Informer<T>): Observable<StateChange> {
+  return changes$.pipe(map(({ object }) => ({ kind, key: keyOf(object) })))
+}
+
+function ingressChange(event: InformerEvent<Ingress>): StateChange {
+  const { object } = event
+  const identityOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
+  const isSame =
+    event.type === 'updated' &&
+    isSameIngress(event.previous, object) &&
+    deepEqual(identityOf(event.previous), identityOf(object))
+  return { kind: 'ingresses', key: keyOf(object), ...(isSame && { previous: event.previous }) }
 }
 
 function serviceOf({ metadata }: EndpointSlice): ObjectKey {
@@ -174,25 +173,16 @@ function serviceOf({ metadata }: EndpointSlice): ObjectKey {
 }
 
 // A slice that changed hands counts for both Services.
-function endpointChange(event: InformerEvent<EndpointSlice>): StateChange {
+function endpointChanges(event: InformerEvent<EndpointSlice>): readonly StateChange[] {
   const versions = [event.object, ...(event.type === 'updated' ? [event.previous] : [])]
-  const services = versions.map(serviceOf)
-  return { kind: 'endpoints', services: [...new Set(services)] }
-}
-
-// Managed fields are most of an object and nothing to us.
-function withoutManagedFields<T extends KubeObject>(object: T): T {
-  const { managedFields, ...metadata } = (object.metadata ?? {}) as { readonly managedFields?: unknown }
-  return managedFields === undefined ? object : { ...object, metadata }
+  return [...new Set(versions.map(serviceOf))].map((key) => ({ kind: 'endpointSlices', key }))
 }
 
 // Items of a list have no kind, which Events need.
 const leanIngresses = transformed(
   Ingresses,
-  (one): Ingress => ({ ...withoutManagedFields(one), apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
+  (one): Ingress => ({ ...one, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
-const leanServices = transformed(Services, withoutManagedFields)
-const leanSlices = transformed(EndpointSlices, withoutManagedFields)
 
 // COMPAT: only an answer Forbidden at start switches class support off (ingress-nginx 1.15 cmd/nginx/main.go).
 async function mayList(cluster: Cluster, tries = 1): Promise<boolean> {

@@ -12,26 +12,22 @@ import {
   WatchError,
 } from '@kubewire/informer'
 import { gatewayResource, Namespaces } from '@kubewire/informer/resources'
-import { deepEqual, type KubeObject, type Namespace } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject, keyOf, type Namespace } from '@kubewire/kube-model'
 import {
   type GatewayKind,
   type GatewayRoute,
   type GatewaySnapshot,
   gatewayGroup,
   gatewayKinds,
-  routeHostnames,
 } from '@kubewire/kube-model/gateway'
-import type { RouteIndex } from '@kubewire/nginx-gen/gateway'
+import type { Change } from '@kubewire/nginx-gen/internal'
 import { type Observable, Subject } from 'rxjs'
 
-/** What changed: the routes of some hostnames, only a status, or something else. */
-export type GatewayChange =
-  | { readonly kind: 'routes'; readonly hostnames: readonly string[] }
-  | { readonly kind: 'status'; readonly previous: KubeObject }
-  | { readonly kind: 'other' }
+/** An object that changed. With `previous`, only its status did. */
+type GatewayChange = Change & { readonly previous?: KubeObject }
 
 /** The watched Gateway API objects. */
-export interface GatewayObjects extends Pick<RouteIndex, 'routesOf'> {
+export interface GatewayObjects {
   readonly changes$: Observable<GatewayChange>
   /** The kinds that exist, and with them the Namespaces, whose labels decide which routes attach. */
   collections(): Partial<GatewaySnapshot>
@@ -45,7 +41,7 @@ const discoveryIntervalMs = 5000
 /** Starts discovery, and an informer for each kind that it finds. */
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
   const factory = createInformerFactory(cluster)
-  const stores = new Map<GatewayKind, Store<GatewayRoute, 'hostname'>>()
+  const stores = new Map<GatewayKind, Store<GatewayRoute>>()
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
   let namespaces: Informer<Namespace> | undefined
@@ -67,25 +63,20 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
         gatewayResource(kind, version),
         (one): GatewayRoute => ({ ...one, apiVersion: `${gatewayGroup}/${version}`, kind }),
       )
-      return [
-        kind,
-        factory.informer(resource, {
-          indexers: { hostname: routeHostnames },
-          ...(namespace === undefined ? {} : { namespace }),
-        }),
-      ] as const
+      return [kind, factory.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
     const namespaceInformer = factory.informer(Namespaces)
     // All at once: a route must not be served before the BackendTLSPolicy of its backend is known.
     await factory.start().synced()
-    if (namespaces === undefined) namespaceInformer.changes$.subscribe(() => changes.next({ kind: 'other' }))
+    if (namespaces === undefined)
+      namespaceInformer.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
     namespaces = namespaceInformer
     for (const [kind, informer] of informers) {
       stores.set(kind, informer.store)
       informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
     }
     log.info('watching Gateway API', { kinds: [...stores.keys()].join() })
-    changes.next({ kind: 'other' })
+    changes.next({ kind: 'kinds', key: '' })
   }
   const follow = async (): Promise<void> => {
     while (!closing.signal.aborted && stores.size < Object.keys(gatewayKinds).length) {
@@ -105,7 +96,6 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       ...Object.fromEntries([...stores].map(([kind, store]) => [gatewayKinds[kind], store])),
       ...(namespaces && { namespaces: namespaces.store }),
     }),
-    routesOf: (kind, hostname) => stores.get(kind)?.byIndex('hostname', hostname) ?? [],
     synced: () => synced,
     close: () => {
       closing.abort()
@@ -118,8 +108,6 @@ function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): Gatewa
   const { object } = event
   const previous = event.type === 'updated' ? event.previous : undefined
   const specOf = ({ metadata, spec }: GatewayRoute): unknown => [metadata?.uid, metadata?.generation, spec]
-  if (previous !== undefined && deepEqual(specOf(previous), specOf(object))) return { kind: 'status', previous }
-  return kind.endsWith('Route')
-    ? { kind: 'routes', hostnames: [object, previous ?? object].flatMap(routeHostnames) }
-    : { kind: 'other' }
+  const isSame = previous !== undefined && deepEqual(specOf(previous), specOf(object))
+  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSame && { previous }) }
 }

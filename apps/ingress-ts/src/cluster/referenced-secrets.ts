@@ -21,8 +21,8 @@ export interface ReferencedSecretsOptions {
 /** Secrets by reference: to ask for one is to refer to it. */
 export interface ReferencedSecrets {
   readonly collection: ObjectCollection<Secret>
-  /** Emits when one that was asked for has another content, and when one changed that concerns nobody. */
-  readonly changes$: Observable<'content' | 'elsewhere'>
+  /** Emits each referenced Secret that was read for the first time, or has changed. */
+  readonly changes$: Observable<ObjectKey>
   /**
    * Waits for what was asked for the first time since the last call.
    *
@@ -31,8 +31,8 @@ export interface ReferencedSecrets {
   settle(): Promise<boolean>
   /** Referenced Secrets that have not been read yet; they are not known to be missing. */
   unread(): ReadonlySet<ObjectKey>
-  /** Says that everything still referred to was asked for; what was not for some time is forgotten. */
-  sweep(): void
+  /** Forgets the Secrets that were not referenced at this call and the one before. */
+  sweep(isReferenced: (secret: ObjectKey) => boolean): void
   /** Version of the resource that the contents reflect. */
   seenVersion(): string
   synced(): Promise<void>
@@ -43,22 +43,18 @@ interface Entry {
   readonly namespace: string
   readonly name: string
   secret: Secret | undefined
-  /** The first reading, until it has ended. */
-  first: Promise<void> | undefined
   /** Number of the reading under way that counts. */
   reading: number
-  /** `settle` calls without anybody having asked. */
+  /** Sweeps since it was last referenced. */
   idle: number
   watch: Informer<Secret> | undefined
 }
 
 // A first reading that takes longer is not waited for: the rest of the cluster goes on changing.
-const settleLimitMs = 5000
+const settleLimitMs = 2000
 const mostRetryMs = 30_000
 /** Readings at a time: thousands at a start would take the API server's attention from everybody else. */
 const mostParallel = 16
-/** Full translations that may pass without a question. */
-const mostIdle = 3
 
 /** Starts the watch of metadata. */
 export function createReferencedSecrets(options: ReferencedSecretsOptions): ReferencedSecrets {
@@ -76,7 +72,7 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
     },
     changes$: reader.changes.asObservable(),
     settle: () => reader.settle(),
-    sweep: () => reader.sweep(),
+    sweep: (isReferenced) => reader.sweep(isReferenced),
     seenVersion: () => reader.seenVersion(),
     synced: () => reader.synced(),
     close: () => reader.close(),
@@ -86,7 +82,7 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
 /** Reads, reads again and forgets. */
 class SecretReader {
   readonly entries = new Map<ObjectKey, Entry>()
-  readonly changes = new Subject<'content' | 'elsewhere'>()
+  readonly changes = new Subject<ObjectKey>()
   readonly #options: ReferencedSecretsOptions
   readonly unread = new Set<ObjectKey>()
   readonly #metadata: SecretMetadata
@@ -95,6 +91,8 @@ class SecretReader {
   readonly #limit = limitByNamespace(mostParallel / 2, mostParallel)
   /** Namespaces where Secrets may be listed and not got. */
   readonly #listed = new Set<string>()
+  /** The first readings that nothing has waited for yet. */
+  #first: Promise<void>[] = []
   #leaveList = (): void => {}
   #isByName = false
   #isClosed = false
@@ -122,7 +120,8 @@ class SecretReader {
   }
 
   async settle(): Promise<boolean> {
-    const first = [...this.entries.values()].flatMap((entry) => entry.first ?? [])
+    const first = this.#first
+    this.#first = []
     if (first.length === 0) return false
     let limit: NodeJS.Timeout | undefined
     const late = new Promise((resolve) => {
@@ -133,9 +132,10 @@ class SecretReader {
     return true
   }
 
-  sweep(): void {
+  sweep(isReferenced: (secret: ObjectKey) => boolean): void {
     for (const [key, entry] of this.entries) {
-      if (++entry.idle <= mostIdle) continue
+      entry.idle = isReferenced(key) ? 0 : entry.idle + 1
+      if (entry.idle < 2) continue
       this.entries.delete(key)
       this.unread.delete(key)
       void entry.watch?.close()
@@ -177,17 +177,15 @@ class SecretReader {
     const isGone = entry !== undefined && this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
     if (entry !== undefined && (isGone || entry.secret?.metadata?.resourceVersion !== metadata.resourceVersion)) {
       void this.#read(entry, 0)
-    } else if (this.#metadata.informer.hasSynced) this.changes.next('elsewhere')
+    }
   }
 
   #open(name: string, namespace: string): Entry {
-    const entry: Entry = { namespace, name, secret: undefined, first: undefined, reading: 0, idle: 0, watch: undefined }
+    const entry: Entry = { namespace, name, secret: undefined, reading: 0, idle: 0, watch: undefined }
     this.entries.set(objectKey(namespace, name), entry)
     this.unread.add(objectKey(namespace, name))
     if (this.#isByName) this.#watch(entry)
-    entry.first = this.#read(entry, 0).finally(() => {
-      entry.first = undefined
-    })
+    this.#first.push(this.#read(entry, 0))
     return entry
   }
 
@@ -195,7 +193,7 @@ class SecretReader {
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
     const isFirst = this.unread.delete(objectKey(entry.namespace, entry.name))
-    this.changes.next(isNew || isFirst ? 'content' : 'elsewhere')
+    if (isNew || isFirst) this.changes.next(objectKey(entry.namespace, entry.name))
   }
 
   async #read(entry: Entry, failures: number): Promise<void> {

@@ -39,7 +39,7 @@ async function exposition(
 ): Promise<string> {
   const metrics = createMetrics()
   const requests = createRequestMetrics(metrics, { ...defaults, ...options })
-  requests.setKnown(new Set(['tea.example.org', '*.wild.example.org']), new Set(['shop/tea']))
+  requests.countHosts(new Set(['tea.example.org', '*.wild.example.org']))
   requests.take(rows)
   return metrics.text()
 }
@@ -125,9 +125,9 @@ describe('request metrics', () => {
   it('forget the series of Ingresses that are gone', async () => {
     const metrics = createMetrics()
     const requests = createRequestMetrics(metrics, defaults)
-    requests.setKnown(new Set(['tea.example.org']), new Set(['shop/tea']))
+    requests.countHosts(new Set(['tea.example.org']))
     requests.take([row('tea.example.org', '200')])
-    requests.setKnown(new Set(), new Set())
+    requests.sweep(() => false)
     expect(await metrics.text()).not.toContain('ingress="tea"')
   })
 })

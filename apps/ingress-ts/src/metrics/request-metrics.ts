@@ -26,13 +26,13 @@ export interface RequestMetricsOptions {
 export interface RequestMetrics {
   /** Takes one batch as the Lua side sends it. */
   take(batch: readonly (readonly (string | number)[])[]): void
-  /** Hosts of Ingresses: requests for others are not counted. A series is removed with its host, Ingress, path or backend. */
-  setKnown(
-    hosts: ReadonlySet<string>,
-    ingresses: ReadonlySet<string>,
-    isServed?: (labels: SeriesLabels) => boolean,
-  ): void
+  /** Sets the hosts of Ingresses and routes: requests for others are not counted. */
+  countHosts(hosts: KnownHosts): void
+  /** Removes the series whose host, Ingress, path or backend is gone. */
+  sweep(isServed: (labels: SeriesLabels) => boolean): void
 }
+
+type KnownHosts = Pick<ReadonlySet<string>, 'has'>
 
 /** The labels of one series. */
 export type SeriesLabels = { readonly [label: string]: string }
@@ -99,7 +99,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
     [histogram('bytes_sent', 'DEPRECATED The number of bytes sent to a client', sizeBuckets), 14],
   ] as const
   const series = new Map<string, { readonly [label: string]: string }>()
-  let hosts: ReadonlySet<string> = new Set()
+  let hosts: KnownHosts = new Set()
   return {
     take: (batch) => {
       for (const row of batch) {
@@ -113,12 +113,14 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         }
       }
     },
-    setKnown: (knownHosts, ingresses, isServed = () => true) => {
-      hosts = knownHosts
+    countHosts: (known) => {
+      hosts = known
+    },
+    sweep: (isServed) => {
       for (const [key, labels] of series) {
-        const { namespace, ingress, host } = labels
+        const { ingress, host } = labels
         const hasHost = host === undefined || options.perUndefinedHost || hosts.has(host)
-        if (hasHost && (ingress === '' || (ingresses.has(`${namespace}/${ingress}`) && isServed(labels)))) continue
+        if (hasHost && (ingress === '' || isServed(labels))) continue
         series.delete(key)
         removeSeries([requests, ...histograms.map(([metric]) => metric)], labels)
       }
@@ -166,7 +168,7 @@ function takeLine(line: string, metrics: RequestMetrics, log: Log): void {
 function labelsOf(
   row: readonly (string | number)[],
   options: RequestMetricsOptions,
-  hosts: ReadonlySet<string>,
+  hosts: KnownHosts,
 ): { readonly [label: string]: string } | undefined {
   const [host = '', namespace, ingress, service, canary, path, method, status] = row.map(String)
   // Without a label for hosts there is nothing that unknown ones could blow up: they count (socket.go, handleMessage).
@@ -187,11 +189,7 @@ function labelsOf(
 }
 
 /** The value of the label: hosts of a mask count under the mask, so that nobody makes series by inventing names. */
-function countedHost(
-  host: string,
-  { perUndefinedHost }: RequestMetricsOptions,
-  hosts: ReadonlySet<string>,
-): string | undefined {
+function countedHost(host: string, { perUndefinedHost }: RequestMetricsOptions, hosts: KnownHosts): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
   const mask = host.replace(/^[^.]+/, '*')
   return hosts.has(mask) ? mask : undefined

@@ -23,8 +23,8 @@ export interface DataPush {
   takeOver(): Promise<void>
   /** Whether no other controller has taken over since. */
   isOwner(): Promise<boolean>
-  /** Replaces everything nginx holds. */
-  pushAll(data: DynamicData): Promise<void>
+  /** Replaces everything nginx holds, the routes only if they are given. */
+  pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
   pushChange(change: DataChange): Promise<void>
   /** Which of these expressions the router's library refuses, each with why. */
   refusedPatterns(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
@@ -80,8 +80,10 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     // What a route names is there before the route, and goes after it.
     pushAll: async ({ backends, servers, certificates, routes }) => {
       await post('/configuration/servers', { whole: true, servers, certificates })
-      await post('/configuration/backends', { backends })
-      await post('/configuration/routes', { whole: true, hosts: routes })
+      if (routes !== undefined) {
+        await post('/configuration/backends', { backends })
+        await post('/configuration/routes', { whole: true, hosts: routes })
+      }
       await post('/configuration/backends', { whole: true, backends })
     },
     pushChange: async ({ backends, servers, certificates, routes }) => {

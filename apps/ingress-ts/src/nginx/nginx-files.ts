@@ -43,6 +43,8 @@ export interface NginxFiles {
   readonly streamDir: string
   /** Data for shared dictionaries that a reload creates (lua/kubewire/control.lua). */
   readonly seedFile: string
+  /** The routing table of the configuration that nginx is about to read (lua/kubewire/route_tables.lua). */
+  readonly routesFile: string
   /** The folder above that keeps the workers out, if one does: nothing in `files/` and `temp/` works then, nor metrics. */
   readonly closedFolder: string | undefined
   /** Writes the files that are missing; names are hashes of contents, so what is there is right. */
@@ -83,7 +85,8 @@ export async function createNginxFiles(
   const tempDir = isInside ? folder('temp', 0o700, worker) : resolve(wantedTemp)
   const streamDir = folder('stream', 0o750, worker && { uid: 0, gid: worker.gid })
   const seedFile = join(control, 'seed.json')
-  rmSync(seedFile, { force: true })
+  const routesFile = join(control, 'routes')
+  for (const file of [seedFile, routesFile]) rmSync(file, { force: true })
   folder('logs', 0o755)
   // COMPAT: nginx's default root has an index, so a snippet's `location = /` without a handler goes on to /index.html.
   writeFileSync(join(folder('html', 0o755), 'index.html'), '', { mode: 0o644 })
@@ -97,6 +100,7 @@ export async function createNginxFiles(
     tempDir,
     streamDir,
     seedFile,
+    routesFile,
     configFile,
     candidateFile,
     controlSocket,

@@ -1,6 +1,6 @@
 // An nginx that a controller before us has left behind: it goes on serving, so it is taken over instead of started anew.
 
-import { readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** A master process of our run directory. */
@@ -48,9 +48,13 @@ function configOf(master: number, file: string): string | undefined {
   }
 }
 
-// The master forks from its main thread.
-function childrenOf(pid: number): readonly number[] {
-  return readOr(`/proc/${pid}/task/${pid}/children`, '').split(' ').filter(Boolean).map(Number)
+/** The children of a master, which forks from its main thread. */
+export function childrenOf(pid: number): readonly number[] {
+  const listed = readOr(`/proc/${pid}/task/${pid}/children`, 'missing')
+  if (listed !== 'missing') return listed.split(' ').filter(Boolean).map(Number)
+  // A kernel without CONFIG_PROC_CHILDREN.
+  const isChild = (name: string): boolean => readOr(`/proc/${name}/status`, '').includes(`\nPPid:\t${pid}\n`)
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && isChild(name) ? Number(name) : []))
 }
 
 function readOr(file: string, fallback: string): string {

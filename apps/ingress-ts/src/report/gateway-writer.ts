@@ -3,23 +3,23 @@
 import { createSyncLoop, type Log, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { ConfigMaps, EndpointSlices, gatewayResource, Services } from '@kubewire/informer/resources'
-import { deepEqual, type KubeObject, type LoadBalancerIngress, refOf } from '@kubewire/kube-model'
-import type { GatewaySnapshot, StatusUpdate } from '@kubewire/kube-model/gateway'
+import { deepEqual, keyOf, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
+import type { StatusUpdate } from '@kubewire/kube-model/gateway'
 import {
   type InfrastructureWrite,
   planGatewayServices,
   planGatewaySlices,
   planGatewayStatuses,
 } from '@kubewire/nginx-gen/gateway'
-import type { WantedState } from '@kubewire/nginx-gen/quarantine'
-import { createWriteQueue, type Write } from './write-queue.ts'
+import type { Accepted, Pipeline } from '@kubewire/nginx-gen/internal'
+import type { StateChange } from '../cluster/cluster-state.ts'
+import { createWriteQueue, type WriteQueue } from './write-queue.ts'
 
 /** What the writer works with. */
 export interface GatewayWriterParts {
   readonly cluster: Cluster
   readonly log: Log
-  readonly snapshot: () => GatewaySnapshot
-  readonly running: () => WantedState | undefined
+  readonly pipeline: Pipeline
   /** `namespace/name` of the Service that selects the controller's Pods. */
   readonly controllerService: string
 }
@@ -29,37 +29,34 @@ export interface GatewayWriter {
   onLeader(isLeader: boolean): void
   /** The addresses of the Ingresses. */
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
-  onSynced(isFull: boolean): void
-  /** The status of this version of an object was replaced, perhaps by another controller. */
-  onStatus(previous: KubeObject): void
+  onAccepted(accepted: Accepted): void
+  onChange(change: StateChange): void
   close(): Promise<void>
 }
 
 /** Creates the writer. */
-export function createGatewayWriter({
-  cluster,
-  log,
-  snapshot,
-  running,
-  controllerService,
-}: GatewayWriterParts): GatewayWriter {
+export function createGatewayWriter({ cluster, log, pipeline, controllerService }: GatewayWriterParts): GatewayWriter {
   let isLeader = false
   let addresses: readonly LoadBalancerIngress[] | undefined
+  /** `KIND namespace/name` of the routes whose status may be out of date; `undefined` for all. */
+  let routes: Set<string> | undefined
   /** The status last sent for a version of an object, by its metadata. The store lags behind the writes. */
   const sent = new WeakMap<object, string>()
-  const loopOf = (
-    what: string,
-    plan: (state: WantedState) => readonly Write[],
-  ): Pick<SyncLoop, 'markDirty' | 'close'> => {
+  const loopOf = (what: string, plan: (queue: WriteQueue) => void): Pick<SyncLoop, 'markDirty' | 'close'> => {
     const queue = createWriteQueue(what, log)
     const loop = createSyncLoop({
       minIntervalMs: 100,
-      snapshot: running,
-      plan: (state) => state && plan(state),
-      apply: async (writes) => queue.replace(writes),
+      snapshot: () => queue,
+      plan,
+      apply: async () => {},
       onFailure: (error) => log.warn(`failed to compute ${what}, retrying`, { error: String(error) }),
     })
     return { markDirty: loop.markDirty, close: () => loop.close().then(queue.close) }
+  }
+  const check = (keys: readonly string[] | undefined): void => {
+    if (keys === undefined || !isLeader) routes = undefined
+    for (const key of keys ?? []) routes?.add(key)
+    if (isLeader) statuses.markDirty()
   }
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
     const { metadata = {}, apiVersion = '' } = object
@@ -69,51 +66,70 @@ export function createGatewayWriter({
       subresource: 'status',
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
-      if (error instanceof WatchError && error.status?.code === 409) statuses.markDirty()
+      if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
       throw error
     })
     sent.set(metadata, textOf(object.status))
   }
-  const statuses = loopOf('a Gateway API status', (state) => {
+  const statuses = loopOf('a Gateway API status', (queue) => {
+    const checked = routes
+    const state = pipeline.acceptedState(checked)
+    if (state === undefined) return
+    routes = new Set()
     const now = new Date(systemClock.nowMs()).toISOString().replace(/\.\d+/, '')
-    return [...(isLeader ? planGatewayStatuses(state, snapshot(), addresses, now) : [])].flatMap((update) => {
+    const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
       const { object, kind } = update
       const text = textOf(object.status)
-      const content = `${object.metadata?.resourceVersion} ${text}`
-      return sent.get(object.metadata ?? {}) === text
-        ? []
-        : { object: refOf(object, kind), content, send: () => writeStatus(update) }
+      if (sent.get(object.metadata ?? {}) === text) return []
+      return {
+        object: refOf(object, kind),
+        content: `${object.metadata?.resourceVersion} ${text}`,
+        send: () => writeStatus(update),
+      }
     })
+    queue.replace(writes, (object) => !object.kind.endsWith('Route') || (checked?.has(printRef(object)) ?? true))
   })
-  const infrastructure = loopOf('the Service or ports of a Gateway', ({ model }) => {
-    const options = model.options.gateway
-    if (options?.serviceType === undefined) return []
-    return [
-      ...planGatewaySlices(snapshot(), options, controllerService),
-      ...(isLeader ? planGatewayServices(model, snapshot()) : []),
-    ].map((write) => ({
-      object: refOf(write.object),
-      content: JSON.stringify(write),
-      send: () => writeObject(cluster, write),
-    }))
+  const infrastructure = loopOf('the Service or ports of a Gateway', (queue) => {
+    const model = pipeline.acceptedState([])?.model
+    if (model?.options.gateway?.serviceType === undefined) return
+    const snapshot = pipeline.view.snapshot()
+    const writes = [
+      ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
+      ...(isLeader ? planGatewayServices(model, snapshot) : []),
+    ]
+    queue.replace(
+      writes.map((write) => ({
+        object: refOf(write.object),
+        content: JSON.stringify(write),
+        send: () => writeObject(cluster, write),
+      })),
+    )
   })
-  const onSynced = (isFull: boolean): void => {
-    infrastructure.markDirty()
-    if (isFull) statuses.markDirty()
-  }
   return {
-    onSynced,
     onLeader: (leads) => {
       isLeader = leads
-      onSynced(true)
+      check(undefined)
+      infrastructure.markDirty()
     },
     onAddresses: (found) => {
-      if (!deepEqual(addresses, found)) statuses.markDirty()
+      if (!deepEqual(addresses, found)) check([])
       addresses = found
     },
-    // The version after one that this writer replaced is its own; otherwise the write has a conflict.
-    onStatus: ({ metadata = {} }) => {
-      if (!sent.has(metadata)) statuses.markDirty()
+    onAccepted: ({ routes: changed, haveGatewaysChanged }) => {
+      if (haveGatewaysChanged) infrastructure.markDirty()
+      if (haveGatewaysChanged || changed.length > 0) check(haveGatewaysChanged ? undefined : changed)
+    },
+    onChange: ({ kind, key, previous }) => {
+      // The version after one that this writer replaced is its own.
+      if (previous !== undefined && kind !== 'ingresses' && !sent.has(previous.metadata ?? {}))
+        check([`${previous.kind} ${key}`])
+      if (
+        (kind !== 'services' && kind !== 'endpointSlices') ||
+        (key !== controllerService && !key.includes('/gateway-'))
+      )
+        return
+      infrastructure.markDirty()
+      check([])
     },
     close: async () => void (await Promise.all([statuses.close(), infrastructure.close()])),
   }

@@ -5,16 +5,9 @@ import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { PushListener } from '../nginx/data-push.ts'
 import type { EventWriter } from './events.ts'
 
-/** Tracks which kinds of data are out of date in nginx. */
-export interface PushFailures {
-  readonly onResult: PushListener
-  /** Whether it is time to push everything again; true once per retry. */
-  takeRetry(): boolean
-}
-
 const retryMs = 5000
 
-/** Creates the tracker; `wake` asks for a sync. */
+/** Creates the listener; `retry` has all data pushed again. */
 export function trackPushFailures(
   parts: {
     readonly log: Log
@@ -22,33 +15,24 @@ export function trackPushFailures(
     readonly controllerMetrics: Pick<ControllerMetrics, 'pushed'>
     readonly pod: { readonly name: string; readonly namespace: string }
   },
-  wake: () => void,
-): PushFailures {
+  retry: () => void,
+): PushListener {
   let timer: NodeJS.Timeout | undefined
-  let isDue = false
-  return {
-    onResult: (kind, error) => {
-      parts.controllerMetrics.pushed(kind, error === undefined)
-      if (error === undefined) return
-      const message = `failed to update ${kind === 'servers' ? 'certificates' : kind} in nginx, retrying; if memory is short, raise lua-shared-dicts: ${error.message}`
-      parts.log.error(message)
-      parts.events.tell({
-        object: { apiVersion: 'v1', kind: 'Pod', metadata: parts.pod },
-        type: 'Warning',
-        reason: 'PushFailed',
-        message,
-      })
-      if (timer !== undefined) return
-      timer = setTimeout(() => {
-        timer = undefined
-        isDue = true
-        wake()
-      }, retryMs).unref()
-    },
-    takeRetry: () => {
-      const wasDue = isDue
-      isDue = false
-      return wasDue
-    },
+  return (kind, error) => {
+    parts.controllerMetrics.pushed(kind, error === undefined)
+    if (error === undefined) return
+    const message = `failed to update ${kind === 'servers' ? 'certificates' : kind} in nginx, retrying; if memory is short, raise lua-shared-dicts: ${error.message}`
+    parts.log.error(message)
+    parts.events.tell({
+      object: { apiVersion: 'v1', kind: 'Pod', metadata: parts.pod },
+      type: 'Warning',
+      reason: 'PushFailed',
+      message,
+    })
+    if (timer !== undefined) return
+    timer = setTimeout(() => {
+      timer = undefined
+      retry()
+    }, retryMs).unref()
   }
 }

@@ -9,20 +9,21 @@ import {
   keyOf,
   type LoadBalancerIngress,
   type Node,
+  objectKey,
   type Pod,
   refOf,
   type Service,
 } from '@kubewire/kube-model'
 import { statusAddresses } from '@kubewire/nginx-gen'
 import { limitParallel } from '../cluster/limit-parallel.ts'
-import { createWriteQueue, type Write, type WriteQueue } from './write-queue.ts'
+import { createWriteQueue, type Write } from './write-queue.ts'
 
 /** What the status writer works with. */
 export interface StatusParts {
   readonly cluster: Cluster
   readonly pod: { readonly name: string; readonly namespace: string }
-  /** The Ingresses that are served now. */
-  readonly served: () => readonly Ingress[]
+  /** The Ingresses that are served now: all, or those among these keys. */
+  readonly served: (keys?: ReadonlySet<string>) => readonly Ingress[]
   readonly published: string
   /** `namespace/name` of `--publish-service`, or empty. */
   readonly publishService: string
@@ -37,8 +38,8 @@ export interface StatusParts {
 
 /** The status writer. */
 export interface StatusWriter {
-  /** Something changed that status may have to follow. */
-  wake(): void
+  /** Checks the status of these Ingresses; without any, reads the addresses again and checks all. */
+  wake(keys?: readonly string[]): void
   /** Leads no longer; clears the status where that is wanted and nobody else serves. */
   close(): Promise<void>
 }
@@ -48,6 +49,8 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
   const closing = new AbortController()
   let isLeader = false
   let waker = new AbortController()
+  /** The Ingresses to check in the next round; `undefined` for all. */
+  let keys: Set<string> | undefined
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
@@ -55,15 +58,28 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
     const written = new Map<string, string>()
     const queue = createWriteQueue('Ingress status', parts.log)
     let untilMs = 0
+    let addresses: readonly LoadBalancerIngress[] | undefined
     while (!signal.aborted) {
       if (!waker.signal.aborted || systemClock.nowMs() >= untilMs) {
         written.clear()
+        keys = undefined
         untilMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
-      await writeRound(parts, written, queue).catch((error: unknown) =>
-        parts.log.warn('failed to update Ingress status, retrying at the next interval', { error: String(error) }),
-      )
+      // Without the addresses no Ingress has been checked yet.
+      const checked = addresses && keys
+      keys = new Set()
+      try {
+        if (checked === undefined || addresses === undefined) {
+          addresses = undefined
+          addresses = await currentAddresses(parts)
+          parts.onAddresses?.(addresses)
+        }
+        const writes = dueWrites(parts, addresses, written, checked)
+        queue.replace(writes, ({ namespace, name }) => checked?.has(objectKey(namespace, name)) ?? true)
+      } catch (error) {
+        parts.log.warn('failed to update Ingress status, retrying at the next interval', { error: String(error) })
+      }
       await systemClock.sleep(Math.max(untilMs - systemClock.nowMs(), 0), AbortSignal.any([signal, waker.signal]))
     }
     isLeader = false
@@ -72,7 +88,11 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
   }
   const running = runElection(parts, closing.signal, lead)
   return {
-    wake: () => waker.abort(),
+    wake: (changed) => {
+      if (changed === undefined || !isLeader) keys = undefined
+      for (const key of changed ?? []) keys?.add(key)
+      waker.abort()
+    },
     close: async () => {
       const mayClear = isLeader && parts.clearsOnShutdown
       if (mayClear)
@@ -148,21 +168,16 @@ const hashLabels: ReadonlySet<string> = new Set([
   'pod-template-generation',
 ])
 
-async function writeRound(parts: StatusParts, written: Map<string, string>, queue: WriteQueue): Promise<void> {
-  const addresses = await currentAddresses(parts)
-  parts.onAddresses?.(addresses)
-  queue.replace(dueWrites(parts, addresses, written))
-}
-
 function dueWrites(
   parts: StatusParts,
   addresses: readonly LoadBalancerIngress[],
   written: Map<string, string>,
+  keys?: ReadonlySet<string>,
 ): readonly Write[] {
   const content = JSON.stringify(addresses)
   const idOf = (one: Ingress): string => one.metadata?.uid ?? keyOf(one)
   return parts
-    .served()
+    .served(keys)
     .filter(
       (one) => !deepEqual(one.status?.loadBalancer?.ingress ?? [], addresses) && written.get(idOf(one)) !== content,
     )

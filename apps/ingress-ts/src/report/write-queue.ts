@@ -16,8 +16,8 @@ export interface Write {
 
 /** The queue. */
 export interface WriteQueue {
-  /** Replaces the writes that are due. */
-  replace(writes: Iterable<Write>): void
+  /** Replaces the writes that are due: all of them, or those for the objects that `isReplaced` accepts. */
+  replace(writes: Iterable<Write>, isReplaced?: (object: ObjectRef) => boolean): void
   /** Drops what is waiting, and lets the requests in flight finish. */
   close(): Promise<void>
 }
@@ -26,7 +26,7 @@ export interface WriteQueue {
 export function createWriteQueue(what: string, log: Log): WriteQueue {
   const queue = createWorkQueue<string>({ rateLimiter: rateLimiters.exponential({ baseMs: 250, maxMs: 30_000 }) })
   const limit = limitByNamespace(8, 32)
-  let due = new Map<string, Write>()
+  const due = new Map<string, Write>()
   const attempt = async (key: string): Promise<void> => {
     const write = due.get(key)
     try {
@@ -49,13 +49,17 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) void dispatch(key)
   })()
   return {
-    replace: (writes) => {
-      const before = due
-      due = new Map(Array.from(writes, (write) => [printRef(write.object), write]))
-      for (const [key, { content }] of due) if (before.get(key)?.content !== content) queue.add(key)
+    replace: (writes, isReplaced = () => true) => {
+      const wanted = new Map(Array.from(writes, (write) => [printRef(write.object), write]))
+      for (const [key, { object }] of due) if (!wanted.has(key) && isReplaced(object)) due.delete(key)
+      for (const [key, write] of wanted) {
+        const isNew = due.get(key)?.content !== write.content
+        due.set(key, write)
+        if (isNew) queue.add(key)
+      }
     },
     close: () => {
-      due = new Map()
+      due.clear()
       return queue.shutDown({ isDraining: true })
     },
   }

@@ -1,140 +1,101 @@
-// The loop: a change marks dirty, a run takes a snapshot and brings nginx there. Endpoint changes go at once, reloads
-// keep to the rate limit and fold in what came meanwhile.
+// Connects the synchronizer of nginx-gen to nginx, the cluster and the clock.
 
-import { createSyncLoop, type Log } from '@kubewire/daemon-kit'
-import type { ObjectKey } from '@kubewire/kube-model'
-import { externalNames } from '@kubewire/nginx-gen'
-import type { ClusterState, StateChange } from '../cluster/cluster-state.ts'
+import { availableParallelism } from 'node:os'
+import { systemClock } from '@kubewire/daemon-kit'
+import { type Change, type Pipeline, Synchronizer, type SyncPort, type SyncReport } from '@kubewire/nginx-gen/internal'
+import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NameResolver } from '../names/name-resolver.ts'
-import type { NginxProcess } from '../nginx/nginx-process.ts'
-import type { Synchronizer, SyncScope } from './sync.ts'
+import type { RunningNginx } from '../nginx/running-nginx.ts'
+import { createHandover, type NginxParts, retryPush } from './handover.ts'
 
-/** What the loop works with. */
-export interface ControllerParts {
+/** What the controller works with. */
+export interface ControllerParts extends NginxParts {
+  readonly pipeline: Pipeline
   readonly state: ClusterState
-  readonly synchronizer: Synchronizer
   readonly resolver: NameResolver
-  readonly nginx: NginxProcess
-  readonly log: Log
-  /** Called after each run that left nothing waiting; says whether more than endpoints was looked at. */
-  readonly onSynced: (isFull: boolean) => void
+  readonly found: RunningNginx | undefined
+  readonly report: (report: SyncReport) => void
 }
 
-/** How far it has come; shown at `/syncz`. */
-export interface Progress {
-  readonly syncs: number
-  /** Resource versions that the running nginx reflects, by plural name. */
-  readonly versions: { readonly [plural: string]: string }
-  readonly pid: number | undefined
-  readonly quarantined: readonly string[]
-}
-
-/** The running loop. */
+/** The running synchronizer. */
 export interface Controller {
-  /** Notes a change; without one, everything is looked at again. */
-  markDirty(change?: StateChange): void
-  progress(): Progress
-  /** Lets the run under way finish. */
+  readonly synchronizer: Synchronizer
+  /** Starts a sync if anything depends on the object. */
+  note(change: Change): void
+  /** What `/syncz` shows. */
+  progress(): object
+  /** Lets the running command finish. */
   close(): Promise<void>
 }
 
-// A burst of endpoint changes is one push.
-const leastIntervalMs = 50
-
-// About ten times what a full sync takes, so that those use a bounded share of the CPU at any size.
-const deferralPerIngressMs = 0.2
-const longestDeferralMs = 2000
-
-/** Creates the loop; nothing runs before the first `markDirty`. */
+/** Creates the controller; nothing runs before the first event. */
 export function createController(parts: ControllerParts): Controller {
-  const { state, synchronizer, resolver, log } = parts
-  let syncs = 0
-  let versions: Progress['versions'] = {}
-  let waiting: NodeJS.Timeout | undefined
-  let scope: SyncScope = 'all'
-  let ingresses = new Set<ObjectKey>()
-  let hostnames = new Set<string>()
-  /** Runs while a full sync is owed for changes that were applied by a shortcut, or that cannot affect traffic. */
-  let deferred: NodeJS.Timeout | undefined
-  const markDirty = (change?: StateChange): void => {
-    if (change?.kind === 'status') return
-    const { running } = synchronizer
-    const size = (running?.served.size ?? 0) + (running?.model.gateway?.resolution.routes.length ?? 0)
-    const canWait =
-      change?.kind === 'ingress' ||
-      change?.kind === 'routes' ||
-      (change?.kind === 'new-service' &&
-        !running?.model.backends.some(({ name }) => name.startsWith(`${change.namespace}-${change.name}-`)))
-    if (change?.kind === 'ingress') ingresses.add(change.key)
-    if (change?.kind === 'routes') for (const hostname of change.hostnames) hostnames.add(hostname)
-    if (canWait) deferred ??= setTimeout(() => markDirty(), Math.min(size * deferralPerIngressMs, longestDeferralMs))
-    else scope = widen(scope, change)
-    loop.markDirty()
-  }
-  const settleDeferred = (): void => {
-    clearTimeout(deferred)
-    deferred = undefined
-  }
-  const followNames = (): void => {
-    const model = synchronizer.running?.model
-    if (model === undefined) return
-    void resolver.follow(externalNames(model))
-  }
-  const loop = createSyncLoop({
-    minIntervalMs: leastIntervalMs,
-    snapshot: () => {
-      const taken = { snapshot: state.snapshot(), versions: state.seenVersions(), scope, ingresses, hostnames }
-      hostnames = new Set()
-      ingresses = new Set()
-      scope = new Set()
-      return taken
+  const { pipeline, state, resolver, files, nginx, push, flags } = parts
+  const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
+  let renderedVersions = {}
+  let timer: NodeJS.Timeout | undefined
+  const parallelTests = Math.min(availableParallelism() + 1, 4)
+  const candidates = Array.from({ length: parallelTests }, (_, at) => `${files.candidateFile}.${at}`)
+  const port: SyncPort = {
+    nowMs: systemClock.nowMs,
+    wakeAt: (atMs) => {
+      clearTimeout(timer)
+      timer = setTimeout(() => synchronizer.dispatch({ kind: 'elapsed' }), Math.ceil(atMs - systemClock.nowMs()))
     },
-    plan: (taken) => taken,
-    apply: async (taken) => {
-      if (taken.scope !== 'all' && deferred !== undefined) {
-        const isApplied =
-          (await synchronizer.add(taken.snapshot, taken.ingresses)) &&
-          (await synchronizer.changeRoutes(taken.snapshot, taken.hostnames))
-        if (!isApplied) taken.scope = 'all'
-        else if (taken.scope.size === 0) return
-      }
-      if (taken.scope === 'all') settleDeferred()
-      const isComplete = deferred === undefined
-      const waitMs = await synchronizer.sync(taken.snapshot, taken.scope)
-      clearTimeout(waiting)
-      if (waitMs !== undefined) {
-        scope = 'all'
-        waiting = setTimeout(() => loop.markDirty(), waitMs)
-        return
-      }
-      syncs++
-      if (isComplete) versions = taken.versions
-      if (taken.scope === 'all') {
-        state.sweep()
-        followNames()
-      }
-      parts.onSynced(taken.scope === 'all')
+    beforeUpdate: () => {
+      renderedVersions = state.seenVersions()
     },
-    onFailure: (error, failures) => {
-      scope = 'all'
-      log.error('sync failed, retrying; nginx keeps its current configuration', {
-        error: error instanceof Error ? error.message : String(error),
-        failures,
-      })
+    settle: async (names, hasStarted) => {
+      const following = names && resolver.follow(names)
+      // Before the start nothing is served, so waiting delays nobody.
+      if (!hasStarted) await following
+      return (await state.settle()) || (!hasStarted && names !== undefined)
     },
+    writeFiles: files.writeFiles,
+    pushChange: (change) => retryPush(parts, () => push.pushChange(change)),
+    pushAll: (data) => retryPush(parts, () => push.pushAll(data)),
+    refusedPatterns: push.refusedPatterns,
+    test: async (candidate) => {
+      const file = candidates.pop() ?? files.candidateFile
+      try {
+        await files.writeFiles(candidate.files)
+        await files.writeCandidate(candidate.text, file)
+        const rejection = await nginx.test(file)
+        return rejection && { ...rejection, statement: candidate.text.split('\n')[(rejection.line ?? 0) - 1]?.trim() }
+      } finally {
+        candidates.push(file)
+      }
+    },
+    reload: createHandover(parts),
+    takeOver: push.takeOver,
+    hasOldWorkers: nginx.hasOldWorkers,
+    report: (report) => {
+      if (report.kind === 'accepted') Object.assign(progress, { syncs: progress.syncs + 1, versions: renderedVersions })
+      if (report.kind === 'reloaded')
+        Object.assign(progress, { reloads: progress.reloads + 1, reasons: report.reasons })
+      parts.report(report)
+    },
+  }
+  const synchronizer = new Synchronizer(pipeline, port, {
+    reloadsPerSecond: flags['sync-rate-limit'],
+    parallelTests,
+    found: parts.found,
   })
   return {
-    markDirty,
-    progress: () => ({ syncs, versions, pid: parts.nginx.pid, quarantined: [...synchronizer.quarantined.keys()] }),
-    close: () => {
-      settleDeferred()
-      clearTimeout(waiting)
-      return loop.close()
+    synchronizer,
+    note: (change) => {
+      if (pipeline.note(change)) synchronizer.dispatch({ kind: 'changed' })
+    },
+    progress: () => ({
+      ...progress,
+      // A change that nothing depends on starts no sync.
+      ...(synchronizer.state.phase === 'idle' && progress.syncs > 0 && { versions: state.seenVersions() }),
+      pid: nginx.pid,
+      quarantined: pipeline.quarantine.list('ingress').map(({ key }) => key),
+    }),
+    close: async () => {
+      await synchronizer.close()
+      clearTimeout(timer)
     },
   }
-}
-
-function widen(scope: SyncScope, change: StateChange | undefined): SyncScope {
-  if (scope === 'all' || change?.kind !== 'endpoints') return 'all'
-  return new Set([...scope, ...change.services])
 }

@@ -1,89 +1,70 @@
-// Gets a configuration and its data into nginx: start, reload, or take-over of one that is running.
+// Gets a configuration and its routes into nginx: a start, or a reload of one that runs.
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { systemClock } from '@kubewire/daemon-kit'
-import { foundState, planUpdate } from '@kubewire/nginx-gen'
-import type { WantedState } from '@kubewire/nginx-gen/quarantine'
-import { PushError, takenOver } from '../nginx/data-push.ts'
-import { workersOf } from '../nginx/running-nginx.ts'
-import type { SyncParts } from './sync-parts.ts'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
+import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { ReloadRequest } from '@kubewire/nginx-gen/internal'
+import { type DataPush, PushError, takenOver } from '../nginx/data-push.ts'
+import type { NginxFiles } from '../nginx/nginx-files.ts'
+import type { NginxProcess } from '../nginx/nginx-process.ts'
 
-/** From one configuration of nginx to the next, and from another controller's nginx to ours. */
-export function createHandover(parts: SyncParts): {
-  /** Goes on with an nginx that runs already, where what it has read will do. */
-  adopt(wanted: WantedState): Promise<WantedState | undefined>
-  applyReload(wanted: WantedState, reasons: readonly string[], running: WantedState | undefined): Promise<void>
-} {
-  // What an nginx has read that another controller started, until we know what it holds.
-  let { found } = parts
-  const applyReload = async (
-    wanted: WantedState,
-    reasons: readonly string[],
-    running: WantedState | undefined,
-  ): Promise<void> => {
-    const isStart = parts.nginx.pid === undefined
-    const isOurs = !isStart && found === undefined
-    if (isOurs && !(await parts.push.isOwner())) throw new PushError('another controller has taken over', takenOver)
-    const isResized =
-      !isStart && dictionariesOf(readFileSync(parts.files.configFile, 'utf8')) !== dictionariesOf(wanted.text)
-    const oldWorkers = activeWorkers(parts)
-    await swapConfig(parts, wanted, isStart, isResized)
-    // The push cannot wait if the new workers lack a class of the old routes.
-    if (wanted.classes.length === 0 || running?.classes.every((name) => wanted.rendered.includes(name)))
-      await waitUntilExiting(parts, oldWorkers)
-    if (!isOurs || isResized) await parts.push.takeOver()
-    found = undefined
-    await retryPush(parts, () => parts.push.pushAll(wanted.data))
-    // The old routes may name a password file.
-    parts.files.removeFilesExcept(new Set(wanted.files.map((file) => file.name)))
-    parts.log.info(isStart ? 'nginx started' : 'nginx reloaded', { reasons: reasons.join('; ') })
-    parts.onReload({ isAccepted: true, reasons })
+/** The means to control nginx. */
+export interface NginxParts {
+  readonly files: NginxFiles
+  readonly nginx: NginxProcess
+  readonly push: DataPush
+  readonly flags: IngressFlags
+  readonly log: Log
+}
+
+/** Old workers accept connections for 100 ms after the new ones start (ngx_master_process_cycle). */
+const oldWorkersMs = 500
+
+/** Creates the function that starts or reloads nginx. */
+export function createHandover(parts: NginxParts): (request: ReloadRequest) => Promise<void> {
+  const { files, nginx, push } = parts
+  let previousFiles: readonly string[] = []
+  return async ({ text, data: { routes, ...data }, isForeign, ...request }) => {
+    const isStart = nginx.pid === undefined
+    if (!isStart && !isForeign && !(await push.isOwner()))
+      throw new PushError('another controller has taken over', takenOver)
+    const isResized = !isStart && dictionariesOf(readFileSync(files.configFile, 'utf8')) !== dictionariesOf(text)
+    const generation = isStart ? 0 : await push.generation()
+    if (isStart) files.removeSockets()
+    else if (isForeign) await push.pushChange({ ...data, routes: {} })
+    await files.writeFiles(request.files)
+    try {
+      const lines = Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
+      writeFileSync(files.routesFile, lines.join(''), { mode: 0o600 })
+      if (isResized) writeFileSync(files.seedFile, JSON.stringify({ ...data, generation }), { mode: 0o600 })
+      await files.writeConfig(text)
+      if (isStart) await nginx.start(files.configFile)
+      else await drainConnections(parts).then(nginx.reload)
+      await waitForGeneration(parts, generation + 1)
+    } finally {
+      for (const file of [files.routesFile, files.seedFile]) rmSync(file, { force: true })
+    }
+    // An old worker would put a push into its old dictionaries, or handle it with the code of another release.
+    if (isResized || isForeign) await systemClock.sleep(oldWorkersMs)
+    if (isStart || isResized || isForeign) await push.takeOver()
+    // The old workers may still read a password file.
+    const names = request.files.map(({ name }) => name)
+    files.removeFilesExcept(new Set([...names, ...previousFiles]))
+    previousFiles = names
   }
-  const adopt = async (wanted: WantedState): Promise<WantedState | undefined> => {
-    const state = found === undefined ? undefined : foundState(found, wanted)
-    if (state === undefined || planUpdate(state, wanted).kind === 'reload') return undefined
-    await parts.files.writeFiles(wanted.files)
-    await parts.push.takeOver()
-    await retryPush(parts, () => parts.push.pushAll(wanted.data))
-    found = undefined
-    parts.log.info('took over the running nginx without a reload', { pid: parts.nginx.pid })
-    return state
-  }
-  return { adopt, applyReload }
 }
 
 function dictionariesOf(text: string): string | undefined {
   return text.match(/^ *lua_shared_dict .*/gm)?.join()
 }
 
-async function swapConfig(parts: SyncParts, wanted: WantedState, isStart: boolean, isResized: boolean): Promise<void> {
-  const { files, nginx, push } = parts
-  await files.writeFiles(wanted.files)
-  await files.writeConfig(wanted.text)
-  if (isStart) {
-    files.removeSockets()
-    await nginx.start(files.configFile)
-    await waitForGeneration(parts, 1)
-  } else {
-    const before = await push.generation()
-    if (isResized)
-      writeFileSync(files.seedFile, JSON.stringify({ ...wanted.data, generation: before }), { mode: 0o600 })
-    await drainConnections(parts)
-    nginx.reload()
-    await waitForGeneration(parts, before + 1).finally(() => rmSync(files.seedFile, { force: true }))
-    // Old workers accept connections for 100 ms more (ngx_master_process_cycle), and would put pushes into the old dictionaries.
-    if (isResized) await systemClock.sleep(500)
-  }
-}
-
-// A reload closes connections that wait for their next request, and one that is on its way then is lost. Whoever asks
-// within this time learns that the connection is over and opens another, where none is lost.
-async function drainConnections({ push, drainMs, log }: SyncParts): Promise<void> {
-  if (drainMs <= 0) return
+/** A reload closes idle connections, and loses a request that is on its way. So responses first ask clients to reconnect. */
+async function drainConnections({ push, flags, log }: NginxParts): Promise<void> {
+  const drainMs = flags['reload-drain']
   try {
-    // The question itself is one.
-    if (Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
-    // nginx takes its time to start the new workers; until the old ones end they go on saying it.
+    // This request is one of the connections.
+    if (drainMs <= 0 || Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
+    // The old workers go on for as long as the new ones take to start.
     await push.drain(drainMs + 1000)
     await systemClock.sleep(drainMs)
   } catch (error) {
@@ -96,7 +77,7 @@ const generationLimitMs = 60_000
 /** A new nginx of a small configuration is there after 20 ms. */
 const generationPollMs = 3
 
-async function waitForGeneration({ nginx, push }: SyncParts, wanted: number): Promise<void> {
+async function waitForGeneration({ nginx, push }: NginxParts, wanted: number): Promise<void> {
   const untilMs = systemClock.nowMs() + generationLimitMs
   for (;;) {
     const found = await push.generation().catch(() => 0)
@@ -107,27 +88,14 @@ async function waitForGeneration({ nginx, push }: SyncParts, wanted: number): Pr
   }
 }
 
-function activeWorkers({ nginx: { pid } }: SyncParts): readonly number[] {
-  return pid === undefined ? [] : workersOf(pid).flatMap((worker) => (worker.isExiting ? [] : worker.pid))
-}
-
-const exitingLimitMs = 2000
-
-/** Old workers lack the new settings classes, and follow the routing table until they begin to exit. */
-async function waitUntilExiting(parts: SyncParts, workers: readonly number[]): Promise<void> {
-  const untilMs = systemClock.nowMs() + exitingLimitMs
-  while (systemClock.nowMs() < untilMs && activeWorkers(parts).some((pid) => workers.includes(pid)))
-    await systemClock.sleep(10)
-}
-
-// 1 s, then 1.3 times as long each time (ingress-nginx 1.15, dynamic configuration back-off).
-export async function retryPush(parts: SyncParts, attempt: () => Promise<void>): Promise<void> {
+/** Retries after 1 s, then 1.3 times as long each time (ingress-nginx 1.15, dynamic configuration back-off). */
+export async function retryPush(parts: NginxParts, attempt: () => Promise<void>): Promise<void> {
   let delayMs = 1000
-  for (let left = parts.pushRetries; ; left--) {
+  for (let left = parts.flags['dynamic-configuration-retries']; ; left--) {
     try {
       return await attempt()
     } catch (error) {
-      // An nginx that has ended takes nothing any more: it is started anew by the next sync.
+      // The next sync restarts an nginx that has exited.
       const isOver = parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOver)
       if (left <= 0 || isOver) throw error
       parts.log.warn('failed to push data to nginx, retrying', {

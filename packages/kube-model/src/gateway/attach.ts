@@ -4,11 +4,11 @@ import type { GatewayReference } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Fault } from './conditions.ts'
 import { hostnamesIntersect } from './hostnames.ts'
+import type { ParentListener } from './parent-listeners.ts'
 import { allowsNamespace, parentKey, type Scope } from './references.ts'
-import type { ResolvedListener } from './resolution.ts'
 
 /** The listeners that take the route, or why none does. */
-export function attachRoute<L extends ResolvedListener>(
+export function attachRoute<L extends ParentListener>(
   scope: Scope,
   route: ObjectRef,
   hostnames: readonly string[],

@@ -5,18 +5,18 @@ import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
-import { type OpenListener, resolveListeners, type SocketClaims } from './listeners.ts'
+import { resolveListeners, type SocketClaims } from './listeners.ts'
 import { allowsNamespace, parentKey, resolveCertificate, type Scope } from './references.ts'
-import type { Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
+import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
-/** A Gateway while routes attach to it. */
-export interface OpenGateway extends ResolvedGateway {
-  readonly listeners: readonly OpenListener[]
+/** The classes of the controller and their Gateways, without routes. */
+export function resolveParents(scope: Scope): Pick<GatewayResolution, 'classes' | 'gateways'> {
+  const classes = resolveClasses(scope)
+  return { classes, gateways: resolveGatewayObjects(scope, classes) }
 }
 
-/** The classes of the controller. */
-export function resolveClasses({ snapshot, options }: Scope): readonly Resolved<GatewayClass>[] {
+function resolveClasses({ snapshot, options }: Scope): readonly Resolved<GatewayClass>[] {
   return wellFormed('GatewayClass', snapshot.gatewayClasses)
     .filter(({ spec }) => spec?.controllerName === options.controllerName)
     .map((object) => ({
@@ -27,10 +27,7 @@ export function resolveClasses({ snapshot, options }: Scope): readonly Resolved<
 }
 
 /** The Gateways of the accepted classes. */
-export function resolveGatewayObjects(
-  scope: Scope,
-  classes: readonly Resolved<GatewayClass>[],
-): readonly OpenGateway[] {
+function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayClass>[]): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
   const names = new Set([
     ...classes.filter(({ conditions }) => isTrue(conditions, 'Accepted')).map(({ ref }) => ref.name),
@@ -52,7 +49,7 @@ function resolveGateway(
   object: Gateway,
   sets: readonly ListenerSet[],
   claims: SocketClaims,
-): OpenGateway {
+): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
   const rejection = specFault(object)

@@ -56,9 +56,8 @@ export {
   createGatewayResolver,
   type GatewayResolver,
   resolveGateways,
-  routeHostnames,
-  routeServices,
 } from './resolve.ts'
+export { routeHostnames, routeServices } from './route.ts'
 export { gatewaySchemaFaults, type SchemaFault, wellFormed } from './schema.ts'
 export {
   type GatewayProgress,

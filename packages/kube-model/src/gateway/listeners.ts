@@ -6,14 +6,9 @@ import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
 import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from './conditions.ts'
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
+import { listenerId } from './parent-listeners.ts'
 import { noValidCa, resolveCaBundles, resolveCertificate, type Scope } from './references.ts'
-import type { ResolvedListener, ResolvedRoute } from './resolution.ts'
-import { listenerId } from './shared-hosts.ts'
-
-/** A listener while routes attach to it. */
-export interface OpenListener extends ResolvedListener {
-  readonly routes: ResolvedRoute[]
-}
+import type { ResolvedListener } from './resolution.ts'
 
 /** The sockets that listeners of higher precedence use. */
 export type SocketClaims = Map<string, { readonly protocol: string; readonly hostnames: Map<string, ObjectRef> }>
@@ -28,14 +23,12 @@ export function resolveListeners(
   owner: ObjectRef,
   listeners: readonly Listener[],
   claims: SocketClaims,
-): readonly OpenListener[] {
-  const resolved = listeners.map((listener, at): OpenListener => {
+): readonly ResolvedListener[] {
+  const resolved = listeners.map((listener, at): ResolvedListener => {
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
     const placed = scope.options.socketOf?.(gateway, listener) ?? `${keyOf(gateway)}:${listener.port}`
     const socket = isFault(placed) ? '' : placed
-    const conflict = here(
-      conflictOf(listener, listeners, claims.get(socket)) ?? scope.taken.get(listenerId(owner, listener)),
-    )
+    const conflict = here(conflictOf(listener, listeners, claims.get(socket)) ?? takenHost(scope, owner, listener))
     const kinds = kindsOf(listener)
     const certificates = certificatesOf(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
@@ -117,6 +110,14 @@ function conflictOf(
     reason: 'HostnameConflict',
     message: `${holder === undefined ? 'another listener' : printRef(holder)} has the same hostname (${hostname}) on port ${port}`,
   }
+}
+
+function takenHost({ taken }: Scope, ref: ObjectRef, object: Listener): Fault | undefined {
+  // Sorted, so that every replica writes the same status.
+  const [message] = taken(listenerId({ ref, object }))
+    .map((one) => one.message)
+    .sort()
+  return message === undefined ? undefined : { reason: 'HostnameConflict', message }
 }
 
 function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {

@@ -9,10 +9,16 @@ import type { GatewaySnapshot } from '../snapshot.ts'
 import { type Fault, isFault } from './conditions.ts'
 import type { ResolveOptions } from './resolution.ts'
 
+/** A listener that conflicts with a route of an older Gateway. */
+export interface TakenListener {
+  readonly id: string
+  readonly message: string
+}
+
 /** What references are resolved against. */
 export interface Scope {
-  /** Listeners that would take a host from an older Gateway, by `listenerId`. */
-  readonly taken: ReadonlyMap<string, Fault>
+  /** Why a listener would take hosts from an older Gateway, by `listenerId`. */
+  readonly taken: (id: string) => readonly TakenListener[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
   /** By namespace. */

@@ -22,12 +22,16 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
  * written before old ones are removed. A new size costs a reload, so sizes double, and shrink only once
  * the data needs less than an eighth.
  */
-export function grownDictionaries(data: DynamicData, settings: Settings, before: DictionarySizes): DictionarySizes {
+export function grownDictionaries(
+  bytes: (kind: keyof DynamicData) => number,
+  settings: Settings,
+  before: DictionarySizes,
+): DictionarySizes {
   const sizes = configuredDicts(settings)
   const grown: Record<string, string> = {}
   for (const [kind, name] of Object.entries(dictionaryOf)) {
     const configured = bytesOf(sizes[name] ?? '0')
-    const least = 2 * storedBytes(data[kind as keyof DynamicData]) + 16 * pageBytes
+    const least = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
     const current = bytesOf(before[name] ?? '0')
     const needed = 8 * least < current ? least : Math.max(least, current)
     if (needed > configured) grown[name] = `${2 ** Math.max(0, Math.ceil(Math.log2(needed / 2 ** 20)))}m`
@@ -39,12 +43,9 @@ const pageBytes = 4096
 /** A tree node and the prefix of a key. */
 const entryBytes = 80
 
-// nginx's slab allocator rounds up to a power of two, and to whole pages from half a page on (ngx_slab.c).
-function storedBytes(entries: { readonly [key: string]: string }): number {
-  let total = 0
-  for (const key in entries) {
-    const bytes = entryBytes + key.length + (entries[key]?.length ?? 0)
-    total += bytes > pageBytes / 2 ? Math.ceil(bytes / pageBytes) * pageBytes : 2 ** (32 - Math.clz32(bytes - 1))
-  }
-  return total
+/** The room that an entry takes. nginx's slab allocator rounds up to a power of two, and to whole pages from half a page on. */
+export function storedBytes(key: string, text: string | undefined): number {
+  if (text === undefined) return 0
+  const bytes = entryBytes + key.length + text.length
+  return bytes > pageBytes / 2 ? Math.ceil(bytes / pageBytes) * pageBytes : 2 ** (32 - Math.clz32(bytes - 1))
 }

@@ -11,7 +11,10 @@ import { renderServer } from '../render/server.ts'
 import type { NginxState } from './plan-update.ts'
 
 /** The output of a `dbg` command; `undefined` for an unknown one. `certs get` prints a private key. */
-export function inspectState(state: NginxState, [command, verb, name = '']: readonly string[]): string | undefined {
+export function inspectState(
+  state: Pick<NginxState, 'model' | 'data' | 'text'>,
+  [command, verb, name = '']: readonly string[],
+): string | undefined {
   const { model, data } = state
   const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
   switch (verb === undefined ? command : `${command} ${verb}`) {

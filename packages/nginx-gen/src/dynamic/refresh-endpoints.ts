@@ -1,19 +1,13 @@
-// The shortcut for the most frequent change: endpoints of some Services. Everything else of the model stays, so the
+// A model with new endpoints for some Services. Everything else of the model stays, so the
 // text of the configuration stays, too. Where endpoints do decide text, the answer is that only a translation can tell.
 
-import {
-  type ClusterSnapshot,
-  type EndpointSlice,
-  type ObjectKey,
-  objectKey,
-  serviceNameLabel,
-} from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import { errorHandling } from '../annotations/default-backend.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type Backend, defaultBackendName } from '../model/backend.ts'
 import type { Model } from '../model/model.ts'
-import { portEndpoints, serviceEndpoints } from '../translate/backends.ts'
-import type { SlicesOf } from '../translate/endpoints.ts'
+import { withEndpoints } from '../translate/backends.ts'
+import { indexSlices } from '../translate/endpoints.ts'
 
 /**
  * The model with the endpoints of these Services computed anew.
@@ -28,23 +22,13 @@ export function refreshEndpoints(
   services: ReadonlySet<ObjectKey>,
 ): Model | undefined {
   if (decidesText(model, services)) return undefined
-  const slicesOf = slicesOfServices(snapshot, services)
+  const slicesOf = indexSlices(snapshot)
   const backends = model.backends.map((backend) =>
-    services.has(serviceKey(backend)) ? refreshBackend(backend, model, snapshot, slicesOf) : backend,
+    services.has(serviceKey(backend))
+      ? withEndpoints(backend, { snapshot, options: model.options }, slicesOf)
+      : backend,
   )
   return { ...model, backends }
-}
-
-function refreshBackend(backend: Backend, model: Model, snapshot: ClusterSnapshot, slicesOf: SlicesOf): Backend {
-  const { namespace, name = '' } = backend.service ?? {}
-  const service = snapshot.services.get(name, namespace)
-  if (service === undefined) return backend
-  if (backend.servicePort !== undefined)
-    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, model.options) }
-  // With service-upstream the cluster address is the endpoint, whatever the slices say.
-  const [first] = backend.endpoints
-  if (first !== undefined && first.address === service.spec?.clusterIP) return backend
-  return { ...backend, endpoints: serviceEndpoints(service, backend.port, slicesOf, model.options) }
 }
 
 // Endpoints stand in the text of streams, and an empty backend with a default backend is another location.
@@ -78,20 +62,4 @@ function isMainOf(
 
 function serviceKey({ service }: Backend): ObjectKey {
   return objectKey(service?.namespace, service?.name ?? '')
-}
-
-function slicesOfServices(snapshot: ClusterSnapshot, services: ReadonlySet<ObjectKey>): SlicesOf {
-  const found = new Map<ObjectKey, EndpointSlice[]>()
-  for (const slice of snapshot.endpointSlices) {
-    const { namespace, labels } = slice.metadata ?? {}
-    const key = objectKey(namespace, labels?.[serviceNameLabel] ?? '')
-    if (!services.has(key)) continue
-    const list = found.get(key)
-    if (list === undefined) found.set(key, [slice])
-    else list.push(slice)
-  }
-  const byName = (a: EndpointSlice, b: EndpointSlice): number =>
-    (a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1
-  for (const list of found.values()) list.sort(byName)
-  return (namespace, name) => found.get(objectKey(namespace, name)) ?? []
 }

@@ -33,19 +33,23 @@ export function createRegexAudit(compiler: PatternCompiler): (model: GatewayMode
   const accepted = new WeakSet<ResolvedRoute['rules']>()
   return async ({ resolution }) => {
     const fresh = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))
-    const values = fresh
-      .flat()
-      .flatMap(({ matches }) => matches)
-      .flatMap(({ pathType, path, headers, queryParams }) => [
-        { type: pathType, value: path },
-        ...headers,
-        ...queryParams,
-      ])
-    const patterns = values.filter(({ type }) => type === 'RegularExpression').map(({ value }) => wholeMatch(value))
+    const patterns = fresh.flatMap(regexesOf)
     const refused = patterns.length === 0 ? [] : [...(await compiler.refusedPatterns([...new Set(patterns)]))]
     if (refused.length === 0) for (const rules of fresh) accepted.add(rules)
     return Object.fromEntries(
       refused.map(([pattern, message]) => [pattern, `nginx rejects the regular expression: ${message}`]),
     )
   }
+}
+
+/** The regexes of a route's rules, as nginx gets them. */
+export function regexesOf(rules: ResolvedRoute['rules']): readonly string[] {
+  return rules
+    .flatMap(({ matches }) => matches)
+    .flatMap(({ pathType, path, headers, queryParams }) => [
+      { type: pathType, value: path },
+      ...headers,
+      ...queryParams,
+    ])
+    .flatMap(({ type, value }) => (type === 'RegularExpression' ? wholeMatch(value) : []))
 }

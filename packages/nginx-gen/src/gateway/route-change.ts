@@ -78,13 +78,13 @@ export function planRouteChange(
   )
   if (keys.some((key) => classesIn(data.routes[key] ?? '').some((name) => !running.rendered.includes(name))))
     return undefined
-  const actions = Object.keys(data.routes).filter((key) => key.startsWith('A'))
+  const shared = Object.keys(data.routes).filter((key) => key.startsWith('S'))
   const added = model.backends.filter(
     ({ name, servicePort }) => servicePort !== undefined && !Object.hasOwn(running.data.backends, name),
   )
   return {
     backends: backendTexts(added),
-    routes: Object.fromEntries([...keys, ...actions].map((key) => [key, data.routes[key] ?? null])),
+    routes: Object.fromEntries([...keys, ...shared].map((key) => [key, data.routes[key] ?? null])),
     servers: {},
     certificates: {},
   }

@@ -30,7 +30,7 @@ import { gatewayServiceName, isGatewayService } from './services.ts'
  * @param now - RFC 3339
  */
 export function planGatewayStatuses(
-  running: NginxState,
+  running: Pick<NginxState, 'model' | 'classes' | 'routed'>,
   snapshot: GatewaySnapshot,
   sharedAddresses: readonly LoadBalancerIngress[] | undefined,
   now: string,

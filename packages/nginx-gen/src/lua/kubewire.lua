@@ -14,6 +14,7 @@ local gateway_action = require("kubewire.gateway_action")
 local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
 local route = require("kubewire.route")
+local route_tables = require("kubewire.route_tables")
 local routes = require("kubewire.routes")
 local ssl = require("ngx.ssl")
 
@@ -28,8 +29,7 @@ local function forget_deleted()
     backends.forget_deleted()
     certificates.forget_deleted()
   end
-  -- An exiting worker keeps the routes that fit its own configuration.
-  if of_routes ~= swept_routes and not ngx.worker.exiting() then
+  if of_routes and of_routes ~= swept_routes then
     routes.forget_deleted(of_routes)
   end
   swept_backends, swept_routes = of_backends, of_routes
@@ -38,7 +38,10 @@ end
 -- init_worker: seeds the worker's random numbers, tells that a new configuration runs, starts the metrics timer.
 function _M.init_worker(max_batch_size)
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
-  control.note_start()
+  if ngx.worker.id() == 0 then
+    route_tables.activate()
+    control.note_start()
+  end
   ngx.timer.every(2, forget_deleted)
   if max_batch_size > 0 then
     metrics.start(max_batch_size)
@@ -126,6 +129,7 @@ end
 -- init: fills shared dictionaries that are new, before a worker reads them.
 function _M.init()
   control_auth.load()
+  routes.use(route_tables.load())
   return control.load_seed()
 end
 

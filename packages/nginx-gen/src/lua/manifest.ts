@@ -28,6 +28,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/ring.lua',
   'kubewire/round_robin.lua',
   'kubewire/route.lua',
+  'kubewire/route_tables.lua',
   'kubewire/routes.lua',
   'kubewire/stage_routes.lua',
   'kubewire/sticky_balanced.lua',

@@ -44,7 +44,8 @@ export function withoutLeftOut(
   })
 }
 
-const restrictsAccess =
+/** Matches a snippet that may be a protection. */
+export const restrictsAccess: RegExp =
   /\b(?:deny|internal|include|auth_\w+|limit_(?:except|req|conn)|\w*ssl_verify\w*|modsecurity\w*|access_by_lua\w*|return\s+[45]\d\d)\b/
 
 /** The snapshot with the last good value in place of each protective value that does not parse, and a problem for each. */

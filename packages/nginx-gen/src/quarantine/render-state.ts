@@ -14,7 +14,7 @@ import {
 import type { ConfigTree } from '../config/node.ts'
 import { printConfig } from '../config/print.ts'
 import { backendTexts, dynamicData, type ResolveName } from '../dynamic/backends.ts'
-import { type DictionarySizes, grownDictionaries } from '../dynamic/dictionary-sizes.ts'
+import { type DictionarySizes, grownDictionaries, storedBytes } from '../dynamic/dictionary-sizes.ts'
 import type { NginxState } from '../dynamic/plan-update.ts'
 import { refreshEndpoints } from '../dynamic/refresh-endpoints.ts'
 import type { Extension } from '../extension.ts'
@@ -189,7 +189,9 @@ function createPipeline(parts: StateRendererOptions): Pipeline {
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
       : staticForm(printTransformed(renderer.render(model, paths), extension, model))
     const data = dynamicData(model, parts.resolve, table)
-    sharedDicts = grownDictionaries(data, model.settings, sharedDicts)
+    const bytes = (kind: keyof typeof data): number =>
+      Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
+    sharedDicts = grownDictionaries(bytes, model.settings, sharedDicts)
     if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
     return { ...form, model, data, files: [...model.files, certificate] }
   }
@@ -214,8 +216,8 @@ function printTransformed(tree: ConfigTree, extension: Extension | undefined, mo
   return printConfig(extension?.transform?.(tree, model) ?? tree)
 }
 
-// Content addressed like the others: another default certificate is another text, hence a reload.
-function defaultCertificateFile(model: Model, fallback: string | Promise<string>): NamedFile {
+/** The file of the default certificate. It is named by its content, so another certificate needs a reload. */
+export function defaultCertificateFile(model: Model, fallback: string | Promise<string>): NamedFile {
   const { defaultCertificate } = model.tls
   if (defaultCertificate === undefined) return { name: 'default-own.pem', content: fallback, isSecret: true }
   const { id, certificate, key } = defaultCertificate

@@ -61,6 +61,8 @@ export function locationSettings(location: Location, server: Server, render: Ren
   let found = known.get(key)
   if (found === undefined) {
     found = renderSettingsPart(location, server, render)
+    // Some keys have a path in them, and the features outlive it.
+    if (known.size >= 256) known.clear()
     known.set(key, found)
   }
   return found

@@ -95,7 +95,7 @@ export function renderModelOf(
 // In the static form the text of a location depends on endpoints and canaries, too: there everything is rendered anew.
 function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
   const terms = (one: Model, where: ConfigPaths): unknown => [
-    where,
+    { ...where, sharedDicts: undefined },
     one.options,
     one.settings,
     one.global,

@@ -76,6 +76,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
     const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
     const key = JSON.stringify(transport)
     const settings = variantsOf(common).get(key) ?? withTransport(common, transport, features, base)
+    if (variantsOf(common).size >= 256) variantsOf(common).clear()
     variantsOf(common).set(key, settings)
     return splitLocation(location, settings, defaultServer, plain, splitOnce)
   }

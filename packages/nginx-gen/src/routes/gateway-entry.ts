@@ -81,24 +81,21 @@ export interface CorsEntry {
   readonly maxAge: number
 }
 
-/** The key of an action. Every entry that uses the action names it, so the table holds it once. */
-export function actionKey(text: string): string {
-  return `A${hashText(text)}`
+/** The key of an action, or of the targets of a rule. Entries name them by it, so the table holds each once. */
+export function sharedKey(text: string): string {
+  return `S${hashText(text)}`
 }
 
-/** A match as it is written into the table. Its targets have the key of their action, and lack `$location_path`. */
+/** A match as it is written into the table. */
 export interface StoredMatch extends Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
-  /** The JSON of the match without its targets, and with `path`, the value of `$location_path`. */
+  /** Its JSON. `targets` is a `sharedKey`, and `path` the value of `$location_path` unless that is the prefix. */
   readonly text: string
-  /** The JSON of its targets. */
-  readonly targets: string
 }
 
-/** The entry for matches in order of precedence. Those with the same path form a chain, and equal targets are shared. */
-export function printRulesEntry(name: string, matches: readonly StoredMatch[]): string {
+/** The entry for matches in order of precedence. Those with the same path form a chain. */
+export function printRulesEntry(name: string, matches: readonly StoredMatch[], classes: readonly string[]): string {
   const routes: string[] = []
   const paths: IndexedPath[] = []
-  const targets = new Map<string, number>()
   // Equal regexes stay apart, because another one may rank between them.
   const chains = groupBy(matches, (match) =>
     match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
@@ -108,37 +105,39 @@ export function printRulesEntry(name: string, matches: readonly StoredMatch[]): 
     const { exact, prefix, pattern } = chain[0] as StoredMatch
     if (pattern !== undefined) paths.push({ start: '', pattern, route })
     else paths.push({ match: exact === undefined ? 'prefix' : 'exact', path: exact ?? `${prefix}/`, route })
-    for (const [at, match] of chain.entries()) {
-      if (!targets.has(match.targets)) targets.set(match.targets, targets.size)
-      const next = at + 1 < chain.length ? `,"next":${route + at + 1}` : ''
-      routes.push(`${match.text.slice(0, -1)},"targets":${targets.get(match.targets)}${next}}`)
-    }
+    for (const [at, { text }] of chain.entries())
+      routes.push(at + 1 < chain.length ? `${text.slice(0, -1)},"next":${route + at + 1}}` : text)
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  const head = JSON.stringify({ name, ...withoutEmptyPaths(index), routes: undefined })
-  return `${head.slice(0, -1)},"routes":[${routes.join()}],"targets":[${[...targets.keys()].join()}]}`
+  // `classesIn` reads `needs`.
+  const needs = classes.map((one) => ({ class: one }))
+  const head = JSON.stringify({ name, needs, ...withoutEmptyPaths(index), routes: undefined })
+  return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
 }
 
-type StoredTarget = Omit<TargetEntry, 'action'> & { readonly action?: string }
+/** The targets of a rule in the table. They have the `sharedKey` of their action, and lack `$location_path`. */
+export interface StoredTargets extends Pick<MatchEntry, 'source'> {
+  readonly targets: readonly (Omit<TargetEntry, 'action'> & { readonly action: string | undefined })[]
+}
 
 /** Reads an entry of `printRulesEntry`, with its targets and actions in place. */
 export function parseRulesEntry(text: string, table: RouteTable): RulesEntry {
-  const { routes, targets, ...index } = JSON.parse(text) as Omit<RulesEntry, 'routes'> & {
-    readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path: string; readonly targets: number })[]
-    readonly targets: readonly (readonly StoredTarget[])[]
+  const { routes, ...index } = JSON.parse(text) as Omit<RulesEntry, 'routes'> & {
+    readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
   }
-  const withActions = targets.map((list) =>
-    list.map(
-      ({ action, ...target }): TargetEntry =>
-        action ? { ...target, action: JSON.parse(table[action] ?? '') } : target,
-    ),
-  )
-  return {
-    ...emptyParts,
-    ...index,
-    routes: routes.map(({ path, targets: at, ...match }) => ({
-      ...match,
-      targets: (withActions[at] ?? []).map((target) => ({ ...target, set: [...target.set, 'location_path', path] })),
-    })),
+  const parsed = new Map<string, unknown>()
+  const read = <T>(key: string): T => {
+    if (!parsed.has(key)) parsed.set(key, JSON.parse(table[key] ?? ''))
+    return parsed.get(key) as T
   }
+  const complete = ({ path, targets: key, ...match }: (typeof routes)[number]): MatchEntry => {
+    const { source, targets } = read<StoredTargets>(key)
+    const withPath = targets.map(({ action, ...target }) => ({
+      ...target,
+      set: [...target.set, 'location_path', path ?? match.prefix ?? ''],
+      ...(action === undefined ? {} : { action: read<ActionEntry>(action) }),
+    }))
+    return { ...match, source, targets: withPath }
+  }
+  return { ...emptyParts, ...index, routes: routes.map(complete) }
 }

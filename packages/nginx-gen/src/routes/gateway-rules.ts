@@ -16,14 +16,21 @@ import type { FeatureValues, Route } from '../model/location.ts'
 import type { RequestHeader } from '../render/request-headers.ts'
 import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
 import { commonTransports, mirrorSlots, type SplitTarget } from './gateway-class.ts'
-import { type ActionEntry, actionKey, type MatchEntry, type StoredMatch, type ValueEntry } from './gateway-entry.ts'
+import {
+  type ActionEntry,
+  type MatchEntry,
+  type StoredMatch,
+  type StoredTargets,
+  sharedKey,
+  type ValueEntry,
+} from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** A rendered route. It does not depend on the hostname or the listener. */
 export interface RenderedRoute {
   readonly matches: readonly (StoredMatch & { readonly match: ResolvedMatch })[]
-  /** Key → JSON. */
-  readonly actions: ReadonlyMap<string, string>
+  /** Its actions and targets by `sharedKey`. */
+  readonly shared: ReadonlyMap<string, string>
   readonly classes: ReadonlySet<SettingsClass>
 }
 
@@ -43,11 +50,12 @@ export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarg
 
 /** Renders the rules of a route. */
 export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext): RenderedRoute {
-  const actions = new Map<string, string>()
+  const shared = new Map<string, string>()
   const classes = new Set<SettingsClass>()
   const matches = rules.flatMap((rule) => {
     const ofTargets = actionsOf(ref, rule, context)
-    for (const { key, text } of ofTargets) if (key !== undefined) actions.set(key, text)
+    for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
+    const keys = new Map<string, string>()
     return rule.matches.map((match) => {
       const conditions = conditionsOf(match)
       const targets = rule.targets.map((target, at) => {
@@ -61,12 +69,16 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
         const backend = target.backend && gatewayBackendName(target.backend)
         return { ...route, set, weight: target.weight, backend, action: key }
       })
-      const source = [ref.kind, ref.namespace ?? '', ref.name, rule.index]
-      const text = JSON.stringify({ ...conditions, path: match.path || '/', source })
-      return { ...conditions, match, text, targets: JSON.stringify(targets) }
+      const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
+      const text = JSON.stringify(stored)
+      const key = keys.get(text) ?? sharedKey(text)
+      keys.set(text, key)
+      shared.set(key, text)
+      const path = conditions.prefix ? undefined : match.path || '/'
+      return { ...conditions, match, text: JSON.stringify({ ...conditions, path, targets: key }) }
     })
   })
-  return { matches, actions, classes }
+  return { matches, shared, classes }
 }
 
 interface StoredAction {
@@ -87,7 +99,7 @@ function actionsOf(ref: ObjectRef, rule: ResolvedRule, { gateway, headers }: Rul
       const action =
         gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', headers) : { status: 503 }
       const text = JSON.stringify(action ?? null)
-      return { action, text, key: action && actionKey(text) }
+      return { action, text, key: action && sharedKey(text) }
     }
     all.push(all[same] ?? create())
   }

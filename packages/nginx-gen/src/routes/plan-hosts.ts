@@ -59,24 +59,38 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
 export function planHosts(servers: readonly Server[], reasons: ReadonlyMap<Server, string>): readonly HostPlan[] {
   if (reasons.size === 0) return servers.map(({ host }) => ({ host, kind: 'routed' }))
   const own = servers.filter((server) => reasons.has(server))
-  // One pattern in a server block gives every wildcard host its block, which then covers hosts in turn.
-  const ownPatterns = own.flatMap(namesOf).filter(isPattern)
-  const patterns = ownPatterns.length === 0 ? [] : [...ownPatterns, ...servers.flatMap(namesOf).filter(isPattern)]
-  const coveringPattern = createCoverage(patterns)
+  const coveringPattern = coveringPatterns(blockPatterns(servers, own))
   const aliases = new Set(own.flatMap(({ aliases }) => aliases))
   return servers.map((server): HostPlan => {
     const { host } = server
     const reason = reasons.get(server)
     if (reason !== undefined) return { host, kind: 'static', reason }
     if (host === catchAllHost) return { host, kind: 'routed' }
-    const names = namesOf(server)
-    const covering = names.some(isPattern) ? patterns[0] : names.map(coveringPattern).find(Boolean)
+    const covering = coveringPattern(server)
     if (covering !== undefined) return { host, kind: 'static', reason: `the server of ${covering} would take it` }
     if (server.aliases.some((alias) => aliases.has(alias))) {
       return { host, kind: 'static', reason: 'a server shares an alias with it' }
     }
     return { host, kind: 'routed' }
   })
+}
+
+/** The patterns among the names of server blocks. One of them gives every wildcard host its block, which then covers hosts in turn. */
+export function blockPatterns(servers: readonly Server[], own: readonly Server[]): readonly string[] {
+  const ownPatterns = own.flatMap(namesOf).filter(isPattern)
+  return ownPatterns.length === 0 ? [] : [...new Set([...ownPatterns, ...servers.flatMap(namesOf).filter(isPattern)])]
+}
+
+/** Creates a lookup of one of these patterns that would take requests of a server. */
+export function coveringPatterns(patterns: readonly string[]): (server: Server) => string | undefined {
+  if (patterns.length === 0) return () => undefined
+  const covering = createCoverage(patterns.toSorted())
+  return (server) => (namesOf(server).some(isPattern) ? patterns[0] : namesOf(server).map(covering).find(Boolean))
+}
+
+/** Whether www redirects are server blocks. A redirect has no server-snippet, and must win against the pattern of a block. */
+export function areRedirectsServers({ settings }: Model, own: readonly Server[]): boolean {
+  return settings['server-snippet'] !== '' || own.some(({ host, aliases }) => isPattern(host) || aliases.length > 0)
 }
 
 function namesOf({ host, aliases }: Server): readonly string[] {

@@ -49,18 +49,11 @@ export const emptyParts: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'od
   patterns: [],
 }
 
-// Entries of servers that did not change are the same objects.
-const texts = new WeakMap<HostRoutes, string>()
-
 function textOf(entry: HostRoutes): string {
-  const known = texts.get(entry)
-  if (known !== undefined) return known
-  const text = JSON.stringify({
+  return JSON.stringify({
     ...withoutEmptyPaths(entry),
     redirects: entry.redirects.length > 0 ? entry.redirects : undefined,
   })
-  texts.set(entry, text)
-  return text
 }
 
 /** An entry as it is written. */

@@ -2,7 +2,6 @@
 // Source: ingress-nginx 1.15 controller.go createUpstreams; reference: building the model, upstreams.
 
 import {
-  deepEqual,
   type IngressBackend,
   type ObjectRef,
   type Problem,
@@ -14,53 +13,23 @@ import { balancing } from '../annotations/balancing.ts'
 import { canary } from '../annotations/canary.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
-import { isSameList, oncePerObject } from '../model/once-per-object.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { addAuthBackends } from './auth-backends.ts'
 import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
 import { endpointsOf, findServicePort, type SlicesOf } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
-import type { Sources } from './sources.ts'
-import type { TranslationMemory } from './translation-memory.ts'
 
-/** Every backend by name, the default backend among them. */
-export interface CollectedBackends {
-  readonly drafts: Map<string, BackendDraft>
-  /** Whether there are the same names as before, each as ordinary as before. */
-  readonly isSameSet: boolean
-}
-
-/** Collects the backends that Ingresses mention. */
+/** The backends that Ingresses mention by name, after `fallback`, the default backend. */
 export function collectBackends(
   ingresses: readonly ReadIngress[],
+  fallback: Backend,
   context: ReadContext,
-  sources: Sources,
+  slicesOf: SlicesOf,
   problems: Problem[],
-  memory: TranslationMemory,
-): CollectedBackends {
-  const { slicesOf } = sources
-  const areSameSources = sources === memory.sources
+): Map<string, BackendDraft> {
   const drafts = new Map<string, BackendDraft>()
-  drafts.set(defaultBackendName, defaultBackend(context, slicesOf, problems))
-  let isSameSet = true
-  const made = (name: string, backend: IngressBackend, one: ReadIngress, path: string): BackendDraft => {
-    const before = memory.drafts.get(name)
-    const isSettled = areSameSources && before?.first === one && before.service !== undefined
-    if (isSettled && isClean(before.draft)) return before.draft
-    const service = context.snapshot.services.get(backend.service?.name ?? '', one.namespace)
-    const slices = service === undefined ? [] : slicesOf(one.namespace, service.metadata?.name ?? '')
-    const isKept =
-      before !== undefined && before.first === one && before.service === service && isSameList(before.slices, slices)
-    const draft =
-      isKept && service !== undefined && isClean(before.draft)
-        ? before.draft
-        : newDraft(name, backend, one, context, () => slices, path, service, problems)
-    draft.isOrdinary = !one.isCanary
-    if (!isKept) memory.drafts.set(name, { first: one, service, slices, draft })
-    else if (draft !== before.draft) memory.drafts.set(name, { ...before, draft })
-    isSameSet &&= before?.draft.isOrdinary === draft.isOrdinary
-    return draft
-  }
+  drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
   const claims = defaultBackendClaims(ingresses)
   for (const one of ingresses) {
     for (const { backend, path, name } of one.mentions) {
@@ -69,18 +38,14 @@ export function collectBackends(
         continue
       }
       const claim = claims.get(name)
-      let draft = drafts.get(name)
-      if (draft === undefined) {
-        draft = made(name, backend, claim ?? one, claim === undefined ? path : defaultBackendField)
-        drafts.set(name, draft)
-      }
+      const field = claim === undefined ? path : defaultBackendField
+      const draft = drafts.get(name) ?? newDraft(name, backend, claim ?? one, context, slicesOf, field, problems)
+      drafts.set(name, draft)
       if (one.isCanary && (claim === undefined || claim === one)) draft.canary ??= featureOf(one.features, canary)
     }
   }
-  isSameSet &&= memory.drafts.size === drafts.size - 1
-  for (const name of isSameSet ? [] : memory.drafts.keys()) if (!drafts.has(name)) memory.drafts.delete(name)
   addAuthBackends(ingresses, context, drafts)
-  return { drafts, isSameSet }
+  return drafts
 }
 
 /**
@@ -99,16 +64,6 @@ function defaultBackendClaims(ingresses: readonly ReadIngress[]): ReadonlyMap<st
   return claims
 }
 
-/** Whether nothing of later stages is in it. */
-export function isClean(draft: BackendDraft): boolean {
-  return (
-    draft.affinity === undefined &&
-    draft.affinityMode === undefined &&
-    draft.canary === undefined &&
-    draft.alternatives.length === 0
-  )
-}
-
 /** The backend that a draft has become. */
 export function finishBackend(draft: BackendDraft): Backend {
   const { affinity, affinityMode } = draft
@@ -120,22 +75,8 @@ export function finishBackend(draft: BackendDraft): Backend {
     balancing: draft.balancing,
     affinity: affinity === undefined ? undefined : { ...affinity, mode: affinityMode ?? 'balanced' },
     canary: draft.canary,
-    // The draft lives on and may be given others.
-    alternatives: [...draft.alternatives],
+    alternatives: draft.alternatives,
   }
-}
-
-/** Whether a draft would become this backend; without affinity, which is gathered anew each time, at a glance. */
-export function isSameBackend(backend: Backend, draft: BackendDraft): boolean {
-  if (backend.affinity !== undefined || draft.affinity !== undefined) return deepEqual(backend, finishBackend(draft))
-  return (
-    backend.service === draft.service &&
-    backend.port === draft.port &&
-    backend.balancing === draft.balancing &&
-    backend.canary === draft.canary &&
-    (backend.endpoints === draft.endpoints || deepEqual(backend.endpoints, draft.endpoints)) &&
-    isSameList(backend.alternatives, draft.alternatives)
-  )
 }
 
 const refOfService = oncePerObject((service: Service) => refOf(service, 'Service'))
@@ -147,9 +88,9 @@ function newDraft(
   context: ReadContext,
   slicesOf: SlicesOf,
   path: string,
-  service: Service | undefined,
   problems: Problem[],
 ): BackendDraft {
+  const service = context.snapshot.services.get(backend.service?.name ?? '', one.namespace)
   const wish = featureOf(one.features, balancing)
   if (service === undefined) {
     problems.push(backendProblem(one, path, 'the Service does not exist', 'its requests are answered 503'))
@@ -166,7 +107,8 @@ function newDraft(
     affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isOrdinary: false,
+    isOrdinary: !one.isCanary,
+    origin: { ingress: one.ingress, isClaim: path === defaultBackendField },
   }
 }
 
@@ -178,7 +120,7 @@ function clusterEndpoint(service: Service, port: string): readonly BackendEndpoi
 }
 
 /** Endpoints of the Service port that an Ingress backend means. */
-export function serviceEndpoints(
+function serviceEndpoints(
   service: Service,
   port: string,
   slicesOf: SlicesOf,
@@ -195,8 +137,24 @@ export function serviceEndpoints(
   return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
 }
 
+/** The backend with the endpoints that its Service has now. */
+export function withEndpoints(
+  backend: Backend,
+  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
+  slicesOf: SlicesOf,
+): Backend {
+  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
+  if (service === undefined) return backend
+  if (backend.servicePort !== undefined)
+    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, options) }
+  // With service-upstream the cluster IP is the endpoint, whatever the slices say.
+  const [first] = backend.endpoints
+  if (first !== undefined && first.address === service.spec?.clusterIP) return backend
+  return { ...backend, endpoints: serviceEndpoints(service, backend.port, slicesOf, options) }
+}
+
 /** Endpoints of exactly this port of a Service. */
-export function portEndpoints(
+function portEndpoints(
   service: Service,
   port: ServicePort,
   slicesOf: SlicesOf,
@@ -217,7 +175,8 @@ export function firstPortEndpoints(
   return service === undefined || port === undefined ? [] : endpointsOf(service, port, 'TCP', slicesOf, options)
 }
 
-function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Problem[]): BackendDraft {
+/** The backend of requests that no rule takes. */
+export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Problem[]): Backend {
   const { options, snapshot } = context
   const [namespace = '', name = ''] = (options.defaultBackendService ?? '').split('/')
   const service = name === '' ? undefined : snapshot.services.get(name, namespace)
@@ -241,10 +200,8 @@ function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Prob
     endpoints: endpoints.length > 0 ? endpoints : [{ address: '127.0.0.1', port: options.defaultServerPort }],
     balancing: { kind: 'round-robin' },
     affinity: undefined,
-    affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isOrdinary: true,
   }
 }
 

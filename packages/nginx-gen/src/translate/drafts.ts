@@ -17,16 +17,11 @@ export interface ReadIngress extends RuleParts, BackendScope {
   readonly features: FeatureValues
   readonly denied: string | undefined
   readonly problems: readonly Problem[]
-  /** Set aside: nothing of it is served. */
+  /** Rejected: nothing of it is served. */
   readonly isRefused: boolean
   readonly files: readonly ConfigFile[]
   /** Its rules make no server and no location. */
   readonly isCanary: boolean
-  /**
-   * Whether what it does to hosts depends on more than the hosts' own Ingresses: affinity is gathered over all of them,
-   * a default backend takes the place of one without endpoints, aliases give way to hosts.
-   */
-  readonly looksAround: boolean
 }
 
 /** What every Ingress is read with. */
@@ -36,6 +31,8 @@ export interface ReadContext {
   readonly options: ExtendedOptions
   /** Protective ConfigMap keys that cannot be applied; what they protect is denied. */
   readonly unapplied?: readonly string[]
+  /** Takes the place of `GatewayOptions.rejected`. */
+  readonly rejectionOf?: (key: string) => string | undefined
 }
 
 /** A server while the model is built. */
@@ -59,4 +56,6 @@ export interface BackendDraft extends Backend {
    * COMPAT: so an older canary takes a Service away from a younger ordinary Ingress (controller.go, NoServer).
    */
   isOrdinary: boolean
+  /** The Ingress that decided its balancing, and whether by `spec.defaultBackend`. */
+  readonly origin?: { readonly ingress: Ingress; readonly isClaim: boolean } | undefined
 }

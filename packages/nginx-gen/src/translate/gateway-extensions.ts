@@ -10,6 +10,7 @@ import { sourceRanges } from '../annotations/source-ranges.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { type Family, featureOf } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import { versionKey } from '../options/gateway-options.ts'
 import type { ReadContext } from './drafts.ts'
@@ -40,11 +41,12 @@ export interface RouteExtension {
 
 /** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no key may be skipped. */
 export function readExtension(
-  { snapshot, options }: ReadContext,
+  context: ReadContext,
   reader: IngressReader,
   namespace: string,
   references: readonly GatewayReference[],
 ): RouteExtension | Fault {
+  const { snapshot, options } = context
   const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
   const prefix = `${options.annotationsPrefix}/`
   const values = new Map<string, string>()
@@ -56,7 +58,7 @@ export function readExtension(
     const configMap = snapshot.configMaps.get(name, namespace)
     if (configMap === undefined)
       return { reason: 'BackendNotFound', message: `${label} does not exist`, isMissing: true }
-    const rejection = options.gateway?.rejected?.[versionKey(configMap)]
+    const rejection = rejectionOf(context, versionKey(configMap))
     if (rejection !== undefined) return invalid(`${label}: ${rejection}`)
     const entries = Object.entries(configMap.data ?? {})
     if (entries.length === 0) return invalid(`${label} has no data`)
@@ -89,6 +91,11 @@ export function readExtension(
     : invalid(`${label}: authentication needs the key ${lacking}`)
 }
 
+/** Why nginx rejected a Secret, a ConfigMap or a regex. */
+export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: string): string | undefined {
+  return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
+}
+
 function lackingKey(values: ReadonlyMap<string, string>): string | undefined {
   const uses = ({ annotations }: Family<unknown>): boolean =>
     annotations.some(({ names: [name] }) => name.startsWith('auth-') && values.has(name))
@@ -102,14 +109,22 @@ export function withRouteDefaults(
   features: FeatureValues,
   given: ReadonlyMap<string, string> = new Map(),
 ): FeatureValues {
+  // Equal settings stay one object, so that they are rendered once.
+  const variant = `${given.has('proxy-request-buffering')} ${given.has('proxy-body-size')}`
+  const known = variantsOf(features).get(variant)
+  if (known !== undefined) return known
   const transport = featureOf(features, proxy)
   const unlimited = {
     bodySize: '0',
     requestBuffering: given.has('proxy-request-buffering') ? transport.requestBuffering : 'off',
   }
-  return {
+  const created = {
     ...features,
     [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
     [proxy.name]: { ...transport, redirectFrom: 'off', ...(given.has('proxy-body-size') ? {} : unlimited) },
   }
+  variantsOf(features).set(variant, created)
+  return created
 }
+
+const variantsOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())

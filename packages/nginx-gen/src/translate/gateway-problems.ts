@@ -1,6 +1,6 @@
 // What users must know about their Gateway API objects: conditions as problems, and hosts that an Ingress keeps.
 
-import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import { groupBy, type Problem, printRef } from '@kubewire/kube-model'
 import {
   anyHostname,
   type Condition,
@@ -9,6 +9,7 @@ import {
   isTrue,
   type ObjectFault,
   parentKey,
+  type ResolvedListener,
   type ResolvedRoute,
   resolutionFaults,
   servedHostnames,
@@ -17,7 +18,7 @@ import {
 import type { GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
-import { catchAllHost, type Server } from '../model/server.ts'
+import { catchAllHost } from '../model/server.ts'
 import type { GatewayOptions } from '../options/gateway-options.ts'
 import { whyNoGateways } from '../routes/gateway-snippets.ts'
 
@@ -74,64 +75,83 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
-const serversByName = oncePerObject(({ servers, wwwRedirects }: Model): ReadonlyMap<string, Server | undefined> => {
-  const named = new Map(
-    servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server] as const)),
-  )
-  return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to)] as const), ...named])
-})
+/** Each name that Ingresses have, with the Ingress as messages call it. */
+export const ingressHosts: (model: Pick<Model, 'servers' | 'wwwRedirects'>) => ReadonlyMap<string, string> =
+  oncePerObject(({ servers, wwwRedirects }: Pick<Model, 'servers' | 'wwwRedirects'>) => {
+    const named = new Map(
+      servers.flatMap(({ host, aliases, locations }) => {
+        const ingress = locations.find(({ route }) => route.ingress)?.route.ingress
+        return [host, ...aliases].map((name) => [name, ingress ? printRef(ingress) : 'an Ingress'] as const)
+      }),
+    )
+    return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to) ?? ''] as const), ...named])
+  })
 
-function serverOf(model: Model, host: string): Server | undefined {
-  return serversByName(model).get(host) ?? serversByName(model).get(host.replace(/^[^.]+/, '*'))
+type IngressHosts = Pick<ReadonlyMap<string, string>, 'get'>
+
+function ownerOf(hosts: IngressHosts, host: string): string | undefined {
+  return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
 /** Whether an Ingress names this host or has a wildcard for it. */
 export function hasIngressHost(model: Model, host: string): boolean {
-  return serverOf(model, host) !== undefined
+  return ownerOf(ingressHosts(model), host) !== undefined
 }
 
 /**
- * Adds a condition to routes on the shared address that name a host of an Ingress.
+ * Adds a condition to a route that names a host of an Ingress.
  *
+ * @param listeners - those of the route on the shared address
  * @param isCaught - the default server also keeps the requests of routes without a hostname
  */
+export function withShadowedHost(
+  route: ResolvedRoute,
+  listeners: readonly Pick<ResolvedListener, 'ref' | 'hostname'>[],
+  hosts: IngressHosts,
+  isCaught = false,
+): ResolvedRoute {
+  const notices = new Map<string, Condition>()
+  for (const { ref, hostname } of listeners)
+    for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
+      const owner = ownerOf(hosts, isCaught && host === anyHostname ? catchAllHost : host)
+      if (owner === undefined) continue
+      const message = `${owner} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
+      notices.set(printRef(ref), {
+        type: shadowedCondition,
+        status: 'True',
+        reason: 'HostnameConflict',
+        path: 'spec.hostnames',
+        message,
+      })
+    }
+  if (notices.size === 0) return route
+  const parents = route.parents.map((parent) => {
+    const notice = notices.get(parentKey(route.ref, parent.parentRef))
+    return notice === undefined || isTrue(parent.conditions, shadowedCondition)
+      ? parent
+      : { ...parent, conditions: [...parent.conditions, notice] }
+  })
+  return { ...route, parents }
+}
+
+/** The same for every route. */
 export function withShadowedHosts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
   model: Model,
   isCaught = false,
 ): GatewayResolution {
-  const noticeOf = (host: string): Condition | undefined => {
-    const server = serverOf(model, isCaught && host === anyHostname ? catchAllHost : host)
-    const ingress = server?.locations.find(({ route }) => route.ingress)?.route.ingress
-    return (
-      server && {
-        type: shadowedCondition,
-        status: 'True',
-        reason: 'HostnameConflict',
-        path: 'spec.hostnames',
-        message: `${ingress ? printRef(ingress) : 'an Ingress'} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`,
-      }
-    )
-  }
-  const shadowed = new Map<ObjectRef, Map<string, Condition>>()
-  for (const { ref, hostname, routes } of ports.flatMap(({ localPort, listeners }) =>
-    localPort === undefined ? listeners : [],
-  )) {
-    for (const route of routes) {
-      const notice = servedHostnames(route.hostnames, hostname).map(noticeOf).find(Boolean)
-      if (notice !== undefined)
-        shadowed.set(route.ref, (shadowed.get(route.ref) ?? new Map()).set(printRef(ref), notice))
-    }
-  }
-  const marked = (route: ResolvedRoute): ResolvedRoute => ({
-    ...route,
-    parents: route.parents.map((parent) => {
-      const notice = shadowed.get(route.ref)?.get(parentKey(route.ref, parent.parentRef))
-      return notice === undefined || isTrue(parent.conditions, shadowedCondition)
-        ? parent
-        : { ...parent, conditions: [...parent.conditions, notice] }
-    }),
-  })
-  return { ...resolution, routes: resolution.routes.map((route) => (shadowed.has(route.ref) ? marked(route) : route)) }
+  const uses = ports
+    .flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
+    .flatMap((listener) => listener.routes.map(({ ref }) => ({ ref, listener })))
+  const byRoute = groupBy(uses, ({ ref }) => printRef(ref))
+  const routes = resolution.routes.map((route) =>
+    withShadowedHost(
+      route,
+      byRoute.get(printRef(route.ref))?.map(({ listener }) => listener) ?? [],
+      ingressHosts(model),
+      isCaught,
+    ),
+  )
+  return { ...resolution, routes }
 }

@@ -3,7 +3,6 @@
 import {
   type ConfigMap,
   compareText,
-  deepEqual,
   type KubeObject,
   quoteFound,
   refOf,
@@ -15,7 +14,9 @@ import {
   type GatewaySnapshot,
   gatewayKinds,
   isFault,
+  type ResolvedRoute,
   type ResolveOptions,
+  resolveGateways,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
 import { balancing } from '../annotations/balancing.ts'
@@ -23,24 +24,39 @@ import { rewrite } from '../annotations/rewrite.ts'
 import { readCertificate } from '../encoding/certificate.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
-import { caBundleFile, extensionKey, gatewayBackendName, retryCodes, wholeMatch } from '../model/gateway.ts'
+import {
+  caBundleFile,
+  extensionKey,
+  type GatewayModel,
+  gatewayBackendName,
+  retryCodes,
+  wholeMatch,
+} from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { Certificate, ConfigFile } from '../model/tls.ts'
 import { type GatewayOptions, versionKey } from '../options/gateway-options.ts'
 import { compiles } from '../values/compiles.ts'
-import { portEndpoints } from './backends.ts'
+import { withEndpoints } from './backends.ts'
 import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
-import { type RouteExtension, readExtension, withRouteDefaults } from './gateway-extensions.ts'
+import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
 import { gatewayFaults, gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
 import { createCertificateStore } from './tls.ts'
-import type { TranslationMemory } from './translation-memory.ts'
+
+/** ExtensionRef filters that were read, by `extensionKey`. */
+export type Extensions = Map<string, RouteExtension | Fault>
+
+/** Whether Gateway API is on and one of its kinds exists. */
+export function servesGateways({ options, snapshot }: ReadContext): boolean {
+  const kinds: GatewaySnapshot = snapshot
+  return options.gateway !== undefined && Object.values(gatewayKinds).some((name) => kinds[name] !== undefined)
+}
 
 /** The translation with the Gateways of the snapshot; the same one where Gateway API is off or has no objects. */
 export function withGateways<T extends WithProblems<Model>>(
@@ -48,16 +64,49 @@ export function withGateways<T extends WithProblems<Model>>(
   context: ReadContext,
   reader: IngressReader,
   slicesOf: SlicesOf,
-  memory: TranslationMemory,
 ): T {
-  const { options } = context
-  const snapshot: GatewaySnapshot = context.snapshot
-  if (options.gateway === undefined || Object.values(gatewayKinds).every((name) => snapshot[name] === undefined))
-    return translation
+  const { snapshot, options } = context
+  if (options.gateway === undefined || !servesGateways(context)) return translation
   const { value: model } = translation
-  const extensions = new Map<string, RouteExtension | Fault>()
-  const resolved = memory.resolveGateways(snapshot, {
-    ...resolveOptions(context, options.gateway),
+  const extensions: Extensions = new Map()
+  const resolved = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
+  const resources = new Resources(context, model)
+  const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
+  for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
+    resources.addRoute(route, extensions)
+  const { features, loaded } = resources
+  const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
+  const resolution = withShadowedHosts(resolved, ports, model)
+  const gateway = { resolution, ports, features, denied: reader({}).denied, loaded: [...loaded] }
+  const value = withGatewayParts(model, gateway, { ...resources, backends })
+  const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
+  return { ...translation, value, problems: [...translation.problems, ...problems] }
+}
+
+/** The model with Gateways, and with the backends, files and certificates that they use. */
+export function withGatewayParts(
+  model: Model,
+  gateway: GatewayModel,
+  { backends, files, certificates }: Pick<Model, 'backends' | 'files'> & Pick<Model['tls'], 'certificates'>,
+): Model {
+  return {
+    ...model,
+    gateway,
+    backends: sortedUnion(model.backends, backends, ({ name }) => name),
+    files: sortedUnion(model.files, files, ({ name }) => name),
+    tls: { ...model.tls, certificates: sortedUnion(model.tls.certificates, certificates, ({ id }) => id) },
+  }
+}
+
+/** What nginx can do, for the resolver. The ExtensionRef filters that it reads are added to `extensions`. */
+export function resolveOptions(context: ReadContext, reader: IngressReader, extensions: Extensions): ResolveOptions {
+  const gatewayOptions = context.options.gateway as GatewayOptions
+  const { controllerName, assumedClasses, assumesCertificates } = gatewayOptions
+  return {
+    controllerName,
+    assumedClasses,
+    assumesCertificates,
+    retryCodes,
     checkSize: ({ namespace }, rules, copies) =>
       whyRouteTooLarge(rules, copies, (filters) => {
         const read = extensions.get(extensionKey(namespace, filters.extensions))
@@ -72,66 +121,17 @@ export function withGateways<T extends WithProblems<Model>>(
       if (isCacheable) extensions.set(key, read)
       return isFault(read) ? read : undefined
     },
-  })
-  const resources = new Resources(context)
-  const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
-  const backends = new Map<string, Backend>()
-  const features: Record<string, FeatureValues> = { '': withRouteDefaults(model.plain) }
-  const addBackend = (backend: ServiceBackend): void => {
-    const name = gatewayBackendName(backend)
-    if (backends.has(name)) return
-    if (backend.tls?.caBundles.length) resources.caFile(backend.tls.caBundles)
-    const made = serviceBackend(backend, model, slicesOf)
-    const before = memory.gatewayBackends.get(name)
-    backends.set(name, before !== undefined && deepEqual(before, made) ? before : made)
-  }
-  for (const { ref, rules } of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes))) {
-    for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
-      if (backend !== undefined) addBackend(backend)
-      for (const mirror of filters.mirrors) addBackend(mirror.backend)
-      const key = extensionKey(ref.namespace, filters.extensions)
-      const extension = extensions.get(key)
-      if (extension !== undefined && !isFault(extension)) features[key] ??= resources.extension(extension)
-    }
-  }
-  memory.gatewayBackends = backends
-  if (!deepEqual(memory.gatewayFeatures, features)) memory.gatewayFeatures = features
-  const resolution = withShadowedHosts(resolved, ports, model)
-  const value: Model = {
-    ...model,
-    gateway: {
-      resolution,
-      ports,
-      features: memory.gatewayFeatures,
-      denied: reader({}).denied,
-      loaded: [...resources.loaded],
-    },
-    backends: sortedUnion(model.backends, backends.values(), ({ name }) => name),
-    files: sortedUnion(model.files, resources.files, ({ name }) => name),
-    tls: { ...model.tls, certificates: sortedUnion(model.tls.certificates, resources.certificates, ({ id }) => id) },
-  }
-  const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
-  return { ...translation, value, problems: [...translation.problems, ...problems] }
-}
-
-function resolveOptions(context: ReadContext, gatewayOptions: GatewayOptions): ResolveOptions {
-  const { controllerName, assumedClasses, assumesCertificates, rejected = {} } = gatewayOptions
-  return {
-    controllerName,
-    assumedClasses,
-    assumesCertificates,
-    retryCodes,
     watches: watchedNamespace(context.snapshot, context.options),
     socketOf: (gateway, listener) => listenerSocket(context.options, gatewayOptions, gateway, listener),
     checkCertificate: (secret) => {
       const found = readSecret(context, secret)
-      return typeof found === 'string' ? found : rejected[versionKey(secret)]
+      return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))
     },
     checkCaBundle: (configMap) =>
-      hasCertificate(configMap) ? rejected[versionKey(configMap)] : 'ca.crt is not a valid PEM certificate',
+      hasCertificate(configMap) ? rejectionOf(context, versionKey(configMap)) : 'ca.crt is not a valid PEM certificate',
     checkRegex: (pattern) =>
       compiles(pattern) && compiles(wholeMatch(pattern))
-        ? rejected[wholeMatch(pattern)]
+        ? rejectionOf(context, wholeMatch(pattern))
         : `${quoteFound(pattern)} is not a valid regular expression`,
   }
 }
@@ -142,15 +142,35 @@ function readSecret(context: ReadContext, { metadata }: Secret): Certificate | s
   return createCertificateStore(context).read(metadata?.namespace ?? '', metadata?.name ?? '')
 }
 
-/** Collects the certificates and files in use. */
-class Resources implements PortResources {
+/** Collects the certificates, files, backends and settings that ports and routes use. */
+export class Resources implements PortResources {
   readonly certificates: Certificate[] = []
   readonly files: ConfigFile[] = []
-  readonly loaded = new Set<KubeObject>()
+  readonly loaded: Set<KubeObject> = new Set()
+  /** Without their endpoints. */
+  readonly backends: Map<string, Backend> = new Map()
+  readonly features: Record<string, FeatureValues>
   readonly #context: ReadContext
+  readonly #model: Model
 
-  constructor(context: ReadContext) {
+  constructor(context: ReadContext, model: Model) {
     this.#context = context
+    this.#model = model
+    this.features = { '': withRouteDefaults(model.plain) }
+  }
+
+  addRoute({ ref, rules }: ResolvedRoute, extensions: Extensions): void {
+    for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
+      for (const one of [backend ?? [], filters.mirrors.map((mirror) => mirror.backend)].flat()) {
+        if (one.tls?.caBundles.length) this.caFile(one.tls.caBundles)
+        this.backends.set(gatewayBackendName(one), serviceBackend(one, this.#model))
+      }
+      const key = extensionKey(ref.namespace, filters.extensions)
+      const extension = extensions.get(key)
+      if (extension === undefined || isFault(extension) || key in this.features) continue
+      this.#load(extension.configMaps, extension.files)
+      this.features[key] = extension.features
+    }
   }
 
   // The resolver passes on only Secrets that `checkCertificate` accepted.
@@ -172,25 +192,20 @@ class Resources implements PortResources {
     return name
   }
 
-  extension({ configMaps, files, features }: RouteExtension): FeatureValues {
-    this.#load(configMaps, files)
-    return features
-  }
-
   #load(objects: readonly KubeObject[], files: readonly ConfigFile[]): void {
     for (const object of objects) this.loaded.add(object)
     this.files.push(...files)
   }
 }
 
-function serviceBackend(backend: ServiceBackend, { options, plain }: Model, slicesOf: SlicesOf): Backend {
+function serviceBackend(backend: ServiceBackend, { plain }: Model): Backend {
   const { service, port } = backend
   return {
     name: gatewayBackendName(backend),
     service: refOf(service, 'Service'),
     port: String(port.port),
     servicePort: port,
-    endpoints: portEndpoints(service, port, slicesOf, options),
+    endpoints: [],
     balancing: featureOf(plain, balancing).balancing,
     affinity: undefined,
     canary: undefined,

@@ -1,13 +1,10 @@
 // One Ingress → the values of every annotation family, or its refusal. What is wrong with one Ingress stays with it.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
-import { affinity } from '../annotations/affinity.ts'
 import { canary } from '../annotations/canary.ts'
-import { errorHandling } from '../annotations/default-backend.ts'
 import { usesGlobalAuth } from '../annotations/external-auth.ts'
 import { families } from '../annotations/registry.ts'
 import { retiredAnnotations } from '../annotations/retired.ts'
-import { serverWishes } from '../annotations/server.ts'
 import { hashText } from '../encoding/hash.ts'
 import {
   type Annotation,
@@ -24,12 +21,10 @@ import type { RiskLevel } from '../settings/security.ts'
 import { parseValue } from '../values/values.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
-import { type Lookup, lookupsHold, recordLookups } from './recorded-lookups.ts'
 import { ruleParts } from './rule-parts.ts'
-import { emptyMemory, type TranslationMemory } from './translation-memory.ts'
 
-/** Reads Ingresses of one translation. */
-export type IngressReader = (ingress: Ingress | undefined) => ReadIngress
+/** Reads Ingresses under one ConfigMap. A last good version is exempt from the risk level and the word blocklist. */
+export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ReadIngress
 
 /** An Ingress that changes leaves the text of its old values behind; they are forgotten once they outnumber the others. */
 const spareFeatures = 100
@@ -37,42 +32,37 @@ const spareFeatures = 100
 /**
  * Makes a reader. Families without an annotation in the Ingress are resolved once for all, and equal values become one
  * object, so that what has equal settings is rendered once. `undefined` reads the built-in catch-all location.
- * An Ingress that was read before with the same objects around it is what it was.
  */
-export function createIngressReader(context: ReadContext, memory: TranslationMemory = emptyMemory()): IngressReader {
-  const recorder = recordLookups(context.snapshot)
-  const heard = { ...context, snapshot: recorder.snapshot }
-  const { defaults, builtIn } = readCommon(heard, recorder.take, memory)
-  for (const texts of [memory.features, memory.byText])
-    if (texts.size > 2 * context.snapshot.ingresses.size + spareFeatures) texts.clear()
-  return (ingress) => {
+export function createIngressReader(context: ReadContext): IngressReader {
+  const defaults = resolveAll(new Reading({}, context))
+  const catchAll = new Reading(undefined, context)
+  const builtIn = resultOf(undefined, resolveAll(catchAll), catchAll)
+  const byValues = new Map<string, FeatureValues>()
+  /** Only values that follow from the text of the annotations alone. */
+  const byText = new Map<string, FeatureValues>()
+  return (ingress, isLastGood = false) => {
     if (ingress === undefined) return builtIn
-    const known = memory.readings.get(ingress)
-    if (known !== undefined && lookupsHold(known.lookups, context.snapshot)) return known.value
     const annotations = textOf(ingress.metadata?.annotations, context.options.annotationsPrefix)
-    const alike = memory.byText.get(annotations)
-    if (alike !== undefined && whyIngressTooLarge(ingress, annotations.length) === undefined) {
-      const value = resultOf(ingress, alike, cleanReading)
-      memory.readings.set(ingress, { value, lookups: [] })
-      return value
+    const alike = byText.get(annotations)
+    if (alike !== undefined && whyIngressTooLarge(ingress, annotations.length) === undefined)
+      return resultOf(ingress, alike, cleanReading)
+    const reading = new Reading(ingress, context)
+    if (!isLastGood) {
+      reading.checkRisks()
+      reading.checkBlockedWords()
     }
-    recorder.take()
-    const reading = new Reading(ingress, heard)
-    reading.checkRisks()
-    reading.checkBlockedWords()
     reading.checkUnapplied(context.unapplied ?? [])
     const changed = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
     const text = JSON.stringify(changed, (_, value: unknown) => (value === undefined ? '\0' : value))
-    const lookups = recorder.take()
     // What was read from ConfigMaps is copied like the annotations.
-    reading.checkSize(lookups.length === 0 ? annotations.length : Math.max(annotations.length, text.length))
+    reading.checkSize(reading.isTextAlone() ? annotations.length : Math.max(annotations.length, text.length))
     const features =
-      memory.features.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
-    memory.features.set(text, features)
-    const value = resultOf(ingress, features, reading)
-    memory.readings.set(ingress, { value, lookups })
-    if (lookups.length === 0 && reading.isTextAlone()) memory.byText.set(annotations, features)
-    return value
+      byValues.get(text) ?? (changed.length === 0 ? defaults : { ...defaults, ...Object.fromEntries(changed) })
+    for (const known of [byValues, byText])
+      if (known.size > 2 * context.snapshot.ingresses.size + spareFeatures) known.clear()
+    byValues.set(text, features)
+    if (reading.isTextAlone() && !isLastGood) byText.set(annotations, features)
+    return resultOf(ingress, features, reading)
   }
 }
 
@@ -89,21 +79,6 @@ function textOf(annotations: { readonly [name: string]: string } | undefined, pr
 type Findings = Pick<ReadIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
 
 const cleanReading: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
-
-function readCommon(
-  context: ReadContext,
-  take: () => readonly Lookup[],
-  memory: TranslationMemory,
-): { readonly defaults: FeatureValues; readonly builtIn: ReadIngress } {
-  if (memory.common !== undefined) return memory.common.value
-  const reading = new Reading(undefined, context)
-  const value = {
-    defaults: resolveAll(new Reading({}, context)),
-    builtIn: resultOf(undefined, resolveAll(reading), reading),
-  }
-  memory.common = { value, lookups: take() }
-  return value
-}
 
 /** Reads one Ingress by itself. */
 export function readIngress(ingress: Ingress | undefined, context: ReadContext): ReadIngress {
@@ -123,7 +98,6 @@ function resultOf(
   const namespace = namespaceOf(ingress)
   const ref = refOf(object, 'Ingress')
   const { hosts, mentions, paths } = ruleParts(object, { ref, namespace, denied, features })
-  const wish = featureOf(features, affinity)
   return {
     ingress: object,
     ref,
@@ -135,12 +109,6 @@ function resultOf(
     isRefused,
     files,
     isCanary: featureOf(features, canary) !== undefined,
-    looksAround:
-      wish.isOn ||
-      wish.mode !== undefined ||
-      featureOf(features, errorHandling).service !== undefined ||
-      featureOf(features, serverWishes).passthrough ||
-      featureOf(features, serverWishes).aliases.length > 0,
     hosts,
     mentions,
     paths,
@@ -212,7 +180,10 @@ class Reading {
         return key
       },
       isBuiltIn: ingress === undefined,
-      snapshot,
+      get snapshot() {
+        asked()
+        return snapshot
+      },
       settings,
       options,
       isBlank: (annotation) =>

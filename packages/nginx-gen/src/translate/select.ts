@@ -28,25 +28,27 @@ export function selectIngresses(
   options: ControllerOptions,
 ): WithProblems<readonly Ingress[]> {
   const problems: Problem[] = []
+  const select = createSelector(snapshot, options)
+  const selected = [...snapshot.ingresses].filter((ingress) => select(ingress, problems))
+  return withProblems(selected.sort(compareIngresses), problems)
+}
+
+/** Says whether an Ingress is selected; one that is rejected adds a problem. */
+export function createSelector(
+  snapshot: ClusterSnapshot,
+  options: ControllerOptions,
+): (ingress: Ingress, problems: Problem[]) => boolean {
   const isOurs = ownClass(snapshot, options)
   const isWatched = watchedNamespace(snapshot, options)
-  const factsOf = options.deepInspect ? deepFacts : plainFacts
-  const selected: Facts[] = []
-  for (const ingress of snapshot.ingresses) {
-    if (!isWatched(ingress.metadata?.namespace ?? 'default') || !isOurs(ingress)) continue
-    if (options.disableCatchAll && ingress.spec?.defaultBackend !== undefined) {
-      problems.push(refused(ingress, 'spec.defaultBackend', 'catch-all Ingresses are disabled by --disable-catch-all'))
-      continue
-    }
-    const facts = factsOf(ingress)
-    if (facts.finding === undefined) selected.push(facts)
-    else problems.push(refused(ingress, facts.finding.path, facts.finding.message))
+  return (ingress, problems) => {
+    if (!isOurs(ingress) || !isWatched(ingress.metadata?.namespace ?? 'default')) return false
+    const finding =
+      options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
+        ? { path: 'spec.defaultBackend', message: 'catch-all Ingresses are disabled by --disable-catch-all' }
+        : inspect(ingress, options)
+    if (finding !== undefined) problems.push(refused(ingress, finding.path, finding.message))
+    return finding === undefined
   }
-  selected.sort(compareAge)
-  return withProblems(
-    selected.map(({ ingress }) => ingress),
-    problems,
-  )
 }
 
 /** Whether the controller serves this Ingress's class; the three rules of the reference in their order. */
@@ -83,29 +85,12 @@ export function watchedNamespace(
   }
 }
 
-function compareAge(one: Facts, other: Facts): number {
-  return one.createdMs - other.createdMs || compareText(other.key, one.key)
+/** Oldest first; of equal age the higher `namespace/name` first. */
+export function compareIngresses(one: Ingress, other: Ingress): number {
+  return createdMs(one) - createdMs(other) || compareText(keyText(other), keyText(one))
 }
 
-/** What selection asks of an Ingress, once. */
-interface Facts {
-  readonly ingress: Ingress
-  readonly createdMs: number
-  readonly key: string
-  readonly finding: Finding | undefined
-}
-
-const deepFacts = oncePerObject((ingress: Ingress) => factsOf(ingress, { deepInspect: true }))
-const plainFacts = oncePerObject((ingress: Ingress) => factsOf(ingress, { deepInspect: false }))
-
-function factsOf(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): Facts {
-  return {
-    ingress,
-    createdMs: creationTimeMs(ingress) ?? 0,
-    key: keyText(ingress),
-    finding: inspect(ingress, options),
-  }
-}
+const createdMs = oncePerObject((ingress: Ingress) => creationTimeMs(ingress) ?? 0)
 
 function keyText(ingress: Ingress): string {
   return `${ingress.metadata?.namespace ?? ''}/${ingress.metadata?.name ?? ''}`

@@ -9,66 +9,30 @@ import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
-import { isSameList, oncePerObject } from '../model/once-per-object.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
-import type { CollectedBackends } from './backends.ts'
 import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
 import { backendName, type LocationDraft, portText } from './rule-parts.ts'
-import type { RememberedHost, TranslationMemory } from './translation-memory.ts'
 
-/** What `buildServers` works with. */
-interface Building {
-  readonly servers: Map<string, ServerDraft>
-  readonly backends: ReadonlyMap<string, BackendDraft>
-  /** Hosts that are taken over as they were: their paths are placed already. */
-  readonly kept: ReadonlySet<string>
-  readonly problems: Problem[]
-  /** Hosts with a problem, to be told again the next time. */
-  readonly troubled: Set<string>
-}
-
-/**
- * Builds the servers; `builtIn` is what the catch-all location is read from. A host whose Ingresses are those of the
- * translation before is the same draft, as long as there are the same backends.
- */
+/** Builds the servers; `builtIn` is what the catch-all location is read from. */
 export function buildServers(
   ingresses: readonly ReadIngress[],
-  { drafts: backends, isSameSet }: CollectedBackends,
+  backends: ReadonlyMap<string, BackendDraft>,
   builtIn: ReadIngress,
-  memory: TranslationMemory,
   problems: Problem[],
 ): Map<string, ServerDraft> {
   const ordinary = ingresses.filter((one) => !one.isCanary)
-  const byHost = ingressesByHost(ordinary)
-  const kept = new Set<string>()
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
-  for (const [host, own] of byHost) {
-    const before = isSameSet ? memory.hosts.get(host) : undefined
-    if (before?.isOwn && host !== catchAllHost && isSameList(before.draft.ingresses, own)) {
-      kept.add(host)
-      servers.set(host, before.draft)
-      continue
-    }
+  for (const [host, own] of ingressesByHost(ordinary)) {
     const first = own[0] as ReadIngress
     const fallback = backendName(first, first.ingress.spec?.defaultBackend)
     const root = servers.get(host)?.locations[0] ?? rootLocation(first, fallback, backends)
     servers.set(host, newServer(host, root, own))
   }
   openCatchAll(ordinary, servers)
-  const building: Building = { servers, backends, kept, problems, troubled: new Set() }
-  for (const one of ordinary) if (!one.hosts.every((host) => kept.has(host))) placeRules(one, building)
-  const hosts = new Map<string, RememberedHost>()
-  for (const [host, draft] of servers) {
-    const before = memory.hosts.get(host)
-    hosts.set(host, before?.draft === draft ? before : { draft, isOwn: !building.troubled.has(host) && isAlone(draft) })
-  }
-  memory.hosts = hosts
+  for (const one of ordinary) placeRules(one, servers, backends, problems)
   return servers
-}
-
-function isAlone({ ingresses }: ServerDraft): boolean {
-  return !ingresses.some((one) => one.looksAround)
 }
 
 /** Ingresses of each host, oldest first; hosts in the order in which they are first named. */
@@ -150,23 +114,24 @@ export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, Serv
   return [...new Set(aliases)].filter((alias) => alias !== server.host && !servers.has(alias)).sort()
 }
 
-function placeRules(one: ReadIngress, { servers, backends, kept, problems, troubled }: Building): void {
+function placeRules(
+  one: ReadIngress,
+  servers: ReadonlyMap<string, ServerDraft>,
+  backends: ReadonlyMap<string, BackendDraft>,
+  problems: Problem[],
+): void {
   const redirectsFromWww = featureOf(one.features, wwwRedirect)
   const wish = featureOf(one.features, affinity)
   const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
-  let last: ServerDraft | undefined
   for (const { host, location } of one.paths) {
-    if (kept.has(host)) continue
-    const server = last?.host === host ? last : servers.get(host)
-    if (server === undefined) throw new Error(`no server was opened for host ${host}`)
-    last = server
+    const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
-    const before = problems.length
-    if (!backend.isOrdinary) problems.push(takenByCanary(one, location.field, backend.name))
-    else if (placePath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
-    if (problems.length > before) troubled.add(host)
-    if (!backend.isOrdinary) continue
+    if (!backend.isOrdinary) {
+      problems.push(takenByCanary(one, location.field, backend.name))
+      continue
+    }
+    if (placePath(server, location, problems) && redirectsFromWww) server.redirectsFromWww = true
     backend.affinityMode ??= wish.mode
     if (wish.isOn) gatherAffinity(wish, backend, location.path, namesOf(server))
   }
@@ -215,7 +180,6 @@ function gatherAffinity(
   path: string,
   hosts: readonly string[],
 ): void {
-  // A draft with affinity is never kept for the next translation, so its lists can grow in place.
   const locations = (backend.affinity?.locations ?? {}) as Record<string, string[]>
   for (const host of hosts) {
     if (Object.hasOwn(locations, host)) locations[host]?.push(path)

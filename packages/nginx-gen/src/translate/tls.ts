@@ -6,12 +6,11 @@ import { decodeBase64 } from '../encoding/base64.ts'
 import { coversHost, keyMatches, listsHost, readCertificate } from '../encoding/certificate.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { KeyMatcher } from '../encoding/key-matcher.ts'
-import { isSameList, oncePerObject } from '../model/once-per-object.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
-import type { TranslationMemory } from './translation-memory.ts'
 
 /** Certificates by Secret, each read once. */
 export interface CertificateStore {
@@ -58,14 +57,13 @@ export function tlsModel(
   servers: readonly { readonly server: Server; readonly certificate: Certificate | string | undefined }[],
   redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[],
   defaultCertificate: Certificate | undefined,
-  memory: TranslationMemory,
 ): TlsModel {
-  const names: string[] = []
-  const values: (Certificate | string)[] = []
+  const hosts = new Map<string, string>()
+  const certificates = new Map<string, Certificate>()
   const add = (host: string, certificate: Certificate | string | undefined): void => {
     if (certificate === undefined) return
-    names.push(host)
-    values.push(certificate)
+    hosts.set(host, typeof certificate === 'string' ? certificate : certificate.id)
+    if (typeof certificate !== 'string') certificates.set(certificate.id, certificate)
   }
   add(catchAllHost, defaultCertificateId)
   for (const { server, certificate } of servers) {
@@ -74,22 +72,11 @@ export function tlsModel(
   }
   for (const { redirect, certificate } of redirects)
     add(redirect.from, aliasCertificate(redirect.from, certificate, defaultCertificate))
-  const before = memory.tls
-  const isKept = before !== undefined && isSameList(before.names, names) && isSameList(before.values, values)
-  if (isKept && before.model.defaultCertificate === defaultCertificate) return before.model
-  const hosts = new Map(names.map((name, at) => [name, idOf(values[at])]))
-  const certificates = new Map(values.flatMap((value) => (typeof value === 'string' ? [] : [[value.id, value]])))
-  const model: TlsModel = {
+  return {
     defaultCertificate,
     certificates: [...certificates.values()].sort((a, b) => compareText(a.id, b.id)),
     hosts: Object.fromEntries([...hosts].sort(([a], [b]) => compareText(a, b))),
   }
-  memory.tls = { names, values, model }
-  return model
-}
-
-function idOf(certificate: Certificate | string | undefined): string {
-  return typeof certificate === 'string' ? certificate : (certificate?.id ?? '')
 }
 
 /** Another name of a server has the certificate only where that covers it. */

@@ -58,7 +58,7 @@ end
 -- Drops the decoded backends that are no longer in the dictionary.
 function _M.forget_deleted()
   for name in pairs(known) do
-    if not dict:ttl("backend:" .. name) then
+    if dict:ttl("backend:" .. name) ~= 0 then
       known[name] = nil
     end
   end
@@ -82,7 +82,7 @@ function _M.list()
   end
   local texts = {}
   for _, key in ipairs(dict:get_keys(0)) do
-    if key:sub(1, #_M.prefix) == _M.prefix then
+    if key:sub(1, #_M.prefix) == _M.prefix and dict:ttl(key) == 0 then
       texts[#texts + 1] = dict:get(key)
     end
   end

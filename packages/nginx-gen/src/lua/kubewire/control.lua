@@ -35,7 +35,7 @@ end
 
 -- Puts `entries` (text, or null to remove) under `prefix`; with `is_whole` everything else of the prefix goes.
 -- An entry that does not fit does not stop the others; the first error is returned.
-local function apply(dict, prefix, entries, is_whole)
+local function apply(dict, prefix, entries, is_whole, linger_seconds)
   local first_err
   for name, value in pairs(entries) do
     if value == cjson.null then
@@ -48,7 +48,11 @@ local function apply(dict, prefix, entries, is_whole)
   if is_whole then
     for _, key in ipairs(dict:get_keys(0)) do
       if key:sub(1, #prefix) == prefix and entries[key:sub(#prefix + 1)] == nil then
-        dict:delete(key)
+        if not linger_seconds then
+          dict:delete(key)
+        elseif dict:ttl(key) == 0 then
+          dict:expire(key, linger_seconds)
+        end
       end
     end
   end
@@ -56,7 +60,8 @@ local function apply(dict, prefix, entries, is_whole)
 end
 
 local function take_backends(body)
-  local err = apply(configuration, "backend:", body.backends, body.whole)
+  -- A whole push follows a reload, when old workers still route to the backends that it removes.
+  local err = apply(configuration, "backend:", body.backends, body.whole, 10)
   configuration:incr("version", 1, 0)
   if body.whole and not err then
     configuration:set("initialized", true)
@@ -90,9 +95,6 @@ function _M.load_seed()
     take_backends({ backends = seed.backends, whole = true })
   end
   take_certificates(seed)
-  if not ngx.shared.route_table:get("version") then
-    stage_routes.take({ hosts = seed.routes })
-  end
 end
 
 local function take_drain(body)
@@ -101,9 +103,7 @@ end
 
 -- Counts starts and reloads: once per generation of workers.
 function _M.note_start()
-  if ngx.worker.id() == 0 then
-    configuration:incr("generation", 1, 0)
-  end
+  configuration:incr("generation", 1, 0)
 end
 
 -- Which of these expressions the router cannot use, each with why.

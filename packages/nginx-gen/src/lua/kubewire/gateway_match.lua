@@ -49,12 +49,12 @@ function _M.site(socket, host, version)
   return site
 end
 
--- The match of the highest precedence, and the entry that has it.
+-- The match of the highest precedence, and the route hostname that has it.
 function _M.find(site, uri)
   for i = 1, #site do
     local match = find_route(site[i], uri)
     if match then
-      return match, site[i]
+      return match, site[i].name
     end
   end
 end
@@ -62,9 +62,8 @@ end
 local golden_ratio = 0.6180339887498949
 
 -- A target by weight. Steps of the golden ratio spread even a few requests in proportion.
-function _M.draw(match, entry)
-  -- The controller of an earlier release wrote the targets into each match.
-  local targets = entry.targets and entry.targets[match.targets + 1] or match.targets
+function _M.draw(rule)
+  local targets = rule.targets
   if not targets[2] then
     return targets[1]
   end
@@ -72,8 +71,8 @@ function _M.draw(match, entry)
   for i = 1, #targets do
     total = total + targets[i].weight
   end
-  match.position = ((match.position or math.random()) + golden_ratio) % 1
-  local left = match.position * total
+  rule.position = ((rule.position or math.random()) + golden_ratio) % 1
+  local left = rule.position * total
   for i = 1, #targets - 1 do
     left = left - targets[i].weight
     if left < 0 then

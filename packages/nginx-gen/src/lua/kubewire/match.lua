@@ -31,20 +31,23 @@ local function all_hold(conditions, values, joins)
   return true
 end
 
-local function fits(route, uri)
-  return (not route.method or route.method == ngx.req.get_method())
-    and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
-    and (not route.headers or all_hold(route.headers, ngx.req.get_headers(0), true))
-    and (not route.query or all_hold(route.query, ngx.req.get_uri_args(0), false))
-end
-
--- The route with this number, or the first of its successors that fits.
+-- The route with this number, or the first of its successors that fits. Headers and query are parsed at most once.
 local function first_fit(entry, at, uri)
-  local route = at and entry.routes[at + 1]
-  if not route or fits(route, uri) then
-    return route
+  local routes, headers, query = entry.routes, nil, nil
+  while at do
+    local route = routes[at + 1]
+    headers = headers or route.headers and ngx.req.get_headers(0)
+    query = query or route.query and ngx.req.get_uri_args(0)
+    if
+      (not route.method or route.method == ngx.req.get_method())
+      and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
+      and (not route.headers or all_hold(route.headers, headers, true))
+      and (not route.query or all_hold(route.query, query, false))
+    then
+      return route
+    end
+    at = route.next
   end
-  return first_fit(entry, route.next, uri)
 end
 
 local function first_pattern(entry, uri)

@@ -97,23 +97,21 @@ local function route_site(var, socket, site, version, restart, unmatched)
     return ngx.exit(421)
   end
   local uri = var.uri
-  local match, entry = gateway_match.find(site, uri)
+  local match, hostname = gateway_match.find(site, uri)
   if not match then
     return unmatched()
   end
-  local target = gateway_match.draw(match, entry)
-  local action, hostname = target.action, entry.name
-  if type(action) == "string" then
-    action = routes.get(action, version)
-  end
-  -- Another worker may have replaced the route and removed its action or backend since the version was read.
-  local lacks_action = target.action and not action
-  if (lacks_action or target.backend and not backends.get(target.backend)) and routes.latest_version() ~= version then
+  local rule = routes.get(match.targets, version)
+  local target = rule and gateway_match.draw(rule)
+  local action = target and target.action and routes.get(target.action, version)
+  local is_whole = target and (action or not target.action)
+  -- Another worker may have replaced the route and removed its parts since the version was read.
+  if not (is_whole and (not target.backend or backends.get(target.backend))) and routes.latest_version() ~= version then
     return restart()
-  elseif lacks_action then
+  elseif not is_whole then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  var.location_path = match.path
+  var.location_path = match.path or match.prefix
   -- The key of the authentication cache has this name, so it must tell hosts apart.
   var.route_host = byte(hostname) == 42 and var.host or hostname
   if action then

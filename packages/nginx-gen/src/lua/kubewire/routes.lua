@@ -3,11 +3,12 @@
 -- until one key, the version, says that they count (control.lua).
 
 local cjson = require("cjson.safe")
-local exiting = ngx.worker.exiting
 
 local dict = ngx.shared.route_table
 local now = ngx.now
 local seen_version, seen_at
+-- The keys of this worker's table: see route_tables.lua.
+local version_key, host_key, next_key
 
 -- What a host has none of is not written (routes/table.ts of nginx-gen). Thousands of entries in turn cost cache lines: an
 -- entry has no field for it.
@@ -20,6 +21,11 @@ local most_hosts = 20000
 local young, old, count = {}, {}, 0
 
 local _M = {}
+
+-- init: makes the workers read the table with this prefix.
+function _M.use(prefix)
+  version_key, host_key, next_key = prefix .. "version", prefix .. "host:", prefix .. "next:"
+end
 
 local function remember(name, entry)
   if count >= most_hosts then
@@ -44,11 +50,11 @@ end
 
 -- Text and version of a host's entry: the staged one once its version counts, else the settled one.
 local function read(name, version)
-  local text, stamp = dict:get("next:" .. name)
+  local text, stamp = dict:get(next_key .. name)
   if text and stamp <= version then
     return text ~= "" and text or nil, stamp
   end
-  return dict:get("host:" .. name)
+  return dict:get(host_key .. name)
 end
 
 -- Version of the table, looked up once in a millisecond; nil before the first push.
@@ -56,7 +62,7 @@ function _M.version()
   local time = now()
   if time ~= seen_at then
     seen_at = time
-    seen_version = dict:get("version")
+    seen_version = dict:get(version_key)
   end
   return seen_version
 end
@@ -64,8 +70,7 @@ end
 -- The entry of exactly this name, or nil.
 function _M.get(name, version)
   local entry = known(name)
-  -- A worker on its way out stays with what fits its own configuration.
-  if entry and (entry.version == version or exiting()) then
+  if entry and entry.version == version then
     return entry
   end
   local text, stamp = read(name, version)
@@ -107,7 +112,7 @@ end
 function _M.forget_deleted(version)
   for _, entries in ipairs({ young, old }) do
     for name, entry in pairs(entries) do
-      if entry.version ~= version and not dict:ttl("host:" .. name) and not read(name, version) then
+      if entry.version ~= version and not dict:ttl(host_key .. name) and not read(name, version) then
         entries[name] = nil
       end
     end

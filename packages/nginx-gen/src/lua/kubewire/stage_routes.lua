@@ -2,50 +2,55 @@
 -- is switched, then they are settled. A worker that dies in between leaves what the next push cleans up.
 
 local cjson = require("cjson.safe")
+local route_tables = require("kubewire.route_tables")
 
 local dict = ngx.shared.route_table
+
+-- Of the table that a call works on.
+local prefix
 
 local _M = {}
 
 local function settle_one(name)
-  local text, stamp = dict:get("next:" .. name)
+  local text, stamp = dict:get(prefix .. "next:" .. name)
   if text == "" then
-    dict:delete("host:" .. name)
-  elseif text and not dict:safe_set("host:" .. name, text, 0, stamp) then
+    dict:delete(prefix .. "host:" .. name)
+  elseif text and not dict:safe_set(prefix .. "host:" .. name, text, 0, stamp) then
     -- There is no room for both: the staged one goes on counting.
     return
   end
-  dict:delete("next:" .. name)
+  dict:delete(prefix .. "next:" .. name)
 end
 
-local function each_key(prefix, visit)
+local function each_key(kind, visit)
+  local start = prefix .. kind
   for _, key in ipairs(dict:get_keys(0)) do
-    if key:sub(1, #prefix) == prefix then
-      visit(key:sub(#prefix + 1))
+    if key:sub(1, #start) == start then
+      visit(key:sub(#start + 1))
     end
   end
 end
 
 -- What a push that never ended has left: what counts already is settled, the rest goes.
 local function clean_up()
-  local version = dict:get("version") or 0
+  local version = dict:get(prefix .. "version") or 0
   each_key("next:", function(name)
-    local _, stamp = dict:get("next:" .. name)
+    local _, stamp = dict:get(prefix .. "next:" .. name)
     if stamp and stamp <= version then
       settle_one(name)
     else
-      dict:delete("next:" .. name)
+      dict:delete(prefix .. "next:" .. name)
     end
   end)
 end
 
 -- The text that counts now.
 local function current(name)
-  local text = dict:get("next:" .. name)
+  local text = dict:get(prefix .. "next:" .. name)
   if text then
     return text ~= "" and text or nil
   end
-  return dict:get("host:" .. name)
+  return dict:get(prefix .. "host:" .. name)
 end
 
 local function stage(hosts, is_whole, version)
@@ -54,7 +59,7 @@ local function stage(hosts, is_whole, version)
     if (current(name) or "") == text then
       return
     end
-    local ok, err = dict:safe_set("next:" .. name, text, 0, version)
+    local ok, err = dict:safe_set(prefix .. "next:" .. name, text, 0, version)
     if not ok then
       return err
     end
@@ -80,7 +85,7 @@ end
 local function take_first(hosts)
   for name, text in pairs(hosts) do
     if text ~= cjson.null then
-      local ok, err = dict:safe_set("host:" .. name, text, 0, 1)
+      local ok, err = dict:safe_set(prefix .. "host:" .. name, text, 0, 1)
       if not ok then
         return err
       end
@@ -88,33 +93,33 @@ local function take_first(hosts)
   end
   each_key("host:", function(name)
     if hosts[name] == nil or hosts[name] == cjson.null then
-      dict:delete("host:" .. name)
+      dict:delete(prefix .. "host:" .. name)
     end
   end)
-  dict:set("version", 1)
+  dict:set(prefix .. "version", 1)
 end
 
 local function take(body)
-  local before = dict:get("version")
+  local before = dict:get(prefix .. "version")
   if not before then
     return take_first(body.hosts)
   end
-  if dict:get("staging") then
+  if dict:get(prefix .. "staging") then
     clean_up()
   end
   local version = before + 1
-  dict:set("staging", true)
+  dict:set(prefix .. "staging", true)
   local staged, err = stage(body.hosts, body.whole, version)
   if err then
     clean_up()
-    dict:delete("staging")
+    dict:delete(prefix .. "staging")
     return err
   end
-  dict:set("version", version)
+  dict:set(prefix .. "version", version)
   for i = 1, #staged do
     settle_one(staged[i])
   end
-  dict:delete("staging")
+  dict:delete(prefix .. "staging")
 end
 
 -- Takes `body.hosts`: name to text, or null to remove; with `whole` everything else goes. The answer is an error text.
@@ -123,6 +128,7 @@ function _M.take(body)
   if not dict:add("lock", true, 5) then
     return "another push is under way"
   end
+  prefix = route_tables.current()
   local err = take(body)
   dict:delete("lock")
   return err
@@ -130,6 +136,7 @@ end
 
 -- The table that counts: name to text.
 function _M.table()
+  prefix = route_tables.current()
   local hosts = {}
   local function add(name)
     hosts[name] = current(name)

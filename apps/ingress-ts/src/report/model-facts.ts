@@ -1,0 +1,69 @@
+// What the metrics say about the whole model. It is computed when they are scraped, not with each change.
+
+import type { Certificate, Model } from '@kubewire/nginx-gen'
+import type { CertificateFact, Orphan } from '../metrics/metrics.ts'
+import type { SeriesLabels } from '../metrics/request-metrics.ts'
+
+/** Whether the path and backend of a series of request metrics still exist. */
+export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
+  const paths = new Set<string>()
+  for (const { route } of model.servers.flatMap(({ locations }) => locations))
+    paths.add([route.ingress?.namespace, route.ingress?.name, route.serviceName, route.rulePath].join())
+  for (const { ref, rules } of model.gateway?.resolution.routes ?? [])
+    for (const { matches, targets } of rules)
+      for (const { path } of matches)
+        for (const { backend } of targets)
+          paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
+  const canaries = new Set(model.backends.flatMap(({ name, canary }) => (canary ? (name.split('~')[0] ?? []) : [])))
+  return ({ namespace, ingress, service, path, canary }) =>
+    paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
+}
+
+/** The certificate of each host. */
+export function certificateFacts(model: Model): readonly CertificateFact[] {
+  const byId = new Map(model.tls.certificates.map((one) => [one.id, one] as const))
+  const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
+  return byHost
+    .flatMap((hosts) => Object.entries(hosts))
+    .flatMap(([host, id]) => {
+      const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
+      return certificate === undefined ? [] : certificateFact([host, certificate])
+    })
+}
+
+/** What is reported about the certificate of one host. */
+export function certificateFact([host, { facts, secret }]: readonly [string, Certificate]): CertificateFact {
+  const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = facts
+  return {
+    ...{
+      host,
+      namespace: secret.namespace ?? '',
+      secretName: secret.name,
+      identifier: `${serialNumber}-${notAfterMs}`,
+    },
+    ...{ issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs },
+  }
+}
+
+/** Two values for each Ingress: whether one of its paths has no Service, and whether one has no endpoints. */
+export function orphansOf(model: Model): readonly Orphan[] {
+  const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
+  const found = new Map<
+    string,
+    { readonly namespace: string; readonly ingress: string; noService: boolean; noEndpoint: boolean }
+  >()
+  for (const { route } of model.servers.flatMap((server) => server.locations)) {
+    if (route.ingress === undefined) continue
+    const { namespace = '', name } = route.ingress
+    const key = `${namespace}/${name}`
+    const entry = found.get(key) ?? { namespace, ingress: name, noService: false, noEndpoint: false }
+    found.set(key, entry)
+    const backend = backends.get(route.backend)
+    if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
+    else if (backend?.endpoints.length === 0) entry.noEndpoint = true
+  }
+  return [...found.values()].flatMap(({ namespace, ingress, noService, noEndpoint }) => [
+    { namespace, ingress, type: 'no-service' as const, isOrphan: noService },
+    { namespace, ingress, type: 'no-endpoint' as const, isOrphan: noEndpoint },
+  ])
+}

@@ -1,0 +1,95 @@
+// One route: its rules, its conditions, and the listeners that it attaches to.
+
+import type { GatewayRoute } from '../objects/gateway-route.ts'
+import { type ObjectRef, refOf } from '../objects/meta.ts'
+import { attachRoute } from './attach.ts'
+import { resolveBackend, type TlsPolicies } from './backends.ts'
+import { condition, isFault, notice, unsupported } from './conditions.ts'
+import { anyHostname, servedHostnames } from './hostnames.ts'
+import type { ParentListener } from './parent-listeners.ts'
+import { parentKey, referent, type Scope } from './references.ts'
+import type { ResolvedRoute } from './resolution.ts'
+import { type RuleLookups, resolveRules } from './rules.ts'
+
+/** The kinds of routes, in order of precedence. */
+export const routeKinds = ['HTTPRoute', 'GRPCRoute'] as const
+
+/** What a route is resolved against. */
+export interface RouteScope extends Scope {
+  readonly policies: TlsPolicies
+}
+
+/** A route, and the listeners that serve it. */
+export interface AttachedRoute {
+  readonly route: ResolvedRoute
+  readonly listeners: readonly ParentListener[]
+}
+
+/** The hostnames of a route; `*` if it has none. */
+export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
+  return Array.isArray(spec?.hostnames) && spec.hostnames.length > 0 ? spec.hostnames : [anyHostname]
+}
+
+/** The Services that a well-formed route names, as backends or as mirrors. */
+export function routeServices(route: GatewayRoute): readonly (ObjectRef & { readonly port: number | undefined })[] {
+  return (route.spec?.rules ?? []).flatMap(({ filters = [], backendRefs = [] }) => {
+    const mirrors = [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(
+      ({ requestMirror }) => requestMirror?.backendRef ?? [],
+    )
+    return [...backendRefs, ...mirrors].map((reference) => ({
+      ...referent(refOf(route), reference, 'Service'),
+      port: reference.port,
+    }))
+  })
+}
+
+/** Resolves a well-formed route. `listenersOf` takes a `parentKey`, and has nothing for a parent of another controller. */
+export function resolveRoute(
+  scope: RouteScope,
+  kind: string,
+  object: GatewayRoute,
+  listenersOf: (parent: string) => readonly ParentListener[] | undefined,
+): AttachedRoute {
+  const ref = refOf(object, kind)
+  const hostnames = routeHostnames(object)
+  const parentRefs = object.spec?.parentRefs ?? []
+  const attachments = parentRefs.map((parentRef) => {
+    const candidates = listenersOf(parentKey(ref, parentRef))
+    return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
+  })
+  if (attachments.every((found) => found === undefined))
+    return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
+  const written = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
+  const resolved = resolveRules(written, lookupsOf(scope, ref), scope.options)
+  const listeners = [...new Set(attachments.flatMap((found) => (found === undefined || isFault(found) ? [] : found)))]
+  const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
+  const excess = scope.options.checkSize?.(ref, resolved.rules, copies)
+  const { rules, rejection, dropped, unresolved } =
+    excess === undefined ? resolved : { ...resolved, rules: [], rejection: unsupported('spec', excess) }
+  const parents = parentRefs.flatMap((parentRef, at) => {
+    const found = attachments[at]
+    if (found === undefined) return []
+    const fault = isFault(found) ? { ...found, path: `spec.parentRefs[${at}]` } : rejection
+    return {
+      parentRef,
+      conditions: [
+        condition('Accepted', fault),
+        condition('ResolvedRefs', unresolved),
+        ...notice('PartiallyInvalid', fault ? undefined : dropped),
+      ],
+    }
+  })
+  return {
+    route: { ref, object, hostnames, rules, parents },
+    listeners: rejection === undefined || rules.length > 0 ? listeners : [],
+  }
+}
+
+function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
+  const { checkExtensions = () => ({ reason: 'InvalidKind', message: 'ExtensionRef filters are not supported' }) } =
+    scope.options
+  return {
+    backend: (reference) => resolveBackend(scope, scope.policies, route, reference),
+    extensions: (references) => checkExtensions(route.namespace ?? '', references),
+  }
+}

@@ -1,0 +1,77 @@
+-- Each configuration has a routing table of its own in the shared dictionary, so a worker never reads a route whose
+-- settings class it lacks. Before a start or reload the controller leaves the new table in a file, one `[name, text]` a line.
+
+local cjson = require("cjson.safe")
+
+local dict = ngx.shared.route_table
+
+-- Old workers still route the requests whose headers are on their way.
+local keep_old_seconds = 60
+
+local own
+
+local _M = {}
+
+local function prefix_of(number)
+  return number == 0 and "" or "T" .. number .. ":"
+end
+
+local function drop(is_dropped)
+  for _, key in ipairs(dict:get_keys(0)) do
+    if key ~= "current" and key ~= "tables" and is_dropped(tonumber(key:match("^T(%d+):")) or 0) then
+      dict:delete(key)
+    end
+  end
+end
+
+local function fill(file, prefix)
+  file:seek("set")
+  for line in file:lines() do
+    local entry = assert(cjson.decode(line))
+    local ok, err = dict:safe_set(prefix .. "host:" .. entry[1], entry[2], 0, 1)
+    if not ok then
+      return nil, "the routes do not fit into route_table: " .. err
+    end
+  end
+  return dict:safe_set(prefix .. "version", 1)
+end
+
+-- init: loads the table of this configuration, and returns its prefix. Without a file the current table stays.
+function _M.load()
+  local current = dict:get("current") or 0
+  own = current
+  local file = io.open(ngx.config.prefix() .. "control/routes", "rb")
+  if file then
+    drop(function(number)
+      return number ~= current
+    end)
+    own = dict:incr("tables", 1, 0)
+    if not fill(file, prefix_of(own)) then
+      drop(function(number)
+        return number ~= own
+      end)
+      assert(fill(file, prefix_of(own)))
+    end
+    file:close()
+  end
+  return prefix_of(own)
+end
+
+-- init_worker of the first worker: pushes go to this table from now on.
+function _M.activate()
+  dict:set("current", own)
+  ngx.timer.at(keep_old_seconds, function(is_exiting)
+    if not is_exiting then
+      drop(function(number)
+        return number < own
+      end)
+    end
+  end)
+end
+
+-- The prefix of the table that takes pushes, also in an old worker.
+function _M.current()
+  return prefix_of(dict:get("current") or 0)
+end
+
+return _M

@@ -1,0 +1,238 @@
+// The stages of Gateway API: the listeners, each route, the ports, and each entry of the routing table.
+
+import { compareText, creationTimeMs, deepEqual, keyOf, type ObjectRef } from '@kubewire/kube-model'
+import {
+  type GatewayResolution,
+  type GatewayRoute,
+  gatewayKinds,
+  hostnamesIntersect,
+  type ResolvedRoute,
+  resolutionFaults,
+  routeServices,
+  wellFormed,
+} from '@kubewire/kube-model/gateway'
+import {
+  type AttachedRoute,
+  listenerId,
+  listenersByParent,
+  type ParentListener,
+  type RouteScope,
+  resolveParents,
+  resolveRoute,
+  type routeKinds,
+  routeScope,
+  type TakenListener,
+  takenListeners,
+  withAncestors,
+  withLostHosts,
+  withRoutes,
+} from '@kubewire/kube-model/internal/gateway'
+import { regexesOf } from '../gateway/rejected.ts'
+import { type GatewayModel, socketName } from '../model/gateway.ts'
+import type { FeatureValues } from '../model/location.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import { rulesKey } from '../routes/gateway-entry.ts'
+import { type RenderedRoute, renderRoute } from '../routes/gateway-rules.ts'
+import { entryOf } from '../routes/gateway-table.ts'
+import { type Extensions, Resources, resolveOptions, servesGateways, withGatewayParts } from '../translate/gateway.ts'
+import { gatewayPorts } from '../translate/gateway-ports.ts'
+import { gatewayFaults, gatewayProblem, withShadowedHost } from '../translate/gateway-problems.ts'
+import type { Stage, Table } from './graph.ts'
+import type { Layout } from './ingress-stages.ts'
+import { objectOf } from './inputs.ts'
+import type { StageParts } from './stage-parts.ts'
+
+/** What later stages and the status writer use. */
+export interface GatewayStages {
+  /** They have one cell each. */
+  readonly singles: readonly Stage[]
+  /** Its keys are `KIND namespace/name`. */
+  readonly routeStage: Stage
+  /** The Gateways and ports, without routes. */
+  readonly gateways: Table<GatewayModel>
+  readonly policies: Table<GatewayResolution['policies']>
+  /** With all their conditions. */
+  readonly routes: Table<ResolvedRoute>
+  /** The hostnames of listeners and routes. */
+  readonly hostnames: Table<true>
+  /** `gateway` with the routes of its listeners, and with `routes` in its resolution. A status only counts the former, and needs no order. */
+  complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
+}
+
+/** A listener that carries traffic. */
+interface Serving extends ParentListener {
+  readonly socket: string
+  readonly isShared: boolean
+  readonly clientPairFile: string | undefined
+}
+
+const nothing: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
+
+/** Adds the stages to the graph. */
+export function addGatewayStages({ graph, view, outputs, settings }: StageParts, layout: Table<Layout>): GatewayStages {
+  const scopes = graph.table<RouteScope>()
+  const parents = graph.table<readonly ParentListener[]>({ isEqual: deepEqual })
+  const resolved = graph.table<AttachedRoute & { readonly extensions: Extensions }>({
+    onChange: (key) => serve.dirty.add(key),
+  })
+  const taken = graph.table<TakenListener>({ isEqual: deepEqual })
+  const gateways = graph.table<GatewayModel>({ hasJournal: true })
+  const serving = graph.table<Serving>({ isEqual: deepEqual })
+  const routes = graph.table<ResolvedRoute>({ hasJournal: true })
+  const attached = graph.table<ResolvedRoute>()
+  const features = graph.table<FeatureValues>()
+  const hostnames = graph.table<true>()
+  const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
+  const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
+  const members = graph.table<{ readonly route: ResolvedRoute; readonly rendered: RenderedRoute }>({
+    onChange: (key) => entries.dirty.add(key),
+  })
+  const report = (faults: ReturnType<typeof resolutionFaults>): void =>
+    outputs.putProblems(faults.map((fault) => gatewayProblem(fault, settings().model.options.gateway)))
+
+  const scopeStage = graph.stage(() => {
+    const { context, reader, snapshot } = settings()
+    if (servesGateways(context)) scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
+  })
+  const parentStage = graph.stage(() => {
+    const scope = scopes.get('')
+    for (const [key, listeners] of scope ? listenersByParent(resolveParents(scope).gateways) : [])
+      parents.put(key, listeners)
+  })
+  const routeStage = graph.stage((key) => {
+    const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
+    const [object] = wellFormed<GatewayRoute>(kind, [objectOf(view.snapshot()[gatewayKinds[kind]], name) ?? []].flat())
+    const scope = object && scopes.get('')
+    if (!object || !scope || scope.options.watches?.(object.metadata?.namespace ?? '') === false) return
+    const extensions: Extensions = new Map()
+    const options = resolveOptions(settings().context, settings().reader, extensions)
+    const result = resolveRoute({ ...scope, options }, kind, object, (parent) => parents.get(parent))
+    resolved.put(key, { ...result, extensions })
+    for (const one of takenListeners(result)) taken.put(one.id, one)
+    for (const pattern of regexesOf(result.route.rules)) outputs.patterns.put(pattern, {})
+    for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
+      for (const { gateway } of result.listeners) policyUsers.put(`${namespace}/${name}`, gateway)
+  })
+  const portStage = graph.stage(() => {
+    const { context, model, reader } = settings()
+    const scope = scopes.get('')
+    if (scope === undefined || model.options.gateway === undefined) return
+    const resolution = { ...nothing, ...resolveParents({ ...scope, taken: (id) => taken.all(id) }) }
+    const resources = new Resources(context, model)
+    const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
+    const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
+    const whole = withGatewayParts(model, gateway, { ...resources, backends: [] })
+    gateways.put('', gateway)
+    outputs.putResources(whole)
+    report(gatewayFaults(whole))
+    const byId = new Map([...listenersByParent(resolution.gateways).values()].flat().map((one) => [one.id, one]))
+    for (const port of ports)
+      for (const listener of port.listeners) {
+        const place = {
+          socket: socketName(port),
+          isShared: port.localPort === undefined,
+          clientPairFile: port.clientPairFile,
+        }
+        serving.put(listenerId(listener), { ...(byId.get(listenerId(listener)) as ParentListener), ...place })
+        hostnames.put(listener.hostname, true)
+      }
+  })
+  const policyStage = graph.stage(() => {
+    const [scope, gateway] = [scopes.get(''), gateways.get('')]
+    if (scope === undefined || gateway === undefined) return
+    const refs = gateway.resolution.gateways.map(({ ref }) => ref)
+    const found = withAncestors(scope.policies, refs, (service) => policyUsers.all(service))
+    policies.put('', found)
+    report(resolutionFaults({ ...nothing, policies: found }))
+  })
+  const serve = graph.stage((key) => {
+    const [found] = resolved.peek(key)
+    if (found === undefined) return
+    const { route, listeners, extensions } = found
+    const places = listeners.flatMap(({ id }) => serving.get(id) ?? [])
+    const marked = withShadowedHost(
+      withLostHosts(route, places),
+      places.filter(({ isShared }) => isShared),
+      outputs.hosts,
+    )
+    routes.put(key, marked)
+    report(resolutionFaults({ ...nothing, routes: [marked] }))
+    for (const { id } of listeners) attached.put(id, route)
+    if (places.length === 0) return
+    const { context, model } = settings()
+    const resources = new Resources(context, model)
+    resources.addRoute(route, extensions)
+    for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
+    for (const file of resources.files) outputs.files.put(file.name, file)
+    for (const [name, values] of Object.entries(resources.features)) if (name !== '') features.put(name, values)
+    for (const name of route.hostnames) hostnames.put(name, true)
+    if (layout.get('')?.isWhole === false) putEntries(route, places, resources.features)
+  })
+  const deniedOf = oncePerObject(({ reader }: ReturnType<typeof settings>) => reader({}).denied)
+  const putEntries = (route: ResolvedRoute, places: readonly Serving[], own: GatewayModel['features']): void => {
+    const { render, splitTarget: split } = settings().routingOf(settings().model)
+    const gateway = { features: own, denied: deniedOf(settings()) }
+    for (const clientPairFile of new Set(places.map((place) => place.clientPairFile))) {
+      const rendered = renderRoute(route, { gateway, clientPairFile, headers: render.headers, split })
+      const keys = places
+        .filter((place) => place.clientPairFile === clientPairFile)
+        .flatMap(({ socket, hostname }) =>
+          route.hostnames
+            .filter((name) => hostnamesIntersect(name, hostname))
+            .map((name) => rulesKey(socket, hostname, name)),
+        )
+      outputs.putRoutes(rendered.shared, rendered.classes)
+      for (const key of keys) members.put(key, { route, rendered })
+    }
+  }
+  const entries = graph.stage((key) => {
+    const sorted = members.peek(key).toSorted((a, b) => byPrecedence(a.route, b.route))
+    if (sorted.length > 0)
+      outputs.data.routes.put(
+        key,
+        entryOf(
+          key.split(' ')[2] ?? '',
+          sorted.map(({ rendered }) => rendered),
+        ),
+      )
+  })
+
+  const complete = (gateway: GatewayModel, listed: readonly ResolvedRoute[], isSorted: boolean): GatewayModel => {
+    const routesOf = (id: string): readonly ResolvedRoute[] =>
+      isSorted ? attached.all(id).toSorted(byPrecedence) : attached.all(id)
+    return {
+      ...gateway,
+      features: { ...gateway.features, ...Object.fromEntries(features.entries()) },
+      resolution: {
+        ...gateway.resolution,
+        gateways: withRoutes(gateway.resolution.gateways, routesOf),
+        routes: listed.toSorted(byPrecedence),
+        policies: policies.get('') ?? [],
+      },
+      ports: gateway.ports.map((port) => ({
+        ...port,
+        listeners: port.listeners.map((listener) => ({ ...listener, routes: routesOf(listenerId(listener)) })),
+      })),
+    }
+  }
+  return {
+    singles: [scopeStage, parentStage, portStage, policyStage],
+    routeStage,
+    gateways,
+    policies,
+    routes,
+    hostnames,
+    complete,
+  }
+}
+
+const rankOf = oncePerObject(({ ref, object }: ResolvedRoute) => ({
+  kind: ref.kind === 'HTTPRoute' ? 0 : 1,
+  createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,
+  key: keyOf(object),
+}))
+
+function byPrecedence(one: ResolvedRoute, other: ResolvedRoute): number {
+  const [a, b] = [rankOf(one), rankOf(other)]
+  return a.kind - b.kind || a.createdMs - b.createdMs || compareText(a.key, b.key)
+}

@@ -1,0 +1,199 @@
+// From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
+// A start or a new ConfigMap is the same with every cell marked.
+
+import { deepEqual, type Ingress, keyOf } from '@kubewire/kube-model'
+import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
+import { routeKinds } from '@kubewire/kube-model/internal/gateway'
+import { type DictionarySizes, grownDictionaries } from '../dynamic/dictionary-sizes.ts'
+import type { NginxState } from '../dynamic/plan-update.ts'
+import { defaultExtendedOptions } from '../model/extended-options.ts'
+import type { Model } from '../model/model.ts'
+import { catchAllHost } from '../model/server.ts'
+import type { ControllerOptions } from '../options/controller-options.ts'
+import { collectionOf } from '../quarantine/collection-of.ts'
+import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quarantine/left-out-settings.ts'
+import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/render-state.ts'
+import { defaultConfigPaths } from '../render/paths.ts'
+import { type Routing, routingOf } from '../routes/routing.ts'
+import { translateBase } from '../translate/model-parts.ts'
+import { hostOf } from '../translate/rule-parts.ts'
+import { createSelector } from '../translate/select.ts'
+import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
+import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
+import { Graph, type Stage } from './graph.ts'
+import { addIngressStages, type IngressStages } from './ingress-stages.ts'
+import { type Change, type ClusterView, inputName, objectOf, recordedInputs } from './inputs.ts'
+import { Outputs } from './outputs.ts'
+import { Quarantine } from './quarantine.ts'
+import type { Settings } from './stage-parts.ts'
+
+/** What the pipeline renders with. */
+export type PipelineOptions = Omit<StateRendererOptions, 'resolve'>
+
+/** The pipeline. */
+export class Pipeline {
+  readonly outputs: Outputs
+  readonly quarantine: Quarantine
+  readonly gateway: GatewayStages
+  readonly view: ClusterView
+  options: PipelineOptions
+  extension: NamedExtension | undefined
+  readonly #graph = new Graph()
+  readonly #settingStage: Stage
+  readonly #ingress: IngressStages
+  readonly #frame: FrameStages
+  #settings: Settings | undefined
+  /** What the settings were made of, apart from the identity of objects. */
+  #signature: unknown
+  #sharedDicts: DictionarySizes = {}
+  #model: Model | undefined
+
+  constructor(view: ClusterView, options: PipelineOptions) {
+    const graph = this.#graph
+    this.view = view
+    this.options = options
+    this.outputs = new Outputs(graph)
+    this.quarantine = new Quarantine(graph, ({ kind, key }) =>
+      kind === 'ingress' ? this.#ingress.ingresses.dirty.add(key) : this.#settingStage.dirty.add(''),
+    )
+    const parts = { graph, view, outputs: this.outputs, quarantine: this.quarantine, settings: () => this.settings }
+    this.#settingStage = graph.stage(() => this.#readSettings())
+    this.#ingress = addIngressStages(parts)
+    this.gateway = addGatewayStages(parts, this.#ingress.layout)
+    const stages = { ingress: this.#ingress, gateway: this.gateway }
+    this.#frame = addFrameStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
+    this.configure()
+  }
+
+  /** These and `frame` exist after the first `update`. */
+  get settings(): Settings {
+    return this.#settings as Settings
+  }
+
+  get frame(): WantedFrame {
+    return this.#frame.frames.get('') as WantedFrame
+  }
+
+  /** Marks what a change affects; false if that is nothing. */
+  note(change: Change): boolean {
+    const { kind, key } = change
+    if (kind === 'kinds') this.configure()
+    const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
+    if (kind === 'ingresses') this.#ingress.ingresses.dirty.add(key)
+    if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
+    const isRead = [this.#graph.invalidate(inputName(change)), this.#graph.invalidate(kind)].includes(true)
+    return isRead || kind === 'kinds' || kind === 'ingresses' || routeKind !== undefined
+  }
+
+  /** Changes flags or the extension, and marks everything. */
+  configure(options: Partial<ControllerOptions> = {}, { extension }: Pick<Pipeline, 'extension'> = this): void {
+    this.options = { ...this.options, options: { ...this.options.options, ...options } }
+    this.extension = extension
+    this.#signature = undefined
+    this.#settingStage.dirty.add('')
+  }
+
+  /** Recomputes what is marked. It throws only what an extension throws. */
+  update(): void {
+    this.#model = undefined
+    this.#graph.run()
+    const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
+    if (!deepEqual(sizes, this.#sharedDicts)) {
+      this.#sharedDicts = sizes
+      this.#frame.frameStage.dirty.add('')
+      this.#graph.run()
+    }
+    this.quarantine.forgetUnused()
+  }
+
+  /** Whether anything depends on an object. */
+  references(object: Change): boolean {
+    return this.#graph.isRead(inputName(object))
+  }
+
+  /** The model of the whole cluster. Joining it takes time in proportion to the cluster, so no change may need it. */
+  model(): Model {
+    this.#model ??= this.#frame.model()
+    return this.#model
+  }
+
+  /** The snapshot with only the Ingresses that decide whether this one may be admitted, and without endpoints. */
+  snapshotAround(ingress: Ingress): GatewaySnapshot {
+    const snapshot = this.view.snapshot()
+    if (this.#settings === undefined) return snapshot
+    const hosts = ingress.spec?.rules?.map(hostOf) ?? []
+    const onHosts = this.#ingress.groups.onHosts(hosts.length === 0 ? [catchAllHost] : hosts)
+    const ingresses = [...onHosts, ...this.#ingress.ingresses.dirty].flatMap(
+      (key) => objectOf(snapshot.ingresses, key) ?? [],
+    )
+    return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
+  }
+
+  hasNewFrame(): boolean {
+    return this.frame.id !== this.#frame.frames.committed('')?.id
+  }
+
+  /** Makes the frame and the Gateway API objects of now those that `acceptedState` describes. */
+  commitStatus(): void {
+    for (const table of [this.#frame.frames, this.gateway.gateways, this.gateway.routes, this.gateway.policies])
+      table.commit()
+  }
+
+  /** What nginx has accepted, for the statuses of the Gateways and of these routes (default: all). */
+  acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
+    const { gateways, routes, complete } = this.gateway
+    const [frame, gateway] = [this.#frame.frames.committed(''), gateways.committed('')]
+    if (frame === undefined || gateway === undefined) return undefined
+    const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
+      (key) => routes.committed(key) ?? [],
+    )
+    return { ...frame, model: { ...frame.model, gateway: complete(gateway, listed, false) } }
+  }
+
+  #readSettings(): void {
+    const { quarantine, extension } = this
+    const inputs = recordedInputs(this.view, this.#graph)
+    const options = { ...defaultExtendedOptions, ...this.options.options, extraFamilies: extension?.families ?? [] }
+    const reference = options.configMap as Parameters<typeof mainConfigMap>[1]
+    quarantine.noteSettings(mainConfigMap(inputs.snapshot, reference)?.data)
+    const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
+    const good = quarantine.lastGood.settings
+    const usable = withLastGoodSettings(withoutLeftOut(inputs.snapshot, reference, rejected, good), reference, good)
+    const texts = mainConfigMap(usable.value, reference)?.data ?? {}
+    const base = translateBase(inputs.snapshot, options, texts)
+    const { model } = base
+    const classes = [...inputs.snapshot.ingressClasses].map((one) => [keyOf(one), (one as { spec?: unknown }).spec])
+    this.outputs.putProblems([...usable.problems, ...base.settingProblems, ...base.referenceProblems])
+    const signature = [texts, model.global, model.tls, classes]
+    if (deepEqual(signature, this.#signature)) return
+    const { filesDir } = this.options
+    const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
+    const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
+    let routing: Routing | undefined
+    this.#signature = signature
+    this.#settings = {
+      ...base,
+      ...inputs,
+      context: { ...base.context, rejectionOf: (content) => quarantine.reasonOf(content) },
+      texts,
+      extension,
+      isSelected: createSelector(inputs.snapshot, options),
+      // An extension that changes the whole tree expects a server for each host in it.
+      isRouted: this.options.routes === 'data' && extension?.transform === undefined,
+      routingOf: (one) => {
+        routing = routingOf(one, paths, routing)
+        return routing
+      },
+    }
+    this.#markEverything()
+  }
+
+  #markEverything(): void {
+    const snapshot = this.view.snapshot()
+    this.#graph.invalidateAll()
+    for (const { dirty } of [this.#ingress.layoutStage, ...this.gateway.singles, ...this.#frame.singles]) dirty.add('')
+    for (const one of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(one) })
+    for (const kind of routeKinds)
+      for (const one of snapshot[gatewayKinds[kind]] ?? []) this.note({ kind: gatewayKinds[kind], key: keyOf(one) })
+  }
+}
