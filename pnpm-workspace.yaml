@@ -40,6 +40,9 @@ catalog:
   yaml: 2.9.1
   prom-client: 15.1.3
   selfsigned: 5.5.0
+  "@opentelemetry/api": 1.9.0
+  "@opentelemetry/exporter-trace-otlp-grpc": 0.223.3
+  "@opentelemetry/resources": 2.12.2
   nginx-conf: 2.1.0
   protobufjs: 8.8.1
   koffi: 3.3.4

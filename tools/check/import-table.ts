@@ -97,6 +97,10 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   'apps/ingress-ts': {
     ours: ['kube-model', 'nginx-gen', 'informer', 'daemon-kit'],
     thirdParty: ['rxjs', 'dns-packet', 'selfsigned'],
+    only: ['api', 'exporter-trace-otlp-grpc', 'resources'].map((name) => ({
+      module: `@opentelemetry/${name}`,
+      below: ['src/tracing/'],
+    })),
     lazy: ['selfsigned'],
     node: true,
   },

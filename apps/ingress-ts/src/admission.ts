@@ -42,7 +42,7 @@ export interface AdmissionCost {
 }
 
 // CVE-2026-24514: larger reviews are refused before they are parsed.
-const maxReviewBytes = 9 * 1024 * 1024
+const maxReviewBytes = 9 * 1024 * 1024 - 1
 
 /** Starts listening; certificate and key are read again when they change. */
 export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> {

@@ -45,7 +45,7 @@ export async function createBase(flags: IngressFlags, pod: Base['pod'], log: Log
     pod,
     metrics,
     labels,
-    controllerMetrics: createControllerMetrics(metrics, labels, version, flags['ingress-class']),
+    controllerMetrics: createControllerMetrics(metrics, labels, version, flags['controller-class']),
     events: createEventWriter(cluster, pod.name, log),
   }
 }

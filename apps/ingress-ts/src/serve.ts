@@ -128,7 +128,7 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   const { report, refresh, status } = await startReporting(base, {
     state,
     pipeline,
-    metricsSocket: files.metricsSocket,
+    runDir: files.runDir,
   })
   const controller = createController({ pipeline, state, resolver, found, files, nginx, push, flags, log, report })
   const { synchronizer } = controller

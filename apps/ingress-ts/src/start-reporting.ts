@@ -1,14 +1,17 @@
-// Wires what reports on a sync: the log, Events, metrics and statuses.
+// Wires what reports on a sync: the log, Events, metrics, spans and statuses.
 
+import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
 import type { Pipeline, SyncReport } from '@kubewire/nginx-gen/internal'
 import type { Base } from './base.ts'
 import type { ClusterState } from './cluster/cluster-state.ts'
 import { requestMetricsOf } from './controller-options.ts'
-import { type RequestMetrics, serveBatches } from './metrics/request-metrics.ts'
+import type { RequestMetrics } from './metrics/request-metrics.ts'
+import { serveBatches } from './nginx/serve-batches.ts'
 import { createGatewayWriter, type GatewayWriter } from './report/gateway-writer.ts'
 import { createReporter, type Reporter } from './report/report.ts'
 import { createStatusWriter, type StatusWriter } from './report/status.ts'
+import { createSpanQueue } from './tracing/span-queue.ts'
 
 /** How often Secrets and series that nothing references are forgotten, if no scrape does it. */
 const sweepMs = 300_000
@@ -16,14 +19,13 @@ const sweepMs = 300_000
 /** Starts the reporter and the writers. The caller closes `status` before the sync stops. */
 export async function startReporting(
   base: Base,
-  {
-    state,
-    pipeline,
-    metricsSocket,
-  }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly metricsSocket: string },
+  { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
 ): Promise<Reporter & { readonly status: StatusWriter | undefined }> {
   const { flags, cluster, log, shutdown } = base
-  const reporter = createReporter(base, pipeline, await startRequestMetrics(base, metricsSocket))
+  const reporter = createReporter(base, pipeline, await startRequestMetrics(base, join(runDir, 'metrics.sock')))
+  const spans = createSpanQueue(base, () => pipeline.settings?.model.settings)
+  const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
+  shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))
   const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
   const gateways = flags['enable-gateway-api']
     ? createGatewayWriter({ cluster, log, pipeline, controllerService })

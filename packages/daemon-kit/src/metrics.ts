@@ -1,7 +1,7 @@
 // Counters, gauges and histograms in one registry of their own, in the text format the originals speak. Names and
 // buckets are each daemon's business; this file adds only the values of the process itself.
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import {
   Counter,
   type CounterConfiguration,
@@ -72,6 +72,17 @@ function addProcessMetrics(registers: Registry[]): void {
       this.set(openFileCount())
     },
   })
+  new Gauge({ name: 'process_max_fds', help: 'Maximum number of open file descriptors.', registers }).set(
+    openFileLimit(),
+  )
+}
+
+function openFileLimit(): number {
+  try {
+    return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? 0)
+  } catch {
+    return 0 // not Linux
+  }
 }
 
 function openFileCount(): number {

@@ -66,7 +66,13 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
     createServer((received, response) => {
       if (seen[name].push({ url: received.url, headers: received.headers }) > 100) seen[name].shift()
       response.end(name)
-    }).listen(8080, address)
+    })
+      .on('upgrade', (_, socket) =>
+        socket
+          .on('error', () => {})
+          .end('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n'),
+      )
+      .listen(8080, address)
   const dns = startNameServer()
   const api = await createMiniApiServer({ isPlainHttp: true })
   const apply = (...objects) => {

@@ -1,9 +1,7 @@
 // Metrics of requests: batches of the Lua side, one JSON array a line over a unix socket, become counters and histograms.
 // Source of names and labels: ingress-nginx 1.15.1 internal/ingress/metric/collectors/socket.go.
 
-import { chmodSync, chownSync, statSync } from 'node:fs'
-import { createServer, type Server } from 'node:net'
-import type { Log, Metrics } from '@kubewire/daemon-kit'
+import type { Metrics } from '@kubewire/daemon-kit'
 import type { ControllerLabels } from './metrics.ts'
 
 type Counter = ReturnType<Metrics['counter']>
@@ -125,43 +123,6 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         removeSeries([requests, ...histograms.map(([metric]) => metric)], labels)
       }
     },
-  }
-}
-
-/** Listens for batches; the socket may be used by nginx's workers and by root. */
-export function serveBatches(path: string, metrics: RequestMetrics, log: Log): Promise<Server> {
-  const server = createServer((socket) => {
-    let text = ''
-    socket.setEncoding('utf8')
-    socket.on('data', (chunk: string) => {
-      text += chunk
-    })
-    socket.on('error', () => socket.destroy())
-    socket.on('end', () => {
-      for (const line of text.split('\n').filter((one) => one !== '')) takeLine(line, metrics, log)
-      socket.end()
-    })
-  })
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(path, () => {
-      shareWithWorkers(path)
-      resolve(server)
-    })
-  })
-}
-
-// The folder `files/` beside it belongs to the group of the workers.
-function shareWithWorkers(path: string): void {
-  if (process.getuid?.() === 0) chownSync(path, 0, statSync(path.replace(/[^/]*$/, 'files')).gid)
-  chmodSync(path, 0o660)
-}
-
-function takeLine(line: string, metrics: RequestMetrics, log: Log): void {
-  try {
-    metrics.take(JSON.parse(line))
-  } catch {
-    log.warn('a batch of request metrics is not valid JSON, skipping it', { bytes: line.length })
   }
 }
 

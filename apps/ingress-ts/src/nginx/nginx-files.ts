@@ -34,7 +34,6 @@ export interface NginxFiles {
   readonly controlSocket: string
   /** What the control socket demands of every request. Never log it. */
   readonly controlToken: string
-  readonly metricsSocket: string
   readonly filesDir: string
   readonly pidFile: string
   /** Buffered bodies and cached authentication responses. */
@@ -91,8 +90,6 @@ export async function createNginxFiles(
   // COMPAT: nginx's default root has an index, so a snippet's `location = /` without a handler goes on to /index.html.
   writeFileSync(join(folder('html', 0o755), 'index.html'), '', { mode: 0o644 })
   const controlSocket = join(control, 'control.sock')
-  const metricsSocket = join(runDir, 'metrics.sock')
-  rmSync(metricsSocket, { force: true })
   const configFile = join(runDir, 'nginx.conf')
   const candidateFile = join(runDir, 'nginx.conf.candidate')
   return {
@@ -105,7 +102,6 @@ export async function createNginxFiles(
     candidateFile,
     controlSocket,
     controlToken: await keptToken(join(control, 'token')),
-    metricsSocket,
     filesDir,
     pidFile: join(runDir, 'nginx.pid'),
     closedFolder: worker && closedFolder(resolve(runDir), worker, statSync),

@@ -39,7 +39,7 @@ export function certificateFact([host, { facts, secret }]: readonly [string, Cer
       host,
       namespace: secret.namespace ?? '',
       secretName: secret.name,
-      identifier: `${serialNumber}-${notAfterMs}`,
+      identifier: `-${serialNumber}`,
     },
     ...{ issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs },
   }

@@ -24,7 +24,7 @@ import { http2Push, serverWishes } from './server.ts'
 import { snippets } from './snippets.ts'
 import { sourceRanges } from './source-ranges.ts'
 import { sslRedirect } from './ssl-redirect.ts'
-import { unavailable } from './unavailable.ts'
+import { tracing } from './tracing.ts'
 import { wwwRedirect } from './www-redirect.ts'
 
 /** Every family. */
@@ -53,7 +53,7 @@ export const families: readonly Family<unknown>[] = [
   upstreaming,
   proxyTls,
   modsecurity,
-  unavailable,
+  tracing,
 ]
 
 /** Every annotation, for reference pages, linters and admission. */

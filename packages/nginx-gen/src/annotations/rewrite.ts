@@ -90,6 +90,14 @@ export const rewrite: Family<Rewrite> = defineFamily({
       appRoot: withKnownVariables(appRoot, read(appRoot), context),
       forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
+    const annotated = (name: string): string | undefined =>
+      context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
+    if (value.usesRegex && annotated('affinity') === 'cookie' && !annotated('session-cookie-path'))
+      context.warn(
+        useRegex,
+        'session-cookie-path should be set when use-regex is true',
+        'the regex is the Path of the cookie',
+      )
     for (const path of rulePaths(context)) {
       if (!forcesRegex(value, path) || isUsablePattern(path)) continue
       const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`

@@ -7,6 +7,7 @@ import type { Annotation, ResolveContext } from '../model/annotation.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { geoip2Variables } from '../settings/geoip2.ts'
 import type { Settings } from '../settings/registry.ts'
+import { traceVariables } from './tracing.ts'
 
 const exact: ReadonlySet<string> = new Set([
   ...['args', 'query_string', 'uri', 'document_uri', 'request_uri', 'request', 'request_method', 'request_id'],
@@ -108,6 +109,7 @@ export function isDefinedVariable(
   { settings, options }: Pick<ResolveContext, 'settings' | 'options'>,
   ingresses: readonly Ingress[] = [],
 ): boolean {
+  if (settings['enable-opentelemetry'] && traceVariables.includes(name)) return true
   if (geoip2Variables(settings, options)?.has(name) || globalVariables(settings).has(name)) return true
   return ingresses.some(
     (one) => ruleVariables(one).has(name) || (settings['allow-snippet-annotations'] && snippetVariables(one).has(name)),

@@ -17,6 +17,7 @@ local route = require("kubewire.route")
 local route_tables = require("kubewire.route_tables")
 local routes = require("kubewire.routes")
 local ssl = require("ngx.ssl")
+local tracing = require("kubewire.tracing")
 
 local _M = {}
 
@@ -35,7 +36,7 @@ local function forget_deleted()
   swept_backends, swept_routes = of_backends, of_routes
 end
 
--- init_worker: seeds the worker's random numbers, tells that a new configuration runs, starts the metrics timer.
+-- init_worker: seeds the worker's random numbers, tells that a new configuration runs, starts the metrics.
 function _M.init_worker(max_batch_size)
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
   if ngx.worker.id() == 0 then
@@ -61,14 +62,22 @@ function _M.rewrite()
   ngx.ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false }
 end
 
--- rewrite of the server of all hosts that are data: finds the route, enters its class.
-function _M.route()
-  return route.route()
+local function draining(router)
+  return function()
+    backends.version()
+    if drain.must_restart() then
+      return ngx.exec("@drain")
+    end
+    return router()
+  end
 end
 
+-- rewrite of the server of all routed hosts: finds the route and enters its class.
+_M.route = draining(route.route)
+
 -- The same with Gateway API: on the address of the Ingresses, and on the ports of Gateways that have a Service.
-_M.route_shared = route.route_shared
-_M.route_gateway = route.route_gateway
+_M.route_shared = draining(route.route_shared)
+_M.route_gateway = draining(route.route_gateway)
 
 -- The phases of a Gateway API rule that has filters or timeouts.
 _M.gateway = gateway_action
@@ -104,7 +113,11 @@ function _M.log()
     backend.picker:after(peer)
   end
   metrics.note()
+  tracing.finish()
 end
+
+-- set_by_lua of a traced location.
+_M.trace = tracing.start
 
 -- ssl_client_hello: chooses the certificate of the handshake by SNI, for all servers without a context of their own.
 function _M.client_hello()

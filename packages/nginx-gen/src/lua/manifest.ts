@@ -7,6 +7,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/affinity.lua',
   'kubewire/backends.lua',
   'kubewire/balancer.lua',
+  'kubewire/batches.lua',
   'kubewire/canary.lua',
   'kubewire/certificates.lua',
   'kubewire/control.lua',
@@ -34,4 +35,5 @@ export const luaFiles: readonly string[] = [
   'kubewire/sticky_balanced.lua',
   'kubewire/sticky_persistent.lua',
   'kubewire/template.lua',
+  'kubewire/tracing.lua',
 ]

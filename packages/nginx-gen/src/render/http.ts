@@ -3,6 +3,7 @@
 
 import { errorLocationName } from '../annotations/error-pages.ts'
 import { renderModsecurity, withoutModsecurity } from '../annotations/modsecurity.ts'
+import { declareTraceVariables } from '../annotations/tracing.ts'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../config/node.ts'
 import { configuredDicts, luaHttpDirectives, luaListBackends, luaLog, luaServer } from '../lua/directives.ts'
 import { snippetNode } from '../lua/set-misc.ts'
@@ -168,6 +169,7 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
       // rewrite rules again and would reset what the request has found.
       directive('set', '$proxy_upstream_name', literal('internal')),
       directive('set', '$proxy_alternative_upstream_name', literal('')),
+      ...(JSON.stringify([settings, render.model.global]).includes('opentelemetry_') ? [declareTraceVariables()] : []),
       directive('access_log', 'off'),
       block('location', ['/'], [directive('return', 404)]),
     ],

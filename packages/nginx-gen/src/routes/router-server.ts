@@ -45,6 +45,7 @@ export function routerServer(
     ...head,
     ...(matchesEverySni ? [directive('server_name', regex('~.'))] : []),
     block('location', ['/'], [directive('client_max_body_size', 0), ...router]),
+    block('location', ['@drain'], [directive('keepalive_timeout', 0), directive('client_max_body_size', 0), ...router]),
     renderDeclarations(),
     ...unique(sorted.flatMap(({ server }) => server)),
     ...sorted.map(({ location }) => location),

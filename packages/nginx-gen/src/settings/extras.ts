@@ -1,7 +1,7 @@
 // Keys of TCP and UDP services, administrator snippets, the status page, and modules that may not be there.
 
 import { quotedText } from '../values/modsecurity-rules.ts'
-import { cidrList, flag, integer, integerFrom, nginxTime, textOf, type ValueParser } from '../values/values.ts'
+import { cidrList, flag, integer, integerFrom, nginxTime, oneOf, textOf, type ValueParser } from '../values/values.ts'
 import type { SettingTable } from './define.ts'
 import { anyLines, anyText, needs, plain, protective } from './values.ts'
 
@@ -81,22 +81,22 @@ export const extraSettings: SettingTable<ExtraSettings> = {
     0,
     'minutes after which changed databases are read again, 0 never',
   ),
-  'enable-opentelemetry': needs('opentelemetry', flag, false, 'not available: Debian has no such module'),
+  'enable-opentelemetry': plain(flag, false, 'creates an OpenTelemetry span for each request; needs Lua'),
   'opentelemetry-config': needs(
     'opentelemetry',
     anyText,
     '/etc/ingress-controller/telemetry/opentelemetry.toml',
-    'not available',
+    'not available: no such file is read',
   ),
-  'opentelemetry-operation-name': needs('opentelemetry', anyText, '', 'not available'),
-  'opentelemetry-trust-incoming-span': plain(flag, true, 'not available'),
-  'otlp-collector-host': needs('opentelemetry', anyText, '', 'not available'),
-  'otlp-collector-port': needs('opentelemetry', anyText, '4317', 'not available'),
-  'otel-service-name': needs('opentelemetry', anyText, 'nginx', 'not available'),
-  'otel-sampler': needs('opentelemetry', anyText, 'AlwaysOn', 'not available'),
-  'otel-sampler-ratio': needs('opentelemetry', decimal, '0.01', 'not available'),
-  'otel-sampler-parent-based': plain(flag, true, 'not available'),
-  'otel-max-queuesize': needs('opentelemetry', integer, 2048, 'not available'),
-  'otel-schedule-delay-millis': needs('opentelemetry', integer, 5000, 'not available'),
-  'otel-max-export-batch-size': needs('opentelemetry', integer, 512, 'not available'),
+  'opentelemetry-operation-name': plain(anyText, '', 'name of the spans, with nginx variables; empty for the path'),
+  'opentelemetry-trust-incoming-span': plain(flag, true, 'continues the trace of a request’s traceparent header'),
+  'otlp-collector-host': plain(anyText, '', 'host of the OTLP gRPC collector; empty for OTEL_EXPORTER_OTLP_ENDPOINT'),
+  'otlp-collector-port': plain(textOf(/^[0-9]{1,5}$/, 'a port'), '4317', 'port of the collector'),
+  'otel-service-name': plain(anyText, 'nginx', 'service.name of the spans'),
+  'otel-sampler': plain(oneOf(['AlwaysOn', 'AlwaysOff', 'TraceIdRatioBased']), 'AlwaysOn', 'which traces are sampled'),
+  'otel-sampler-ratio': plain(decimal, '0.01', 'the share that TraceIdRatioBased samples'),
+  'otel-sampler-parent-based': plain(flag, true, 'follows the sampling decision of a trusted traceparent header'),
+  'otel-max-queuesize': plain(integerFrom(1), 2048, 'spans that may wait for the collector; more are dropped'),
+  'otel-schedule-delay-millis': plain(integerFrom(0), 5000, 'longest wait before spans are exported'),
+  'otel-max-export-batch-size': plain(integerFrom(1), 512, 'most spans in one export'),
 }

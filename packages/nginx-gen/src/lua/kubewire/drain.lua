@@ -1,10 +1,7 @@
--- Ends connections of clients before a reload does. An nginx that is told to end closes every connection that waits for
--- its next request, and a client that has just sent one sees a reset. So shortly before, and in workers that are ending,
--- each answer tells the client that this connection is over; it opens another, in which no request is lost.
--- HTTP/2 has a word of its own for that (GOAWAY), which nginx says by itself.
+-- Asks HTTP/1 clients to reconnect shortly before a reload. nginx then closes idle connections, and a client that has just
+-- sent a request on one would see a reset. For HTTP/2, and in a worker that is exiting, nginx tells the client itself.
 
 local configuration = ngx.shared.configuration_data
-local exiting = ngx.worker.exiting
 local http_version = ngx.req.http_version
 local now = ngx.now
 
@@ -23,12 +20,22 @@ function _M.start(seconds)
   configuration:incr("version", 1, 0)
 end
 
--- Puts the word into the headers of this request's answer while it is time.
-function _M.announce()
+local function is_due()
   if until_time and now() > until_time then
     until_time = nil
   end
-  if (until_time or exiting()) and http_version() < 2 then
+  return until_time and http_version() < 2
+end
+
+-- Whether the router must start again in the location `@drain`, which turns keep-alive off.
+function _M.must_restart()
+  return is_due() and not ngx.req.is_internal()
+end
+
+-- A request cannot enter a location of a server block twice, so there the header is added beside that of nginx.
+function _M.announce()
+  local var = ngx.var
+  if is_due() and (var.route_host or "") == "" and not var.http_upgrade and not ngx.worker.exiting() then
     ngx.header["Connection"] = "close"
   end
 end

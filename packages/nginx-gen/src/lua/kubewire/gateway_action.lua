@@ -3,7 +3,6 @@
 
 local backends = require("kubewire.backends")
 local cors = require("kubewire.gateway_cors")
-local drain = require("kubewire.drain")
 local response = require("ngx.resp")
 
 local _M = {}
@@ -70,7 +69,6 @@ function _M.begin()
     kubewire_retries = action.retries,
     kubewire_origin = action.cors and var.http_origin,
   }
-  drain.announce()
   if action.status then
     return ngx.exit(action.status)
   elseif action.cors and cors.is_preflight() then

@@ -1,44 +1,81 @@
--- A consistent hash ring (ketama): each node has many points on a circle, a key belongs to the next point.
--- Adding or removing one of n nodes moves about 1/n of the keys.
+-- A consistent hash ring with the placement of ingress-nginx, so that a key reaches the same endpoint under both. A node
+-- has 160 points, each the CRC-32 of its name and the four bytes of the previous point. A key belongs to the first point
+-- at or after its own CRC-32.
 
+local bit = require("bit")
+local ffi = require("ffi")
+
+local band, bnot, bxor, rshift = bit.band, bit.bnot, bit.bxor, bit.rshift
 local crc32 = ngx.crc32_long
+local int32_array = ffi.typeof("int32_t[?]")
 
 local _M = {}
 _M.__index = _M
 
 local points_per_node = 160
 
--- `nodes` is a list of {key, value}.
-function _M.new(nodes)
-  local points = {}
-  for _, node in ipairs(nodes) do
-    for i = 1, points_per_node do
-      points[#points + 1] = { crc32(node.key .. "\0" .. i), node }
+local crc_table = int32_array(256)
+for byte = 0, 255 do
+  local crc = byte
+  for _ = 1, 8 do
+    crc = bxor(rshift(crc, 1), band(crc, 1) * 0xEDB88320)
+  end
+  crc_table[byte] = crc
+end
+
+local function shift_out(crc)
+  return bxor(crc_table[band(crc, 255)], rshift(crc, 8))
+end
+
+-- The points of all nodes, node by node.
+local function points_of(nodes)
+  local points = int32_array(#nodes * points_per_node)
+  for index, node in ipairs(nodes) do
+    local state, point = bnot(crc32(node.key)), 0
+    for at = (index - 1) * points_per_node, index * points_per_node - 1 do
+      point = bnot(shift_out(shift_out(shift_out(shift_out(bxor(state, point))))))
+      points[at] = point
     end
   end
-  table.sort(points, function(a, b)
-    if a[1] ~= b[1] then
-      return a[1] < b[1]
-    end
-    return a[2].key < b[2].key
-  end)
-  return setmetatable({ points = points }, _M)
+  return points
+end
+
+-- `nodes` is a list of tables with a `key`. Points are chained in buckets by their top bits: a sort would stall the worker.
+function _M.new(nodes)
+  local count = #nodes * points_per_node
+  local bits = math.floor(math.log(count) / math.log(2))
+  local points, heads, links = points_of(nodes), int32_array(2 ^ bits), int32_array(count)
+  -- A link is the position of a point plus one; 0 ends the chain.
+  for at = 0, count - 1 do
+    local bucket = rshift(points[at], 32 - bits)
+    links[at], heads[bucket] = heads[bucket], at + 1
+  end
+  return setmetatable({ nodes = nodes, points = points, heads = heads, links = links, bits = bits }, _M)
 end
 
 -- The node of a key.
 function _M:find(key)
-  local points = self.points
+  local points, links, last = self.points, self.links, 2 ^ self.bits - 1
   local hash = crc32(key)
-  local low, high = 1, #points + 1
-  while low < high do
-    local middle = math.floor((low + high) / 2)
-    if points[middle][1] < hash then
-      low = middle + 1
+  local bucket = rshift(hash, 32 - self.bits)
+  while true do
+    local best, least = nil, 2 ^ 32
+    local link = self.heads[bucket]
+    while link ~= 0 do
+      local point = points[link - 1] % 2 ^ 32
+      if point >= hash and point < least then
+        best, least = link - 1, point
+      end
+      link = links[link - 1]
+    end
+    if best then
+      return self.nodes[math.floor(best / points_per_node) + 1]
+    elseif bucket == last then
+      bucket, hash = 0, 0
     else
-      high = middle
+      bucket = bucket + 1
     end
   end
-  return points[low > #points and 1 or low][2]
 end
 
 return _M

@@ -7,15 +7,11 @@ local _M = {}
 _M.__index = _M
 
 function _M.new(peers)
-  local nodes = {}
-  for i, peer in ipairs(peers) do
-    nodes[i] = { key = peer.key, peer = peer }
-  end
-  return setmetatable({ ring = ring.new(nodes) }, _M)
+  return setmetatable({ ring = ring.new(peers) }, _M)
 end
 
 function _M:find(key)
-  return self.ring:find(key).peer
+  return self.ring:find(key)
 end
 
 -- A new key whose endpoint did not fail in this request, if one is found in twenty tries.
@@ -23,7 +19,7 @@ function _M:pick_new(failed)
   local peer, key
   for i = 1, 20 do
     key = string.format("%.3f.%d.%d.%d", ngx.now(), i, ngx.worker.pid(), math.random(999999))
-    peer = self.ring:find(key).peer
+    peer = self.ring:find(key)
     if not failed or not failed[peer.key] then
       break
     end

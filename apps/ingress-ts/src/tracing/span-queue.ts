@@ -1,0 +1,51 @@
+// The spans between nginx and the collector. The exporter is loaded with the first span, and replaced when its settings change.
+
+import type { Settings } from '@kubewire/nginx-gen'
+import type { Base } from '../base.ts'
+import type { BatchReader } from '../nginx/serve-batches.ts'
+import type { SpanExport, SpanRow } from './spans.ts'
+
+/** The queue. */
+export interface SpanQueue extends BatchReader<SpanRow> {
+  /** Exports what is waiting. */
+  close(): Promise<void>
+}
+
+/** Creates the queue. `settingsOf` has no result before the first sync. */
+export function createSpanQueue(
+  { log, metrics, labels }: Pick<Base, 'log' | 'metrics' | 'labels'>,
+  settingsOf: () => Settings | undefined,
+): SpanQueue {
+  const counter = metrics.counter({
+    name: 'nginx_ingress_controller_spans_total',
+    help: 'OpenTelemetry spans that were exported or dropped',
+    labelNames: [...Object.keys(labels), 'result'],
+  })
+  const count = (result: 'exported' | 'dropped', spans: number): void => {
+    if (spans > 0) counter.inc({ ...labels, result }, spans)
+  }
+  let current: { readonly key: string; readonly exporting: Promise<SpanExport | undefined> } | undefined
+  const open = async (settings: Settings): Promise<SpanExport | undefined> => {
+    try {
+      return (await import('./spans.ts')).exportSpans(settings, { count, log })
+    } catch (error) {
+      log.error('spans are dropped until the OpenTelemetry settings change', { error: String(error) })
+      return undefined
+    }
+  }
+  const close = async (): Promise<void> => (await current?.exporting)?.close()
+  return {
+    take: (rows) => {
+      const settings = settingsOf()
+      if (settings === undefined) return count('dropped', rows.length)
+      const key = JSON.stringify(Object.entries(settings).filter(([name]) => /^ot(?:el|lp)-/.test(name)))
+      if (current?.key !== key) {
+        void close()
+        current = { key, exporting: open(settings) }
+      }
+      void current.exporting.then((exporting) => (exporting ? exporting.add(rows) : count('dropped', rows.length)))
+    },
+    dropped: (spans) => count('dropped', spans),
+    close,
+  }
+}

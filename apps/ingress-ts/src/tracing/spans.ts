@@ -1,0 +1,106 @@
+// Exports spans by OTLP over gRPC. Import this file lazily: the OpenTelemetry packages are large.
+
+import { isIPv6 } from 'node:net'
+import type { Log } from '@kubewire/daemon-kit'
+import type { Settings } from '@kubewire/nginx-gen'
+import {
+  type Attributes,
+  createTraceState,
+  type HrTime,
+  SpanKind,
+  SpanStatusCode,
+  TraceFlags,
+} from '@opentelemetry/api'
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
+import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources'
+
+/** A span as lua/kubewire/tracing.lua sends it. */
+export interface SpanRow {
+  readonly traceId: string
+  readonly spanId: string
+  readonly parentId: string
+  readonly traceState: string
+  readonly name: string
+  readonly startMs: number
+  readonly endMs: number
+  readonly attributes: Attributes
+}
+
+/** An exporter with its queue. */
+export interface SpanExport {
+  add(rows: readonly SpanRow[]): void
+  close(): Promise<void>
+}
+
+type Span = Parameters<OTLPTraceExporter['export']>[0][number]
+
+/** Starts exporting, one batch at a time. `count` learns the fate of every span. */
+export function exportSpans(
+  settings: Settings,
+  { count, log }: { readonly count: (result: 'exported' | 'dropped', spans: number) => void; readonly log: Log },
+): SpanExport {
+  const host = settings['otlp-collector-host']
+  const url = `http://${isIPv6(host) ? `[${host}]` : host}:${settings['otlp-collector-port']}`
+  const exporter = new OTLPTraceExporter({ ...(host !== '' && { url }), timeoutMillis: 5000 })
+  const resource = detectResources({ detectors: [envDetector] }).merge(
+    resourceFromAttributes({ 'service.name': settings['otel-service-name'] }),
+  )
+  const batchSize = Math.min(settings['otel-max-export-batch-size'], settings['otel-max-queuesize'])
+  const queue: SpanRow[] = []
+  let timer: NodeJS.Timeout | undefined
+  let running: Promise<void> | undefined
+  let isFailing = false
+  const send = async (rows: readonly SpanRow[]): Promise<void> => {
+    const error = await new Promise((resolve) =>
+      exporter.export(
+        rows.map((row) => spanOf(row, resource)),
+        (result) => resolve(result.code === 0 ? undefined : (result.error ?? 'failed')),
+      ),
+    ).catch(String)
+    count(error === undefined ? 'exported' : 'dropped', rows.length)
+    if (error !== undefined && !isFailing) log.warn('failed to export spans, dropping them', { error: String(error) })
+    isFailing = error !== undefined
+  }
+  const next = (isDue: boolean): void => {
+    if (running !== undefined || queue.length === 0) return
+    if (!isDue && queue.length < batchSize) {
+      timer ??= setTimeout(() => next(true), settings['otel-schedule-delay-millis']).unref()
+      return
+    }
+    clearTimeout(timer)
+    timer = undefined
+    running = send(queue.splice(0, batchSize)).then(() => {
+      running = undefined
+      next(false)
+    })
+  }
+  return {
+    add: (rows) => {
+      const kept = rows.slice(0, settings['otel-max-queuesize'] - queue.length)
+      count('dropped', rows.length - kept.length)
+      for (const row of kept) queue.push(row)
+      next(false)
+    },
+    close: async () => {
+      for (next(true); running !== undefined && !isFailing; next(true)) await running
+      count('dropped', queue.splice(0).length)
+      await exporter.shutdown().catch(() => {})
+    },
+  }
+}
+
+function spanOf(
+  { traceId, spanId, parentId, name, startMs, endMs, attributes, ...row }: SpanRow,
+  resource: Resource,
+): Span {
+  const time = (ms: number): HrTime => [Math.floor(ms / 1000), (ms % 1000) * 1e6]
+  const context = { traceId, spanId, traceFlags: TraceFlags.SAMPLED, traceState: createTraceState(row.traceState) }
+  return {
+    ...{ name, attributes, resource, kind: SpanKind.SERVER, spanContext: () => context },
+    ...(parentId !== '' && { parentSpanContext: { ...context, spanId: parentId, isRemote: true } }),
+    ...{ startTime: time(startMs), endTime: time(endMs), duration: time(endMs - startMs), ended: true },
+    status: { code: Number(attributes['http.status_code']) >= 500 ? SpanStatusCode.ERROR : SpanStatusCode.UNSET },
+    instrumentationScope: { name: 'nginx' },
+    ...{ links: [], events: [], droppedAttributesCount: 0, droppedEventsCount: 0, droppedLinksCount: 0 },
+  }
+}

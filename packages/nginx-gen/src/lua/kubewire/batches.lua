@@ -1,0 +1,55 @@
+-- Sends rows to a Unix socket of the controller, as one line of JSON ten times a second. No request waits for it.
+
+local cjson = require("cjson.safe")
+
+local _M = {}
+_M.__index = _M
+
+local interval = 0.1
+
+-- Rows beyond `limit` in one second are dropped.
+function _M.new(socket_name, limit)
+  local address = "unix:" .. ngx.config.prefix() .. socket_name
+  return setmetatable({ address = address, limit = limit, rows = {}, second = 0, count = 0, dropped = 0 }, _M)
+end
+
+-- A second line tells how many rows were dropped since the last batch that arrived.
+local function flush(_, self)
+  local rows, dropped = self.rows, self.dropped
+  self.rows, self.dropped, self.is_scheduled = {}, 0, false
+  local socket = ngx.socket.tcp()
+  socket:settimeouts(200, 500, 500)
+  local ok, err = socket:connect(self.address)
+  if ok then
+    ok, err = socket:send({ cjson.encode(rows) or "", "\n", tostring(dropped), "\n" })
+    socket:close()
+  end
+  if not ok then
+    self.dropped = self.dropped + dropped + #rows
+    if not self.is_failing then
+      ngx.log(ngx.WARN, "failed to send to ", self.address, ", dropping rows until it works again: ", err)
+    end
+  end
+  self.is_failing = not ok
+end
+
+-- Whether another row may be added in this second.
+function _M:has_room()
+  local second = ngx.time()
+  if second ~= self.second then
+    self.second, self.count = second, 0
+  end
+  self.count = self.count + 1
+  if self.count > self.limit then
+    self.dropped = self.dropped + 1
+  end
+  return self.count <= self.limit
+end
+
+function _M:add(row)
+  self.rows[#self.rows + 1] = row
+  -- An exiting worker accepts only timers without a delay.
+  self.is_scheduled = self.is_scheduled or ngx.timer.at(ngx.worker.exiting() and 0 or interval, flush, self)
+end
+
+return _M
