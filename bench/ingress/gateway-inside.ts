@@ -78,11 +78,7 @@ function withRoutes(
   measure: (api: MiniApiServer, pid: number) => Promise<Row>,
 ): Promise<Row> {
   return withApi(async (api) => {
-    // Traefik waits for TLSRoutes too.
-    const withTls = JSON.stringify(gatewayApiDefinitions())
-      .replaceAll('HTTPRoute', 'TLSRoute')
-      .replaceAll('httproute', 'tlsroute')
-    api.apply(...gatewayApiDefinitions(), ...(JSON.parse(withTls) as KubeObject[]))
+    api.apply(...gatewayApiDefinitions())
     api.apply(
       gatewayObject('GatewayClass', 'kubewire', { controllerName }),
       gateway('shop/edge', [{ allowedRoutes: { namespaces: { from: 'Same' } } }]),

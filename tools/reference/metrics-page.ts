@@ -1,10 +1,11 @@
 // The daemons' metrics, from the code that registers them.
 
-import { createMetrics, type Metrics } from '@kubewire/daemon-kit'
+import { createLog, createMetrics, type Metrics } from '@kubewire/daemon-kit'
 import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
+import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
 import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { page, table } from './registry-pages.ts'
 
@@ -52,6 +53,7 @@ function ingressMetrics(): Metrics {
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
   registerNginxMetrics(metrics, labels, { status: () => Promise.resolve(''), masterPid: () => undefined })
+  createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {
     labels,
     perHost: true,

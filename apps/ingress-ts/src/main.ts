@@ -12,6 +12,8 @@ import { originalVersion, version } from './version.ts'
 // but the first changes then take twice as long.
 // Only the V8 of Node 20 has this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=400000')
+// By default V8 lets the heap grow to four times its live size.
+setFlagsFromString('--heap-growing-percent=40')
 
 process.exitCode = await main(process.argv.slice(2))
 

@@ -113,7 +113,6 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   )
   registerNginxMetrics(metrics, labels, { status: push.status, masterPid: () => nginx.pid })
   const resolver = createNameResolver(createLookUp(), (key) => controller.note({ kind: 'names', key }))
-  await serveNames(resolver, options, log)
   shutdown.defer('name resolver', () => resolver.close())
   const pipeline = new Pipeline(
     { ...state, resolve: resolver.resolve },
@@ -125,6 +124,7 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
       fallbackCertificate,
     },
   )
+  await serveNames({ query: resolver.query, endpointsFor: (query) => pipeline.endpointsFor(query) }, options, log)
   const { report, refresh, status } = await startReporting(base, {
     state,
     pipeline,

@@ -68,6 +68,9 @@ export interface GatewaySnapshot extends ClusterSnapshot {
   readonly listenerSets?: ObjectCollection<ListenerSet>
   readonly httpRoutes?: ObjectCollection<GatewayRoute>
   readonly grpcRoutes?: ObjectCollection<GatewayRoute>
+  readonly tlsRoutes?: ObjectCollection<GatewayRoute>
+  readonly tcpRoutes?: ObjectCollection<GatewayRoute>
+  readonly udpRoutes?: ObjectCollection<GatewayRoute>
   readonly referenceGrants?: ObjectCollection<ReferenceGrant>
   readonly backendTlsPolicies?: ObjectCollection<BackendTlsPolicy>
 }
@@ -81,6 +84,9 @@ export const gatewayKinds = {
   GRPCRoute: 'grpcRoutes',
   ReferenceGrant: 'referenceGrants',
   BackendTLSPolicy: 'backendTlsPolicies',
+  TLSRoute: 'tlsRoutes',
+  TCPRoute: 'tcpRoutes',
+  UDPRoute: 'udpRoutes',
 } as const
 
 /** A Gateway API kind that a snapshot holds. */

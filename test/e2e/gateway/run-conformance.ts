@@ -52,7 +52,7 @@ async function* runSuite(shell: Workstation, program: string, test: string): Asy
   }
   const flags = {
     'gateway-class': 'kubewire',
-    'conformance-profiles': 'GATEWAY-HTTP,GATEWAY-GRPC',
+    'conformance-profiles': 'GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP,GATEWAY-UDP',
     'usable-address': reservedAddress,
     'unusable-address': '192.0.2.1',
     organization: 'kubewire',

@@ -95,17 +95,17 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
     route('victim', 'menu'),
   )
   configure({})
-  const start = () =>
+  const start = (file = controllerFile, isKnown = (_flag: string) => true) =>
     startProgram({
       program: process.execPath,
       args: [
-        controllerFile,
+        file,
         ...[`--apiserver-host=${api.url}`, `--run-directory=${runDir}`, '--configmap=ingress/settings'],
         ...['--nginx-user=root', '--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--enable-metrics'],
         ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
         ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
         ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp', ...flags],
-      ],
+      ].filter(isKnown),
       env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
     })
   const socketPath = join(runDir, 'control/control.sock')

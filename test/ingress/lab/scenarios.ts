@@ -1,7 +1,9 @@
 import { boundary } from './boundary.ts'
+import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { isolationScenarios } from './isolation.ts'
 import { swapScenarios } from './swap.ts'
+import { upgrade } from './upgrade.ts'
 
 /** Everything that can run in a lab, by name. */
-export const scenarios = { ...isolationScenarios, ...swapScenarios, boundary, growth }
+export const scenarios = { ...isolationScenarios, ...swapScenarios, ...gatewayScenarios, boundary, growth, upgrade }

@@ -20,8 +20,9 @@ import {
   gatewayGroup,
   gatewayKinds,
 } from '@kubewire/kube-model/gateway'
+import { isStreamKind } from '@kubewire/kube-model/internal/gateway'
 import type { Change } from '@kubewire/nginx-gen/internal'
-import { type Observable, Subject } from 'rxjs'
+import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
 /** An object that changed. With `previous`, only its status did. */
 type GatewayChange = Change & { readonly previous?: KubeObject }
@@ -41,6 +42,7 @@ const discoveryIntervalMs = 5000
 /** Starts discovery, and an informer for each kind that it finds. */
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
   const factory = createInformerFactory(cluster)
+  const factories = [factory]
   const stores = new Map<GatewayKind, Store<GatewayRoute>>()
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
@@ -49,28 +51,52 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const synced = new Promise<void>((resolve) => {
     markSynced = resolve
   })
-  const onError = (error: Error): void => {
+  const logError = (error: Error): void => {
     if (!closing.signal.aborted) log.warn('failed to read Gateway API objects, retrying', { error: error.message })
+  }
+  const onError = (error: Error): void => {
+    logError(error)
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
   }
   factory.errors$.subscribe(onError)
+  const requested = new Set<GatewayKind>()
   const watchNewKinds = async (): Promise<void> => {
-    const found = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !stores.has(kind))
+    const found = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
     if (found.length === 0 || closing.signal.aborted) return
+    for (const [kind] of found) requested.add(kind)
+    // A role from before stream routes does not allow reading them, and must keep the other kinds working.
+    const streams = found
+      .filter(([kind]) => isStreamKind(kind))
+      .map((kind) => {
+        const own = createInformerFactory(cluster)
+        factories.push(own)
+        own.errors$.subscribe(logError)
+        return Promise.race([watch(own, [kind]), firstValueFrom(own.errors$)]).catch(() => {})
+      })
+    await Promise.all([
+      watch(
+        factory,
+        found.filter(([kind]) => !isStreamKind(kind)),
+      ),
+      ...streams,
+    ])
+  }
+  const watch = async (from: typeof factory, found: readonly (readonly [GatewayKind, string])[]): Promise<void> => {
+    if (found.length === 0) return
     const informers = found.map(([kind, version]) => {
       // Items of a list have no kind, which a status update needs.
       const resource = transformed(
         gatewayResource(kind, version),
         (one): GatewayRoute => ({ ...one, apiVersion: `${gatewayGroup}/${version}`, kind }),
       )
-      return [kind, factory.informer(resource, namespace === undefined ? {} : { namespace })] as const
+      return [kind, from.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
-    const namespaceInformer = factory.informer(Namespaces)
+    const namespaceInformer = from === factory ? factory.informer(Namespaces) : undefined
     // All at once: a route must not be served before the BackendTLSPolicy of its backend is known.
-    await factory.start().synced()
+    await from.start().synced()
     if (namespaces === undefined)
-      namespaceInformer.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
-    namespaces = namespaceInformer
+      namespaceInformer?.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
+    namespaces ??= namespaceInformer
     for (const [kind, informer] of informers) {
       stores.set(kind, informer.store)
       informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
@@ -79,7 +105,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     changes.next({ kind: 'kinds', key: '' })
   }
   const follow = async (): Promise<void> => {
-    while (!closing.signal.aborted && stores.size < Object.keys(gatewayKinds).length) {
+    while (!closing.signal.aborted && requested.size < Object.keys(gatewayKinds).length) {
       await watchNewKinds().then(markSynced, onError)
       await systemClock.sleep(discoveryIntervalMs, closing.signal)
     }
@@ -99,7 +125,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     synced: () => synced,
     close: () => {
       closing.abort()
-      return factory.close()
+      return Promise.all(factories.map((one) => one.close())).then(() => {})
     },
   }
 }

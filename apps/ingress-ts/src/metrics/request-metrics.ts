@@ -2,10 +2,9 @@
 // Source of names and labels: ingress-nginx 1.15.1 internal/ingress/metric/collectors/socket.go.
 
 import type { Metrics } from '@kubewire/daemon-kit'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
-
-type Counter = ReturnType<Metrics['counter']>
-type Histogram = ReturnType<Metrics['histogram']>
+import { type Column, createSeriesTable, type SeriesLabels } from './series-table.ts'
 
 /** How requests are counted; the flags of that name. */
 export interface RequestMetricsOptions {
@@ -32,9 +31,6 @@ export interface RequestMetrics {
 
 type KnownHosts = Pick<ReadonlySet<string>, 'has'>
 
-/** The labels of one series. */
-export type SeriesLabels = { readonly [label: string]: string }
-
 /** nginx accepts any method, so clients could invent series. */
 const methods: ReadonlySet<string> = new Set(
   'GET HEAD POST PUT PATCH DELETE CONNECT OPTIONS TRACE COPY LOCK MKCOL MOVE PROPFIND PROPPATCH REPORT SEARCH UNLOCK'.split(
@@ -49,80 +45,65 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const names = ['status', 'method', 'path', 'namespace', 'ingress', 'service', 'canary']
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
-  const histogram = (name: string, help: string, buckets: readonly number[]): Histogram | undefined =>
-    excluded.has(name) ? undefined : metrics.histogram({ name: prefix + name, help, labelNames, buckets: [...buckets] })
-  const requests = excluded.has('requests')
-    ? undefined
-    : metrics.counter({ name: `${prefix}requests`, help: 'The total number of client requests', labelNames })
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  // Each with the position of its value in a row; -1 there means that nginx had none.
-  const histograms = [
-    [histogram('request_duration_seconds', 'The request processing time in seconds', timeBuckets), 9],
-    [
-      histogram(
-        'connect_duration_seconds',
-        'The time spent on establishing a connection with the upstream server',
-        timeBuckets,
-      ),
+  const histogram = (name: string, at: number, buckets: readonly number[], help: string): Column => ({
+    name,
+    help,
+    histogram: { buckets, at },
+  })
+  const columns = [
+    { name: 'requests', help: 'The total number of client requests' },
+    histogram('request_duration_seconds', 9, timeBuckets, 'The request processing time in seconds'),
+    histogram(
+      'connect_duration_seconds',
       10,
-    ],
-    [
-      histogram(
-        'header_duration_seconds',
-        'The time spent on receiving first header from the upstream server',
-        timeBuckets,
-      ),
+      timeBuckets,
+      'The time spent on establishing a connection with the upstream server',
+    ),
+    histogram(
+      'header_duration_seconds',
       11,
-    ],
-    [
-      histogram(
-        'response_duration_seconds',
-        'The time spent on receiving the response from the upstream server',
-        timeBuckets,
-      ),
+      timeBuckets,
+      'The time spent on receiving first header from the upstream server',
+    ),
+    histogram(
+      'response_duration_seconds',
       12,
-    ],
-    [
-      histogram('request_size', 'The request length (including request line, header, and request body)', lengthBuckets),
+      timeBuckets,
+      'The time spent on receiving the response from the upstream server',
+    ),
+    histogram(
+      'request_size',
       8,
-    ],
-    [
-      histogram(
-        'response_size',
-        'The response length (including request line, header, and request body)',
-        lengthBuckets,
-      ),
+      lengthBuckets,
+      'The request length (including request line, header, and request body)',
+    ),
+    histogram(
+      'response_size',
       14,
-    ],
-    [histogram('bytes_sent', 'DEPRECATED The number of bytes sent to a client', sizeBuckets), 14],
-  ] as const
-  const series = new Map<string, { readonly [label: string]: string }>()
+      lengthBuckets,
+      'The response length (including request line, header, and request body)',
+    ),
+    histogram('bytes_sent', 14, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
+  ].flatMap((column) => (excluded.has(column.name) ? [] : { ...column, name: prefix + column.name }))
+  const table = createSeriesTable(metrics, labelNames, columns)
   let hosts: KnownHosts = new Set()
   return {
     take: (batch) => {
       for (const row of batch) {
         const labels = labelsOf(row, options, hosts)
-        if (labels === undefined) continue
-        series.set(Object.values(labels).join('\n'), labels)
-        requests?.inc(labels)
-        for (const [metric, at] of histograms) {
-          const value = Number(row[at])
-          if (value >= 0) metric?.observe(labels, value)
-        }
+        if (labels !== undefined) table.add(labels, row)
       }
     },
     countHosts: (known) => {
       hosts = known
     },
-    sweep: (isServed) => {
-      for (const [key, labels] of series) {
+    sweep: (isServed) =>
+      table.keep((labels) => {
         const { ingress, host } = labels
         const hasHost = host === undefined || options.perUndefinedHost || hosts.has(host)
-        if (hasHost && (ingress === '' || isServed(labels))) continue
-        series.delete(key)
-        removeSeries([requests, ...histograms.map(([metric]) => metric)], labels)
-      }
-    },
+        return hasHost && (ingress === '' || isServed(labels))
+      }),
   }
 }
 
@@ -131,9 +112,9 @@ function labelsOf(
   options: RequestMetricsOptions,
   hosts: KnownHosts,
 ): { readonly [label: string]: string } | undefined {
-  const [host = '', namespace, ingress, service, canary, path, method, status] = row.map(String)
+  const [host = '', namespace, ingress, service, canary, path, method, status] = row as readonly string[]
   // Without a label for hosts there is nothing that unknown ones could blow up: they count (socket.go, handleMessage).
-  const counted = options.perHost ? countedHost(host, options, hosts) : ''
+  const counted = options.perHost ? countedHost(host, ingress !== '', options, hosts) : ''
   if (counted === undefined) return undefined
   return {
     ...options.labels,
@@ -150,15 +131,14 @@ function labelsOf(
 }
 
 /** The value of the label: hosts of a mask count under the mask, so that nobody makes series by inventing names. */
-function countedHost(host: string, { perUndefinedHost }: RequestMetricsOptions, hosts: KnownHosts): string | undefined {
+function countedHost(
+  host: string,
+  isRouted: boolean,
+  { perUndefinedHost }: RequestMetricsOptions,
+  hosts: KnownHosts,
+): string | undefined {
   if (hosts.has(host) || perUndefinedHost) return host
   const mask = host.replace(/^[^.]+/, '*')
-  return hosts.has(mask) ? mask : undefined
-}
-
-function removeSeries(
-  all: readonly (Counter | Histogram | undefined)[],
-  labels: { readonly [label: string]: string },
-): void {
-  for (const metric of all) metric?.remove(labels)
+  // The wildcards of Gateway API cover several labels, and `*` stands for a route without a hostname.
+  return hosts.has(mask) ? mask : isRouted ? coveringHostnames(host).find((name) => hosts.has(name)) : undefined
 }

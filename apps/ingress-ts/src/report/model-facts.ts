@@ -1,8 +1,9 @@
 // What the metrics say about the whole model. It is computed when they are scraped, not with each change.
 
+import type { Ingress } from '@kubewire/kube-model'
 import type { Certificate, Model } from '@kubewire/nginx-gen'
 import type { CertificateFact, Orphan } from '../metrics/metrics.ts'
-import type { SeriesLabels } from '../metrics/request-metrics.ts'
+import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Whether the path and backend of a series of request metrics still exist. */
 export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
@@ -46,7 +47,7 @@ export function certificateFact([host, { facts, secret }]: readonly [string, Cer
 }
 
 /** Two values for each Ingress: whether one of its paths has no Service, and whether one has no endpoints. */
-export function orphansOf(model: Model): readonly Orphan[] {
+export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly Orphan[] {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
   const found = new Map<
     string,
@@ -61,6 +62,23 @@ export function orphansOf(model: Model): readonly Orphan[] {
     const backend = backends.get(route.backend)
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
+  }
+  // A canary has no location.
+  for (const { metadata: { namespace = '', name = '' } = {}, spec } of ingresses) {
+    if (found.has(`${namespace}/${name}`)) continue
+    const named = (spec?.rules ?? [])
+      .flatMap(({ http }) => http?.paths ?? [])
+      .flatMap(({ backend }) => backend?.service ?? [])
+    const own = named.map(({ name: service, port }) =>
+      backends.get(`${namespace}-${service}-${port?.number ?? port?.name}`),
+    )
+    const noEndpoint = own.some((one) => one?.service !== undefined && one.endpoints.length === 0)
+    found.set(`${namespace}/${name}`, {
+      namespace,
+      ingress: name,
+      noService: own.some((one) => one !== undefined && !one.service),
+      noEndpoint,
+    })
   }
   return [...found.values()].flatMap(({ namespace, ingress, noService, noEndpoint }) => [
     { namespace, ingress, type: 'no-service' as const, isOrphan: noService },

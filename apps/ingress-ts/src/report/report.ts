@@ -90,7 +90,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     const model = pipeline.model()
     if (isStale) {
       metrics.certificates(certificateFacts(model))
-      metrics.orphans(() => orphansOf(model))
+      metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
       if (requestMetrics !== undefined) isServed = servedSeries(model)
     }
     isStale = false

@@ -220,8 +220,8 @@ function limitsOf(sides: readonly Side[], inputs: readonly Input[], isConversion
   const isPolicy = (
     one: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
   ): boolean =>
-    !isReadKind(one) &&
-    (/^(TLS|TCP|UDP)Route$/.test(one.kind ?? '') || (one.spec?.targetRef ?? one.spec?.targetRefs) !== undefined)
+    /^(TLS|TCP|UDP)Route$/.test(one.kind ?? '') ||
+    (!isReadKind(one) && (one.spec?.targetRef ?? one.spec?.targetRefs) !== undefined)
   const hasRegex = sides.some(
     ({ model }) =>
       model.servers.some(({ usesRegex }) => usesRegex) ||

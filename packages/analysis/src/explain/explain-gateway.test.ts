@@ -76,7 +76,7 @@ describe('Gateway API offline', () => {
       readManifests([
         file(
           'platform/edge.json',
-          gateway('shop/edge', [{ hostname: 'web.test' }, { name: 'db', protocol: 'TCP', port: 5432 }]),
+          gateway('shop/edge', [{ hostname: 'web.test' }, { name: 'db', protocol: 'SCTP', port: 5432 }]),
         ),
         file('prod/web.json', service('shop/tea'), httpRoute('shop/web', [ruleTo('tea')])),
         file(
@@ -162,7 +162,7 @@ describe('Gateway API offline', () => {
       ),
     ).toEqual(['CLI_UNKNOWN_FIELD spec.hostname', 'CLI_OBJECT_SHAPE spec.parentRefs', 'CLI_REFUSED spec.rules'])
     expect(problemsOf(gateway('Shop/my_edge'))).toEqual(['CLI_REFUSED metadata.name', 'CLI_REFUSED metadata.namespace'])
-    expect(['HttpRoute', 'TCPRoute'].map((kind) => problemsOf({ ...httpRoute('shop/web', []), kind }))).toEqual([
+    expect(['HttpRoute', 'XMesh'].map((kind) => problemsOf({ ...httpRoute('shop/web', []), kind }))).toEqual([
       ['CLI_REFUSED kind'],
       [],
     ])

@@ -89,7 +89,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const count = (wanted: string): number =>
     input.objects.filter((object) => object.kind === wanted && isReadKind(object)).length
   const foreign = [...new Set(results.flatMap((result) => result.foreignGateways))]
-  const routes = count('HTTPRoute') + count('GRPCRoute')
+  const routes = ['HTTP', 'GRPC', 'TLS', 'TCP', 'UDP'].reduce((sum, name) => sum + count(`${name}Route`), 0)
   const policies = count('NetworkPolicy')
   const annotations = results.flatMap((result) => result.unchecked).flatMap(vendorAnnotations)
   const vendors = input.objects.filter(isVendorNetworking).map((one) => printRef(refOf(one)))

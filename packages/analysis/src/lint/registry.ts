@@ -33,6 +33,7 @@ import { regexSpreadsOverHost } from './rules/regex-spreads-over-host.ts'
 import { rewriteDropsPath } from './rules/rewrite-drops-path.ts'
 import { routeInvalid } from './rules/route-invalid.ts'
 import { routeNotAttached } from './rules/route-not-attached.ts'
+import { routePolicyIgnored } from './rules/route-policy-ignored.ts'
 import { routeShadowedByIngress } from './rules/route-shadowed-by-ingress.ts'
 import { serviceWithoutEndpoints } from './rules/service-without-endpoints.ts'
 import { shadowedPath } from './rules/shadowed-path.ts'
@@ -59,6 +60,7 @@ export const lintRules: readonly LintRule[] = [
   gatewayInvalid,
   gatewayNeedsService,
   gatewayOptionsIgnored,
+  routePolicyIgnored,
   headlessWithoutReady,
   httpsPortAsHttp,
   ingressBackendMissing,

@@ -5,6 +5,7 @@ import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import { condition, type Fault, ignoredOptions, isFault } from './conditions.ts'
 import { grantFault, isCoreKind, missing, noValidCa, referent, resolveCaBundles, type Scope } from './references.ts'
 import type { BackendTls, Resolved, ServiceBackend } from './resolution.ts'
+import { isStreamKind } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 
 /** A policy and its effect. */
@@ -86,12 +87,16 @@ export function resolveBackend(
   if (isFault(service)) return service
   if (reference.port === undefined)
     return { reason: 'BackendNotFound', message: `the reference to ${printRef(to)} needs a port` }
+  const transport = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
   const port =
-    service.spec?.ports?.find((one) => one.port === reference.port && (one.protocol ?? 'TCP') === 'TCP') ??
+    service.spec?.ports?.find((one) => one.port === reference.port && (one.protocol ?? 'TCP') === transport) ??
     (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
   if (port === undefined)
-    return { reason: 'BackendNotFound', message: `${printRef(to)} has no TCP port ${reference.port}` }
+    return { reason: 'BackendNotFound', message: `${printRef(to)} has no ${transport} port ${reference.port}` }
   const tls = byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ?? byTarget.get(`${keyOf(service)}/`)
+  if (tls !== undefined && route.kind === 'TCPRoute')
+    return { reason: 'UnsupportedProtocol', message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(to)}` }
+  if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
   const protocol = port.appProtocol?.toLowerCase() ?? ''
   if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(protocol))

@@ -22,17 +22,24 @@ function resolveClasses({ snapshot, options }: Scope): readonly Resolved<Gateway
     .map((object) => ({
       ref: refOf(object, 'GatewayClass'),
       object,
-      conditions: [condition('Accepted', object.spec?.parametersRef && noParameters('spec.parametersRef'))],
+      conditions: [condition('Accepted', (options.checkParameters ?? noParameters)(object))],
     }))
 }
 
-/** The Gateways of the accepted classes. */
+/** The Gateways of the classes. Those of a rejected class are rejected. */
 function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayClass>[]): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
-  const names = new Set([
-    ...classes.filter(({ conditions }) => isTrue(conditions, 'Accepted')).map(({ ref }) => ref.name),
-    ...(options.assumedClasses ?? []),
-  ])
+  const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
+  const rejectionOf = (gateway: Gateway): Fault | undefined => {
+    const found = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
+    if (found !== undefined && !isTrue(found.conditions, 'Accepted'))
+      return {
+        reason: 'InvalidParameters',
+        path: 'spec.gatewayClassName',
+        message: `${printRef(found.ref)} is not accepted`,
+      }
+    return (options.checkParameters ?? noParameters)(found?.object, gateway) ?? addressFault(gateway)
+  }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
   const sets = groupBy(
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
@@ -41,7 +48,9 @@ function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayC
   const claims: SocketClaims = new Map()
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
-    .map((gateway) => resolveGateway(scope, gateway, sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [], claims))
+    .map((gateway) =>
+      resolveGateway(scope, gateway, sets.get(printRef(refOf(gateway, 'Gateway'))) ?? [], claims, rejectionOf(gateway)),
+    )
 }
 
 function resolveGateway(
@@ -49,10 +58,10 @@ function resolveGateway(
   object: Gateway,
   sets: readonly ListenerSet[],
   claims: SocketClaims,
+  rejection: Fault | undefined,
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
-  const rejection = specFault(object)
   const own = resolveListeners(scope, object, ref, spec?.listeners ?? [], rejection === undefined ? claims : new Map())
   const accepted =
     rejection === undefined
@@ -117,8 +126,7 @@ function acceptance(
   }
 }
 
-function specFault({ spec }: Gateway): Fault | undefined {
-  if (spec?.infrastructure?.parametersRef !== undefined) return noParameters('spec.infrastructure.parametersRef')
+function addressFault({ spec }: Gateway): Fault | undefined {
   const other = spec?.addresses?.find(({ type = 'IPAddress' }) => type !== 'IPAddress')
   return (
     other && {
@@ -129,6 +137,9 @@ function specFault({ spec }: Gateway): Fault | undefined {
   )
 }
 
-function noParameters(path: string): Fault {
-  return { reason: 'InvalidParameters', path, message: 'this controller takes no parametersRef' }
+function noParameters(gatewayClass: GatewayClass | undefined, gateway?: Gateway): Fault | undefined {
+  const reference =
+    gateway === undefined ? gatewayClass?.spec?.parametersRef : gateway.spec?.infrastructure?.parametersRef
+  const path = gateway === undefined ? 'spec.parametersRef' : 'spec.infrastructure.parametersRef'
+  return reference && { reason: 'InvalidParameters', path, message: 'this controller takes no parametersRef' }
 }

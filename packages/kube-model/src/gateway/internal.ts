@@ -2,8 +2,10 @@
 // by the compatibility promise.
 
 export { resolveParents } from './gateways.ts'
+export { ownSocket } from './listeners.ts'
 export { listenerId, listenersByParent, type ParentListener, withRoutes } from './parent-listeners.ts'
 export type { TakenListener } from './references.ts'
 export { routeScope, withAncestors } from './resolve.ts'
-export { type AttachedRoute, type RouteScope, resolveRoute, routeKinds } from './route.ts'
+export { type AttachedRoute, type RouteScope, resolveRoute } from './route.ts'
+export { isStreamKind, isStreamListener, routeKinds } from './route-kinds.ts'
 export { takenListeners, withLostHosts } from './shared-hosts.ts'

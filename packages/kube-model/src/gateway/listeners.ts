@@ -9,11 +9,11 @@ import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { listenerId } from './parent-listeners.ts'
 import { noValidCa, resolveCaBundles, resolveCertificate, type Scope } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
+import { isStreamListener } from './route-kinds.ts'
 
 /** The sockets that listeners of higher precedence use. */
 export type SocketClaims = Map<string, { readonly protocol: string; readonly hostnames: Map<string, ObjectRef> }>
 
-const routeKinds: readonly string[] = ['HTTPRoute', 'GRPCRoute']
 const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || protocol === 'HTTPS'
 
 /** Resolves the listeners of a Gateway or of one of its ListenerSets, and adds the accepted ones to `claims`. */
@@ -26,10 +26,10 @@ export function resolveListeners(
 ): readonly ResolvedListener[] {
   const resolved = listeners.map((listener, at): ResolvedListener => {
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
-    const placed = scope.options.socketOf?.(gateway, listener) ?? `${keyOf(gateway)}:${listener.port}`
+    const placed = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
     const socket = isFault(placed) ? '' : placed
     const conflict = here(conflictOf(listener, listeners, claims.get(socket)) ?? takenHost(scope, owner, listener))
-    const kinds = kindsOf(listener)
+    const kinds = kindsOf(scope, listener)
     const certificates = certificatesOf(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
     const cas =
@@ -37,7 +37,7 @@ export function resolveListeners(
       resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
     const rejection = here(
       conflict ??
-        protocolFault(listener) ??
+        protocolFault(scope, listener) ??
         (isFault(placed) ? placed : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
@@ -71,36 +71,45 @@ export function resolveListeners(
   return resolved
 }
 
+/** The socket of a listener whose Gateway has its own address. */
+export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, 'port' | 'protocol'>): string {
+  return `${keyOf(gateway)}:${port}${protocol === 'UDP' ? '/UDP' : ''}`
+}
+
 /** The client certificate validation that a Gateway asks of a listener. */
 export function frontendValidation({ spec }: Gateway, listener: Listener): FrontendTls['validation'] {
   const frontend = listener.protocol === 'HTTPS' ? spec?.tls?.frontend : undefined
   return (frontend?.perPort?.find(({ port }) => port === listener.port)?.tls ?? frontend?.default)?.validation
 }
 
-function protocolFault(listener: Listener): Fault | undefined {
+function protocolFault({ options }: Scope, listener: Listener): Fault | undefined {
   const { protocol, port, tls, filters } = listener
-  if (!isHttp(listener))
+  if (!isHttp(listener) && !(options.servesStreams && isStreamListener(listener)))
     return {
       reason: 'UnsupportedProtocol',
-      message: `protocol ${quoteFound(protocol)} is not supported: only HTTP and HTTPS are, so TLSRoute, TCPRoute and UDPRoute cannot attach`,
+      message: `protocol ${quoteFound(protocol)} is not supported: use HTTP${options.servesStreams ? ', HTTPS, TLS, TCP or UDP' : ' or HTTPS'}`,
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
-  if ((tls?.mode ?? 'Terminate') !== 'Terminate')
-    return { reason: 'UnsupportedValue', message: 'tls.mode must be Terminate' }
+  const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
+  if ((tls?.mode ?? 'Terminate') !== mode)
+    return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${mode}` }
   return filters === undefined
     ? undefined
     : { reason: 'UnsupportedValue', message: 'listener filters are not supported' }
 }
 
-/** Conflicting listeners of one object all lose; against another object, the earlier claim wins. */
+/** Conflicting listeners of one object all lose, except that HTTP keeps its port; against another object, the earlier claim wins. */
 function conflictOf(
   listener: Listener,
   siblings: readonly Listener[],
   claim: ReturnType<SocketClaims['get']>,
 ): Fault | undefined {
   const { port, protocol, hostname = anyHostname } = listener
-  if (protocol === 'UDP') return undefined
-  const rivals = siblings.filter((one) => one !== listener && one.port === port && isHttp(one))
+  const competes = (one: Listener): boolean =>
+    [protocol, one.protocol].includes('UDP')
+      ? one.protocol === protocol
+      : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
+  const rivals = siblings.filter((one) => one !== listener && one.port === port && competes(one))
   const other = [claim, ...rivals].find((one) => one !== undefined && one.protocol !== protocol)
   if (other !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
@@ -131,8 +140,14 @@ function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | u
   return other && { reason: 'OverlappingHostnames', message: `the hostname overlaps that of listener ${other.name}` }
 }
 
-function kindsOf(listener: Listener): { readonly supported: readonly string[]; readonly fault?: Fault } {
-  const possible = isHttp(listener) ? routeKinds : []
+function kindsOf(
+  { options }: Scope,
+  listener: Listener,
+): { readonly supported: readonly string[]; readonly fault?: Fault } {
+  const { protocol, tls } = listener
+  const isStream =
+    options.servesStreams && isStreamListener(listener) && (protocol !== 'TLS' || tls?.mode === 'Passthrough')
+  const possible = isHttp(listener) ? ['HTTPRoute', 'GRPCRoute'] : isStream ? [`${protocol}Route`] : []
   const wanted = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )

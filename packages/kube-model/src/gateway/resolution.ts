@@ -34,6 +34,10 @@ export interface ResolveOptions {
   readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
   /** Checks the size of a route. `copies` counts the pairs of a listener and a hostname that it attaches to. */
   readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
+  /** Whether TLS passthrough, TCP and UDP listeners are supported. Default: false. */
+  readonly servesStreams?: boolean
+  /** Checks the parameters of a class, or those that apply to one of its Gateways. Default: none are supported. */
+  readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
   /** Status codes that can be retried. Default: all. */
   readonly retryCodes?: readonly number[]
 }
@@ -75,7 +79,7 @@ export interface ResolvedListener extends Resolved<Listener> {
   readonly routes: readonly ResolvedRoute[]
 }
 
-/** An HTTPRoute or GRPCRoute. */
+/** A route. The rules of a TLSRoute, TCPRoute or UDPRoute have no matches. */
 export interface ResolvedRoute {
   readonly ref: ObjectRef
   readonly object: GatewayRoute

@@ -9,10 +9,8 @@ import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { ParentListener } from './parent-listeners.ts'
 import { parentKey, referent, type Scope } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
-import { type RuleLookups, resolveRules } from './rules.ts'
-
-/** The kinds of routes, in order of precedence. */
-export const routeKinds = ['HTTPRoute', 'GRPCRoute'] as const
+import { isStreamKind } from './route-kinds.ts'
+import { type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
 
 /** What a route is resolved against. */
 export interface RouteScope extends Scope {
@@ -60,7 +58,9 @@ export function resolveRoute(
   if (attachments.every((found) => found === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
   const written = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
-  const resolved = resolveRules(written, lookupsOf(scope, ref), scope.options)
+  const resolved = isStreamKind(kind)
+    ? resolveStreamRules(written, lookupsOf(scope, ref))
+    : resolveRules(written, lookupsOf(scope, ref), scope.options)
   const listeners = [...new Set(attachments.flatMap((found) => (found === undefined || isFault(found) ? [] : found)))]
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const excess = scope.options.checkSize?.(ref, resolved.rules, copies)

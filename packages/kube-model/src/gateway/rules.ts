@@ -71,10 +71,12 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
       },
     ]
   })
-  const isRejected = invalid.length === written.length
+  // The API requires that a route with an unsupported backoff is not accepted.
+  const backoff = invalid.find(({ path }) => path?.endsWith('.retry.backoff'))
+  const isRejected = invalid.length === written.length || backoff !== undefined
   return {
-    rules,
-    rejection: isRejected ? invalid[0] : undefined,
+    rules: isRejected ? rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined)) : rules,
+    rejection: isRejected ? (backoff ?? invalid[0]) : undefined,
     // The API prescribes the first words.
     dropped: isRejected
       ? undefined
@@ -84,6 +86,16 @@ export function resolveRules(written: readonly RouteRule[], lookups: RuleLookups
         },
     unresolved: unresolved.find(({ isMissing }) => !isMissing) ?? unresolved[0],
   }
+}
+
+/** Resolves the rule of a TLSRoute, TCPRoute or UDPRoute. Older versions of the API allow several; their backends are pooled. */
+export function resolveStreamRules(written: readonly RouteRule[], lookups: RuleLookups): RouteRules {
+  const unresolved: Fault[] = []
+  const rules = written.map(({ backendRefs = [] }, index) => {
+    const plain = { backendRefs: backendRefs.map(({ filters: _, ...reference }) => reference) }
+    return { index, matches: [], targets: targetsOf(plain, `spec.rules[${index}]`, lookups, unresolved) }
+  })
+  return { rules, rejection: undefined, dropped: undefined, unresolved: unresolved[0] }
 }
 
 function ruleFault(

@@ -87,6 +87,12 @@ function route(match: Shape): Shape {
   }
 }
 
+const streamRoute = {
+  parentRefs: [{ ...reference, sectionName: 'string', port: 'integer' }, 32],
+  'rules!': [{ name: 'string', backendRefs: [{ ...reference, port: 'integer', weight: 'integer' }, 16] }, 16],
+  useDefaultGateways: 'any',
+} as const
+
 const specs: { readonly [K in GatewayKind]: Shape } = {
   GatewayClass: { 'controllerName!': 'string', description: 'string', parametersRef: reference },
   Gateway: {
@@ -109,6 +115,9 @@ const specs: { readonly [K in GatewayKind]: Shape } = {
     queryParams: valueMatches,
   }),
   GRPCRoute: route({ method: { type: 'string', service: 'string', method: 'string' }, headers: valueMatches }),
+  TLSRoute: { ...streamRoute, hostnames: [hostname, 1024] },
+  TCPRoute: streamRoute,
+  UDPRoute: streamRoute,
   ReferenceGrant: {
     'from!': [{ 'group!': 'string', 'kind!': 'string', 'namespace!': 'string' }, 16],
     'to!': [{ 'group!': 'string', 'kind!': 'string', name: 'string' }, 16],

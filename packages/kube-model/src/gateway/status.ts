@@ -2,7 +2,7 @@
 
 import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
-import type { KubeObject } from '../objects/meta.ts'
+import { type KubeObject, refOf } from '../objects/meta.ts'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import {
   type Condition,
@@ -19,6 +19,8 @@ export interface GatewayProgress {
   readonly addresses: readonly { readonly type: string; readonly value: string }[]
   /** Why the Gateway is not programmed. */
   readonly fault?: Fault | undefined
+  /** Further conditions. */
+  readonly notices?: readonly Condition[]
 }
 
 /** What a status needs besides the resolution. */
@@ -42,6 +44,7 @@ interface StoredConditions {
   readonly conditions?: readonly {
     readonly type: string
     readonly status: string
+    readonly message?: string
     readonly lastTransitionTime?: string
   }[]
 }
@@ -74,6 +77,7 @@ const ownTypes: ReadonlySet<string> = new Set([
   'OverlappingTLSConfig',
   'InsecureFrontendValidationMode',
   'PartiallyInvalid',
+  'kubewire/SharedAddress',
   shadowedCondition,
   lostHostCondition,
   ignoredOptionsCondition,
@@ -106,10 +110,23 @@ export function* gatewayStatusUpdates(
   const supportedFeatures = [...options.supportedFeatures].sort().map((name) => ({ name }))
   for (const one of resolution.classes)
     yield* update(one, (stored, merge) => ({ conditions: merge(stored, one.conditions), supportedFeatures }))
+  // Conditions of a Gateway do not name their controller, so the message does. It identifies the Gateways of a deleted class.
+  const programmed = { ...condition('Programmed'), message: `programmed by ${options.controllerName}` }
+  for (const object of current.gateways ?? []) {
+    const className = object.spec?.gatewayClassName ?? ''
+    const { conditions = [], listeners } = (object as { readonly status?: StoredStatus }).status ?? {}
+    const isOrphan = current.gatewayClasses !== undefined && current.gatewayClasses.get(className) === undefined
+    if (!isOrphan || !conditions.some(({ message }) => message === programmed.message)) continue
+    const fault = { reason: 'Pending', message: `GatewayClass ${className} does not exist` }
+    yield* update({ ref: refOf(object, 'Gateway'), object }, (stored, merge) => ({
+      conditions: merge(stored, [condition('Accepted', fault), condition('Programmed', fault)]),
+      listeners: listeners?.map((one) => ({ ...one, conditions: merge(one, [condition('Programmed', fault)]) })),
+    }))
+  }
   for (const gateway of resolution.gateways) {
     const progress = options.progressOf(gateway)
     if (progress === undefined) continue
-    const { addresses, fault } = progress
+    const { addresses, fault, notices = [] } = progress
     const attached = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted')).length
     const invalid = gateway.listeners.every((one) => one.fault)
       ? { reason: 'Invalid', message: 'no listener is valid' }
@@ -120,7 +137,11 @@ export function* gatewayStatusUpdates(
       stored: StoredStatus,
       merge: Merge,
     ): object => ({
-      conditions: merge(stored, [...conditions, condition('Programmed', own ?? fault)]),
+      conditions: merge(stored, [
+        ...conditions,
+        (own ?? fault) ? condition('Programmed', own ?? fault) : programmed,
+        ...(ref === gateway.ref ? notices : []),
+      ]),
       listeners: gateway.listeners
         .filter((one) => one.ref === ref)
         .map((one) => listenerStatus(one, fault, stored, merge)),

@@ -1,9 +1,9 @@
-// Gateway API 1.7, standard channel: HTTPRoute and GRPCRoute. Only the fields that are read.
+// Gateway API 1.7, standard channel: the kinds of routes. Only the fields that are read.
 
 import type { GatewayReference } from './gateway.ts'
 import type { KubeObject } from './meta.ts'
 
-/** An HTTPRoute or a GRPCRoute. They differ in their matches and in the filters that the API admits. */
+/** A route of any kind. The rules of a TLSRoute, TCPRoute or UDPRoute have only backends. */
 export interface GatewayRoute extends KubeObject {
   readonly spec?: {
     readonly parentRefs?: readonly GatewayReference[]

@@ -22,6 +22,7 @@ export function admitRoute(
     endpointSlices: none,
     httpRoutes: only('HTTPRoute'),
     grpcRoutes: only('GRPCRoute'),
+    ...{ tlsRoutes: none, tcpRoutes: none, udpRoutes: none },
   }
   const { problems } = translateIngresses(alone, options)
   const message = problems.find(

@@ -19,7 +19,7 @@ it.each([
   ],
   [{ ...on, 'otel-sampler': 'AlwaysOff' }, {}, '$location_path 0 true true'],
 ])('settings %j and annotations %j trace as "%s"', (settings, annotations, wanted) => {
-  const built = shop({ settings, annotations })
+  const built = shop({ configMap: settings, annotations })
   const lines = locationLines(built).filter((line) => line.includes('$opentelemetry_'))
   expect(built.problems).toEqual([])
   expect(lines.map((line) => line.replace(/^\S+ \S+ (?:".*\)" )?/, '').replaceAll(/[";{}]/g, '')).join(' ')).toBe(

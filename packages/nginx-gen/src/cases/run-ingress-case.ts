@@ -24,6 +24,7 @@ import { fillPlaceholders } from './fill-placeholders.ts'
 import { holds } from './fits.ts'
 import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec, StepSpec } from './ingress-case.ts'
 import { type SimulatedWorld, simulateProbe } from './simulate-probe.ts'
+import { createStepModels } from './step-models.ts'
 
 /**
  * Runs what can be run in process; what cannot is skipped with the reason.
@@ -56,9 +57,12 @@ export function runIngressCase(
   results.push(...ask(data.requests ?? [], rendered, ''))
   const admissions = Array.isArray(data.admission) ? (data.admission as readonly AdmissionSpec[]) : []
   results.push(...admissions.map((spec, at) => runAdmission(`admission[${at}]`, spec, objects, data)))
+  const modelOf = createStepModels()
+  const served = (): Model => modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
+  if (data.steps !== undefined) served()
   for (const [at, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
-    results.push(...ask(step.requests ?? [], renderObjects(objects, data), `steps[${at}].`))
+    results.push(...ask(step.requests ?? [], renderModel(served()), `steps[${at}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${at}] reload`, 'needs the running controller'))
   }
   const rest = [data.metrics, data.status].some((part) => part !== undefined)
@@ -170,6 +174,10 @@ function optionsOf(data: IngressCase): object {
 function renderObjects(objects: readonly KubeObject[], data: IngressCase): Rendered {
   const snapshot = snapshotOf(objects)
   const { value } = translateIngresses(snapshot, { modules: imageModules(snapshot), ...optionsOf(data) })
+  return renderModel(value)
+}
+
+function renderModel(value: Model): Rendered {
   const tree = renderConfig(value)
   return { text: printConfig(tree), wanted: JSON.stringify(plainTree(tree)), tree, model: value }
 }

@@ -81,6 +81,9 @@ function backendData(backend: Backend): { readonly [key: string]: unknown } {
   return {
     name: backendLabel(backend.name),
     algorithm: algorithmOf(balancing, affinity),
+    // Only the backends of Gateway routes have an underscore in their name.
+    failover:
+      (balancing.kind === 'round-robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
     endpoints: backend.endpoints.map(({ address, port }) => ({ address, port: String(port) })),

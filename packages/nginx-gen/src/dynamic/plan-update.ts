@@ -160,14 +160,17 @@ export function reloadReasons(before: Model, after: Model): readonly string[] {
     ...changedKeys(before.settings, after.settings).map((key) => `setting ${key} changed`),
     ...serverReasons(before.servers, after.servers),
     ...changedKeys(
-      Object.fromEntries(before.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
-      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
+      Object.fromEntries(
+        before.stream.map((s) => [`${s.protocol} ${s.port}`, s.backend ? { ...s, endpoints: [] } : s]),
+      ),
+      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s.backend ? { ...s, endpoints: [] } : s])),
     ).map((port) => `stream service ${port} changed`),
     ...changedKeys(namesOf(before.files), namesOf(after.files)).map(() => 'content of a file changed'),
   ]
   if (before.tls.defaultCertificate?.id !== after.tls.defaultCertificate?.id)
     reasons.push('default certificate changed')
   if (!deepEqual(gatewayPortsOf(before), gatewayPortsOf(after))) reasons.push('ports of Gateways changed')
+  if (!deepEqual(before.gateway?.streams ?? [], after.gateway?.streams ?? [])) reasons.push('stream routes changed')
   const unique = [...new Set(reasons)]
   if (unique.length === 0) return ['configuration changed']
   const more = unique.length - mostReasons

@@ -8,13 +8,17 @@ import {
   type EndpointSlice,
   groupBy,
   isLabelValue,
+  type ObjectRef,
+  printRef,
   type Service,
+  type ServicePort,
   serviceNameLabel,
 } from '@kubewire/kube-model'
 import { type Gateway, type GatewaySnapshot, gatewayGroup, type ResolvedGateway } from '@kubewire/kube-model/gateway'
+import { ownSocket } from '@kubewire/kube-model/internal/gateway'
 import { hashText } from '../encoding/hash.ts'
 import { budgets } from '../model/budgets.ts'
-import type { GatewayPort } from '../model/gateway.ts'
+import type { GatewayModel, GatewayParameters } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { type GatewayOptions, gatewayPortRange, sharesAddress } from '../options/gateway-options.ts'
 import { indexSlices } from '../translate/endpoints.ts'
@@ -50,6 +54,20 @@ export function isGatewayService(
   )
 }
 
+/** A port of a Gateway's own Service that nginx has opened. */
+export interface ExposedPort {
+  readonly gateway: ObjectRef
+  readonly protocol: string
+  readonly port: number
+  readonly localPort: number | undefined
+  readonly parameters?: GatewayParameters
+}
+
+/** The ports of all protocols. */
+export function exposedPorts({ ports, streams = [] }: GatewayModel): readonly ExposedPort[] {
+  return [...ports.map((one) => ({ ...one, protocol: one.scheme.toUpperCase() })), ...streams]
+}
+
 /** The leader's writes: the record of ports, and a Service for the ports that nginx has opened. */
 export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
   const {
@@ -59,9 +77,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   if (gateway === undefined || options?.serviceType === undefined) return []
   const existing = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
   const gateways = gateway.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
-  const portsOf = groupBy(gateway.ports, (port) => port.gateway)
+  const portsOf = groupBy(exposedPorts(gateway), (port) => printRef(port.gateway))
   const wanted = gateways.flatMap(({ ref, object }) => {
-    const ports = portsOf.get(ref)
+    const ports = portsOf.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
     return ports === undefined || current === undefined || current.metadata?.deletionTimestamp
       ? []
@@ -116,10 +134,8 @@ function planPorts(
   const taken = new Set<unknown>([
     ...recorded.values(),
     // A Gateway's owner can edit its Service, so only a port of one of its listeners is reserved.
-    ...services.flatMap(({ metadata, spec }) =>
-      (spec?.ports ?? []).flatMap(({ port, targetPort }) =>
-        wanted.has(`${metadata?.namespace}/${metadata?.ownerReferences?.[0]?.name}:${port}`) ? [targetPort] : [],
-      ),
+    ...services.flatMap((service) =>
+      (service.spec?.ports ?? []).flatMap((port) => (wanted.has(socketOf(service, port)) ? [port.targetPort] : [])),
     ),
     ...stream.map(({ port }) => port),
     ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
@@ -147,11 +163,24 @@ function planPorts(
   ]
 }
 
+function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
+  return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
+}
+
 function serviceOf(
   { metadata, spec }: Gateway,
-  ports: readonly GatewayPort[],
-  { serviceType = '', controllerName }: GatewayOptions,
+  ports: readonly ExposedPort[],
+  { controllerName, ...options }: GatewayOptions,
 ): Service {
+  const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
+  // Local keeps the client's address, which source ranges and rate limits need.
+  const {
+    externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
+    ipFamilyPolicy,
+    ipFamilies,
+    sourceRanges,
+  } = parameters
+  const chosen = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never externalIPs: with those, a Gateway's owner could capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? spec?.addresses?.find(({ value }) => value)?.value : undefined
@@ -172,18 +201,22 @@ function serviceOf(
       annotations: {
         ...spec?.infrastructure?.annotations,
         [controllerAnnotation]: controllerName,
-        [hashAnnotation]: hashText(JSON.stringify([uid, names, spec?.infrastructure, loadBalancerIP])),
+        [hashAnnotation]: hashText(
+          JSON.stringify([uid, names, spec?.infrastructure, loadBalancerIP, ...(chosen.some(Boolean) ? chosen : [])]),
+        ),
       },
       ownerReferences: [{ apiVersion: `${gatewayGroup}/v1`, kind: 'Gateway', name, uid, controller: true }],
     },
     spec: {
       type: serviceType,
-      // Keeps the client's address, which source ranges and rate limits need.
-      ...(serviceType === 'LoadBalancer' ? { externalTrafficPolicy: 'Local' } : {}),
+      ...(serviceType !== 'ClusterIP' && externalTrafficPolicy && { externalTrafficPolicy }),
+      ...(serviceType === 'LoadBalancer' && sourceRanges && { loadBalancerSourceRanges: sourceRanges }),
+      ...(ipFamilyPolicy && { ipFamilyPolicy }),
+      ...(ipFamilies && { ipFamilies }),
       ...(loadBalancerIP === undefined ? {} : { loadBalancerIP }),
-      ports: ports.map(({ scheme, port, localPort = 0 }) => ({
-        name: `${scheme}-${port}`,
-        protocol: 'TCP',
+      ports: ports.map(({ protocol, port, localPort = 0 }) => ({
+        name: `${protocol.toLowerCase()}-${port}`,
+        protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
         port,
         targetPort: localPort,
       })),
@@ -229,12 +262,13 @@ export function planGatewaySlices(
 }
 
 function sliceOf(
-  { metadata, spec }: Service,
+  service: Service,
   addressType: string,
   sources: readonly EndpointSlice[],
   recorded: ReadonlyMap<string, number>,
 ): EndpointSlice {
-  const { name = '', namespace = '', uid = '', ownerReferences } = metadata ?? {}
+  const { metadata, spec } = service
+  const { name = '', namespace = '', uid = '' } = metadata ?? {}
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
@@ -248,8 +282,8 @@ function sliceOf(
     endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
     // From the record, not from targetPort: an edited Service must not expose another port of the controller.
     ports: (spec?.ports ?? []).flatMap((one) => {
-      const port = recorded.get(`${namespace}/${ownerReferences?.[0]?.name}:${one.port}`)
-      return port === undefined ? [] : { name: one.name ?? '', protocol: 'TCP', port }
+      const port = recorded.get(socketOf(service, one))
+      return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }
     }),
   }
 }

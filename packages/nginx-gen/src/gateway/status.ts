@@ -1,7 +1,8 @@
 // The statuses of Gateway API objects for a running nginx: addresses, whether a Gateway is programmed, and features.
 
-import { keyOf, type LoadBalancerIngress, type Service } from '@kubewire/kube-model'
+import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
 import {
+  type Condition,
   type Fault,
   type Gateway,
   type GatewayProgress,
@@ -20,7 +21,15 @@ import { hasCatchAllIngress } from '../routes/gateway-servers.ts'
 import { whyNoGateways } from '../routes/gateway-snippets.ts'
 import { listenersBySocket } from '../translate/gateway-ports.ts'
 import { withShadowedHosts } from '../translate/gateway-problems.ts'
-import { gatewayServiceName, isGatewayService } from './services.ts'
+import { exposedPorts, gatewayServiceName, isGatewayService } from './services.ts'
+
+const sharedNotice: Condition = {
+  type: 'kubewire/SharedAddress',
+  status: 'True',
+  reason: 'NoServiceType',
+  message:
+    'the Gateway is as public as the Ingresses, whose address it shares; --gateway-service-type gives it its own',
+}
 
 /**
  * The status writes that are due.
@@ -42,6 +51,7 @@ export function planGatewayStatuses(
   } = model
   if (gateway === undefined || options === undefined) return []
   const obstacle = whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
+  const denied = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
     const found = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
@@ -50,14 +60,15 @@ export function planGatewayStatuses(
     const addresses = found.flatMap(({ ip, hostname }) =>
       ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
     )
-    if (running.classes.length === 0 && gateway.ports.length > 0)
+    if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return {
         addresses,
         fault: { reason: 'Invalid', message: `no Gateway is served: ${obstacle}` },
       }
     return {
       addresses,
-      fault: addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      fault: denied ?? addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      notices: isShared && !options.shared?.length ? [sharedNotice] : [],
     }
   }
   // In a server block, an Ingress without a host keeps every path of the hosts that nothing names.
@@ -101,17 +112,28 @@ function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']
 
 function pendingPorts(
   resolved: ResolvedGateway,
-  { ports }: GatewayModel,
+  model: GatewayModel,
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
 ): Fault | undefined {
   if (sharesAddress(options, resolved.object)) return undefined
   const exposed = serviceOf(resolved, snapshot)?.spec?.ports ?? []
-  const open = ports.filter(
-    ({ gateway, localPort }) => gateway === resolved.ref && exposed.some(({ targetPort }) => targetPort === localPort),
+  const open = exposedPorts(model).filter(
+    ({ gateway, localPort }) =>
+      printRef(gateway) === printRef(resolved.ref) && exposed.some(({ targetPort }) => targetPort === localPort),
   )
+  const name = gatewayServiceName(resolved.ref.name)
+  const hasEndpoints = ['ipv4', 'ipv6'].some(
+    (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
+  )
+  const noEndpoints = {
+    reason: 'Pending',
+    message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
+  }
   return open.length === listenersBySocket(resolved).size
-    ? undefined
+    ? hasEndpoints
+      ? undefined
+      : noEndpoints
     : {
         reason: 'Pending',
         message: `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`,
@@ -147,6 +169,7 @@ function supportedGatewayFeatures({ options, settings }: Model): readonly string
           'Gateway',
           'Port8080 Infrastructure FrontendClientCertificateValidation FrontendClientCertificateValidationInsecureFallback',
         )),
+    ...(serviceType === undefined ? [] : ['TLSRoute', 'TCPRoute', 'UDPRoute']),
     ...(serviceType === 'LoadBalancer' ? ['GatewayStaticAddresses'] : []),
   ]
 }

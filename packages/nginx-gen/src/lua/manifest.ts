@@ -15,6 +15,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/drain.lua',
   'kubewire/ewma.lua',
   'kubewire/external_auth.lua',
+  'kubewire/failover.lua',
   'kubewire/gateway_action.lua',
   'kubewire/gateway_cors.lua',
   'kubewire/gateway_match.lua',

@@ -10,12 +10,15 @@ import type {
 import { hashText } from '../encoding/hash.ts'
 import type { FeatureValues } from './location.ts'
 import { oncePerObject } from './once-per-object.ts'
+import type { StreamTarget } from './stream.ts'
 import type { ConfigFile } from './tls.ts'
 
 /** The resolved objects, placed on ports of nginx. */
 export interface GatewayModel {
   readonly resolution: GatewayResolution
   readonly ports: readonly GatewayPort[]
+  /** The ports of TLS, TCP and UDP listeners. */
+  readonly streams?: readonly GatewayStream[]
   /** Values of the annotation families, by `extensionKey`. The same object while they are equal. */
   readonly features: { readonly [key: string]: FeatureValues }
   /** Why every route answers 503: a protection of the controller's ConfigMap cannot be applied. */
@@ -39,6 +42,33 @@ export interface GatewayPort {
   readonly clientValidation: { readonly caFile: string; readonly isOptional: boolean } | undefined
   /** Name of the file with the certificate that is presented to backends. */
   readonly clientPairFile: string | undefined
+  readonly parameters?: GatewayParameters
+}
+
+/** What `parametersRef` sets for a Gateway that has its own Service. */
+export interface GatewayParameters {
+  readonly serviceType?: string | undefined
+  readonly externalTrafficPolicy?: string | undefined
+  readonly ipFamilyPolicy?: string | undefined
+  readonly ipFamilies?: readonly string[] | undefined
+  readonly sourceRanges?: readonly string[] | undefined
+  readonly trustedProxies?: readonly string[] | undefined
+  readonly usesProxyProtocol?: boolean | undefined
+}
+
+/** One TLS, TCP or UDP port of one Gateway. */
+export interface GatewayStream {
+  readonly gateway: ObjectRef
+  readonly port: number
+  readonly protocol: string
+  readonly localPort: number
+  readonly parameters: GatewayParameters
+  /** By server name; `*` takes all others. Connections to a name without targets are closed. */
+  readonly hosts: readonly {
+    readonly hostname: string
+    readonly route?: ObjectRef
+    readonly targets: readonly StreamTarget[]
+  }[]
 }
 
 /** What the router knows a port by: its number, or its scheme on the address of the Ingresses. */

@@ -1,4 +1,4 @@
-// TCP and UDP services of the two stream ConfigMaps.
+// TCP and UDP services of the two stream ConfigMaps, and the backends of stream routes.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendEndpoint } from './backend.ts'
@@ -12,4 +12,22 @@ export interface StreamService {
   readonly acceptsProxyProtocol: boolean
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
+  readonly backend?: StreamBackend
+}
+
+/** A share of a route's connections. Without a backend they are closed. */
+export interface StreamTarget {
+  readonly weight: number
+  readonly backend?: StreamBackend
+}
+
+/** A Service port that streams are sent to. */
+export interface StreamBackend {
+  readonly service: ObjectRef
+  readonly protocol: 'TCP' | 'UDP'
+  readonly port: number
+  /** The ports of its endpoints, sorted. */
+  readonly targetPorts: readonly number[]
+  /** Absent where nginx asks the controller for the addresses. */
+  readonly endpoints?: readonly BackendEndpoint[]
 }

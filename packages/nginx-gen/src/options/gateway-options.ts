@@ -40,7 +40,9 @@ export function sharesAddress({ shared = [], serviceType, assumedClasses }: Gate
   if (serviceType !== undefined || assumedClasses !== undefined) return false
   // A Gateway that describes its own load balancer may be meant to be internal.
   const { addresses = [], infrastructure } = gateway.spec ?? {}
-  return addresses.every(({ value }) => !value) && Object.keys(infrastructure?.annotations ?? {}).length === 0
+  const isDescribed =
+    infrastructure?.parametersRef !== undefined || Object.keys(infrastructure?.annotations ?? {}).length > 0
+  return addresses.every(({ value }) => !value) && !isDescribed
 }
 
 /** Names one version of a Secret or ConfigMap. */

@@ -35,8 +35,6 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
   // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
   const timeout = directive('proxy_timeout', '7d')
   return [
-    directive('map_hash_bucket_size', 512),
-    directive('map_hash_max_size', Math.max(2048, 4 * entries.size)),
     block(
       'map',
       ['$ssl_preread_server_name', '$passthrough_target'],

@@ -1,23 +1,28 @@
-// The `stream` block: TCP and UDP services, and SSL passthrough. Debian has no Lua for stream, so endpoints stand in
-// the text and a change of them reloads.
+// The `stream` block: TCP and UDP services, the stream listeners of Gateways, and SSL passthrough.
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, raw } from '../config/node.ts'
 import type { Model } from '../model/model.ts'
 import type { StreamService } from '../model/stream.ts'
+import { renderGatewayStream } from './gateway-streams.ts'
 import { listenAddresses, listenArgument } from './listeners.ts'
 import { renderErrorLog, renderStreamLogs } from './logs.ts'
 import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
-import { renderNamedTarget } from './stream-target.ts'
+import { unique } from './server.ts'
+import { renderChoice, renderNamedTarget, renderPass } from './stream-target.ts'
 
 /** The whole block; nothing when no port is exposed. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
   const { settings, options } = model
   const snippet = [settings['stream-snippet'], ...model.streamSnippets].filter((text) => text !== '')
-  if (model.stream.length === 0 && !options.sslPassthrough && snippet.length === 0) return []
+  const streams = model.gateway?.streams ?? []
+  const names =
+    streams.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
+  const hasMaps = options.sslPassthrough || streams.some(({ protocol }) => protocol === 'TLS')
+  if (model.stream.length + streams.length === 0 && !options.sslPassthrough && snippet.length === 0) return []
   return [
     block(
       'stream',
@@ -27,8 +32,17 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         renderErrorLog(model, paths),
         ...renderStreamRealIp(model),
         ...renderResolver(model, paths),
-        ...model.stream.filter((service) => !isLookedUp(service, model, paths)).map(renderUpstream),
-        ...model.stream.map((service) => renderService(service, model, paths)),
+        ...(hasMaps
+          ? [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
+          : []),
+        ...model.stream.filter((service) => !service.backend && !isLookedUp(service, model, paths)).map(renderUpstream),
+        ...unique([
+          ...model.stream.flatMap(({ backend }) =>
+            backend ? renderChoice([{ weight: 1, backend }], options).nodes : [],
+          ),
+          ...model.stream.map((service) => renderService(service, model, paths)),
+          ...streams.flatMap((stream) => renderGatewayStream(stream, model)),
+        ]),
         ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
         ...snippet.map((text) => raw(text)),
       ],
@@ -82,7 +96,12 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths)
 }
 
 function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
-  const [first] = service.endpoints
+  const {
+    backend,
+    endpoints: [first],
+  } = service
+  if (backend !== undefined)
+    return renderPass(renderChoice([{ weight: 1, backend }], model.options).value, model.options)
   return first === undefined || !isLookedUp(service, model, paths)
     ? [directive('proxy_pass', upstreamName(service))]
     : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)

@@ -35,7 +35,8 @@ export function actionOf(
     ),
     requestTimeout: secondsOf(rule.requestTimeoutMs),
     backendTimeout: secondsOf(rule.backendTimeoutMs),
-    retries: rule.retry?.attempts ?? (hasTimeout ? 0 : undefined),
+    retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
+    endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
   }
   return Object.values(action).every((value) => value === undefined)
     ? undefined

@@ -122,6 +122,17 @@ function withTransport(
           directive(`${module}_next_upstream`, 'error', 'timeout', ...retryCodes.map((code) => `http_${code}`)),
           directive(`${module}_next_upstream_tries`, 0),
         ]),
+    ...(hasAction ? [directive('lua_transform_underscores_in_response_headers', 'off')] : []),
+    ...renderHeaderBuffer(module, features, render),
+    // The request of a bidirectional stream may be quiet for as long as its response.
+    ...(isHttp2 && !settings['location-snippet'].includes('client_body_timeout')
+      ? [
+          directive(
+            'client_body_timeout',
+            retryCodes === undefined ? `${featureOf(features, proxy).readTimeout}s` : '1d',
+          ),
+        ]
+      : []),
     ...(tls === undefined ? [] : renderBackendTls(module, tls, render)),
     directive(`${module}_pass`, `${scheme}://${pool.name}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
   ]
@@ -140,6 +151,22 @@ function withTransport(
     server: [...common.server, ...mirrors.server],
     http: [...common.http, ...mirrors.http, pool.node],
   }
+}
+
+/** The buffer limits the headers of a response, and its default of 4k is too small for large cookies. */
+function renderHeaderBuffer(module: string, features: FeatureValues, { model }: RenderModel): readonly Directive[] {
+  const { bufferSize, buffersNumber, busyBuffersSize, maxTempFileSize } = featureOf(features, proxy)
+  const isDefault = bufferSize === '4k' && busyBuffersSize === '' && /^0$|[mg]$/i.test(maxTempFileSize)
+  const snippets = [
+    model.settings['http-snippet'],
+    model.settings['server-snippet'],
+    model.settings['location-snippet'],
+  ]
+  if (!isDefault || /(?:proxy|grpc)_(?:bu|temp_file|max_temp)/.test(snippets.join())) return []
+  return [
+    directive(`${module}_buffer_size`, '32k'),
+    ...(module === 'proxy' ? [directive('proxy_buffers', buffersNumber, '32k')] : []),
+  ]
 }
 
 /** nginx reuses a connection by its address alone, so each protocol and TLS identity gets an upstream of its own. */

@@ -67,6 +67,8 @@ export interface ActionEntry {
   readonly requestTimeout?: number | undefined
   readonly backendTimeout?: number | undefined
   readonly retries?: number | undefined
+  /** A try that times out after it has connected is not repeated. */
+  readonly endsOnTimeout?: boolean | undefined
   readonly isHttp2?: boolean | undefined
 }
 

@@ -6,7 +6,7 @@ import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { withoutModsecurity } from '../annotations/modsecurity.ts'
 import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../config/node.ts'
 import { luaRoute } from '../lua/directives.ts'
-import type { GatewayModel, GatewayPort } from '../model/gateway.ts'
+import type { GatewayModel, GatewayParameters, GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { catchAllHost } from '../model/server.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
@@ -27,20 +27,23 @@ export function renderGatewayHttp(
   const shared = routerParts(defaultServer, render).head.filter(
     (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
   )
-  const servers = [...groupBy(own, ({ clientValidation }) => JSON.stringify(clientValidation)).values()].map(
-    (group) => {
-      const head = [
-        ...group.flatMap((port) => renderListen(port, render.model)),
-        ...shared,
-        lua(
-          'ssl_certificate_by_lua_block',
-          `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
-        ),
-        ...renderValidation(group[0]?.clientValidation, shared, render),
-      ]
-      return gatewayServer(head, classes, luaRoute('route_gateway'), render)
-    },
-  )
+  const servers = [
+    ...groupBy(own, ({ clientValidation, parameters = {} }) =>
+      JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol]),
+    ).values(),
+  ].map((group) => {
+    const head = [
+      ...group.flatMap((port) => renderListen(port, render.model)),
+      ...shared,
+      ...renderClients(group[0]?.parameters ?? {}, render.model),
+      lua(
+        'ssl_certificate_by_lua_block',
+        `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
+      ),
+      ...renderValidation(group[0]?.clientValidation, shared, render),
+    ]
+    return gatewayServer(head, classes, luaRoute('route_gateway'), render)
+  })
   const variables = ['action', 'prefix', 'port', 'target', 'mirror_target'].map((name) =>
     block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
@@ -111,10 +114,30 @@ function gatewayServer(
   ).server
 }
 
-function renderListen({ localPort = 0, scheme }: GatewayPort, model: Model): readonly ConfigNode[] {
+/** Whose address a request has, and how large its headers may be. */
+function renderClients(
+  { trustedProxies, usesProxyProtocol }: GatewayParameters,
+  { settings }: Model,
+): readonly ConfigNode[] {
+  const isProxied = usesProxyProtocol ?? settings['use-proxy-protocol']
+  const hasDefaultBuffers =
+    settings['large-client-header-buffers'] === '4 8k' && !settings['server-snippet'].includes('large_client')
+  return [
+    ...(hasDefaultBuffers ? [directive('large_client_header_buffers', 4, '32k')] : []),
+    ...(trustedProxies ?? []).map((range) => directive('set_real_ip_from', literal(range))),
+    ...(trustedProxies === undefined
+      ? []
+      : [
+          directive('real_ip_header', isProxied ? 'proxy_protocol' : 'X-Forwarded-For'),
+          directive('real_ip_recursive', 'on'),
+        ]),
+  ]
+}
+
+function renderListen({ localPort = 0, scheme, parameters: own }: GatewayPort, model: Model): readonly ConfigNode[] {
   const { settings, options } = model
   const parameters = [
-    ...(settings['use-proxy-protocol'] ? ['proxy_protocol'] : []),
+    ...((own?.usesProxyProtocol ?? settings['use-proxy-protocol']) ? ['proxy_protocol'] : []),
     ...(settings['reuse-port'] ? ['reuseport'] : []),
     ...backlogOf(options),
     ...(scheme === 'https' ? ['ssl', ...(settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : [])] : []),

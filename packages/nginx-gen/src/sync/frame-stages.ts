@@ -81,7 +81,7 @@ export function addFrameStages(
     ...modelOf(settings(), hosts),
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
     stream: streams.get('') ?? [],
-    ...(gateways && { gateway: gateways }),
+    ...(gateways && { gateway: { ...gateways, streams: gateway.streams.get('') ?? [] } }),
   })
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)

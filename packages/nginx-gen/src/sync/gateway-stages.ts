@@ -19,7 +19,7 @@ import {
   type RouteScope,
   resolveParents,
   resolveRoute,
-  type routeKinds,
+  routeKinds,
   routeScope,
   type TakenListener,
   takenListeners,
@@ -28,7 +28,7 @@ import {
   withRoutes,
 } from '@kubewire/kube-model/internal/gateway'
 import { regexesOf } from '../gateway/rejected.ts'
-import { type GatewayModel, socketName } from '../model/gateway.ts'
+import { type GatewayModel, type GatewayStream, socketName } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { rulesKey } from '../routes/gateway-entry.ts'
@@ -37,6 +37,7 @@ import { entryOf } from '../routes/gateway-table.ts'
 import { type Extensions, Resources, resolveOptions, servesGateways, withGatewayParts } from '../translate/gateway.ts'
 import { gatewayPorts } from '../translate/gateway-ports.ts'
 import { gatewayFaults, gatewayProblem, withShadowedHost } from '../translate/gateway-problems.ts'
+import { gatewayStreams } from '../translate/gateway-streams.ts'
 import type { Stage, Table } from './graph.ts'
 import type { Layout } from './ingress-stages.ts'
 import { objectOf } from './inputs.ts'
@@ -50,6 +51,7 @@ export interface GatewayStages {
   readonly routeStage: Stage
   /** The Gateways and ports, without routes. */
   readonly gateways: Table<GatewayModel>
+  readonly streams: Table<readonly GatewayStream[]>
   readonly policies: Table<GatewayResolution['policies']>
   /** With all their conditions. */
   readonly routes: Table<ResolvedRoute>
@@ -77,6 +79,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   })
   const taken = graph.table<TakenListener>({ isEqual: deepEqual })
   const gateways = graph.table<GatewayModel>({ hasJournal: true })
+  const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
   const serving = graph.table<Serving>({ isEqual: deepEqual })
   const routes = graph.table<ResolvedRoute>({ hasJournal: true })
   const attached = graph.table<ResolvedRoute>()
@@ -196,6 +199,15 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
         ),
       )
   })
+  const streamStage = graph.stage(() => {
+    const { context, slicesOf } = settings()
+    const parents = gateways.get('')?.resolution.gateways
+    if (parents !== undefined)
+      streams.put(
+        '',
+        gatewayStreams(parents, context, slicesOf, (one) => attached.all(listenerId(one)).toSorted(byPrecedence)),
+      )
+  })
 
   const complete = (gateway: GatewayModel, listed: readonly ResolvedRoute[], isSorted: boolean): GatewayModel => {
     const routesOf = (id: string): readonly ResolvedRoute[] =>
@@ -216,9 +228,10 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     }
   }
   return {
-    singles: [scopeStage, parentStage, portStage, policyStage],
+    singles: [scopeStage, parentStage, portStage, policyStage, streamStage],
     routeStage,
     gateways,
+    streams,
     policies,
     routes,
     hostnames,
@@ -227,7 +240,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
 }
 
 const rankOf = oncePerObject(({ ref, object }: ResolvedRoute) => ({
-  kind: ref.kind === 'HTTPRoute' ? 0 : 1,
+  kind: (routeKinds as readonly string[]).indexOf(ref.kind),
   createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,
   key: keyOf(object),
 }))

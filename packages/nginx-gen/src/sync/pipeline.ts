@@ -1,9 +1,10 @@
 // From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
 // A start or a new ConfigMap is the same with every cell marked.
 
-import { deepEqual, type Ingress, keyOf } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, objectKey } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
+import type { EndpointQuery } from '../destinations/endpoint-name.ts'
 import { type DictionarySizes, grownDictionaries } from '../dynamic/dictionary-sizes.ts'
 import type { NginxState } from '../dynamic/plan-update.ts'
 import { defaultExtendedOptions } from '../model/extended-options.ts'
@@ -18,6 +19,7 @@ import { type Routing, routingOf } from '../routes/routing.ts'
 import { translateBase } from '../translate/model-parts.ts'
 import { hostOf } from '../translate/rule-parts.ts'
 import { createSelector } from '../translate/select.ts'
+import { queriedEndpoints } from '../translate/stream-backend.ts'
 import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { Graph, type Stage } from './graph.ts'
@@ -129,6 +131,17 @@ export class Pipeline {
     return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
   }
 
+  /** The addresses for a DNS query of a stream server. They follow the cluster without a sync. */
+  endpointsFor(query: EndpointQuery): readonly string[] {
+    const options = { ...defaultExtendedOptions, ...this.options.options }
+    return queriedEndpoints(
+      query,
+      this.view.snapshot(),
+      (namespace, name) => this.view.slicesOf(objectKey(namespace, name)),
+      options,
+    )
+  }
+
   hasNewFrame(): boolean {
     return this.frame.id !== this.#frame.frames.committed('')?.id
   }
@@ -147,7 +160,8 @@ export class Pipeline {
     const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
       (key) => routes.committed(key) ?? [],
     )
-    return { ...frame, model: { ...frame.model, gateway: complete(gateway, listed, false) } }
+    const streams = frame.model.gateway?.streams ?? []
+    return { ...frame, model: { ...frame.model, gateway: { ...complete(gateway, listed, false), streams } } }
   }
 
   #readSettings(): void {

@@ -1,6 +1,6 @@
 // Places the listeners of Gateways on ports of nginx.
 
-import { type ClusterSnapshot, type ConfigMap, groupBy, keyOf, type Secret } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ConfigMap, groupBy, type Secret } from '@kubewire/kube-model'
 import {
   coveringHostnames,
   type Fault,
@@ -11,11 +11,13 @@ import {
   type ResolvedGateway,
   type ResolvedListener,
 } from '@kubewire/kube-model/gateway'
+import { isStreamListener, ownSocket } from '@kubewire/kube-model/internal/gateway'
 import { coversHost } from '../encoding/certificate.ts'
 import type { GatewayPort } from '../model/gateway.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { type GatewayOptions, gatewayPortRange, sharesAddress } from '../options/gateway-options.ts'
+import { parametersOf } from './gateway-parameters.ts'
 
 /** The socket of a listener: a scheme on the address of the Ingresses, else a name of its own. */
 export function listenerSocket(
@@ -24,7 +26,12 @@ export function listenerSocket(
   gateway: Gateway,
   listener: Listener,
 ): string | Fault {
-  if (!sharesAddress(gatewayOptions, gateway)) return `${keyOf(gateway)}:${listener.port}`
+  if (!sharesAddress(gatewayOptions, gateway)) return ownSocket(gateway, listener)
+  if (isStreamListener(listener))
+    return {
+      reason: 'PortUnavailable',
+      message: `the address shared with Ingresses serves only HTTP and HTTPS; ${listener.protocol} needs --gateway-service-type`,
+    }
   const ports = listener.protocol === 'HTTPS' ? [443, options.httpsPort] : [80, options.httpPort]
   if (!ports.includes(listener.port))
     return {
@@ -76,43 +83,59 @@ export interface PortResources {
   pairFile(secret: Secret): string
 }
 
-/** The ports that nginx serves. A Gateway that is still waiting for its ports has none. */
+/** A socket of a Gateway, and the port of nginx for it. */
+export interface PlacedSocket {
+  readonly gateway: ResolvedGateway
+  readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
+  /** `undefined` on the address of the Ingresses. */
+  readonly localPort: number | undefined
+}
+
+/** The sockets that nginx serves. A Gateway that is still waiting for its ports has none. */
+export function placedSockets(
+  gateways: readonly ResolvedGateway[],
+  snapshot: ClusterSnapshot,
+  options: GatewayOptions,
+): readonly PlacedSocket[] {
+  const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
+  let assumedPort: number = gatewayPortRange.first
+  return gateways.flatMap((gateway) =>
+    [...listenersBySocket(gateway)].flatMap(([socket, listeners]) => {
+      const accepted = listeners as PlacedSocket['accepted']
+      if (sharesAddress(options, gateway.object)) return { gateway, accepted, localPort: undefined } as PlacedSocket
+      const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
+      return localPort === undefined ? [] : { gateway, accepted, localPort }
+    }),
+  )
+}
+
+/** The HTTP and HTTPS ports. */
 export function gatewayPorts(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
   options: GatewayOptions,
   resources: PortResources,
 ): readonly GatewayPort[] {
-  const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
-  let assumedPort: number = gatewayPortRange.first
-  return gateways.flatMap((gateway) =>
-    [...listenersBySocket(gateway)].flatMap(([socket, accepted]): readonly GatewayPort[] => {
-      const isShared = sharesAddress(options, gateway.object)
-      const localPort = isShared
-        ? undefined
-        : options.assumedClasses === undefined
-          ? recorded.get(socket)
-          : assumedPort++
-      if (accepted[0] === undefined || (!isShared && localPort === undefined)) return []
+  return placedSockets(gateways, snapshot, options)
+    .filter(({ accepted }) => !isStreamListener(accepted[0].object))
+    .map(({ gateway, accepted, localPort }) => {
       const { object, clientValidation } = accepted[0]
       const listeners = accepted.filter(({ fault }) => fault === undefined)
-      return [
-        {
-          gateway: gateway.ref,
-          port: object.port,
-          scheme: object.protocol === 'HTTPS' ? 'https' : 'http',
-          localPort,
-          listeners,
-          certificates: certificatesByName(listeners, resources),
-          clientValidation: clientValidation && {
-            caFile: resources.caFile(clientValidation.caBundles),
-            isOptional: clientValidation.isOptional,
-          },
-          clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
+      return {
+        gateway: gateway.ref,
+        port: object.port,
+        scheme: object.protocol === 'HTTPS' ? 'https' : 'http',
+        localPort,
+        listeners,
+        certificates: certificatesByName(listeners, resources),
+        clientValidation: clientValidation && {
+          caFile: resources.caFile(clientValidation.caBundles),
+          isOptional: clientValidation.isOptional,
         },
-      ]
-    }),
-  )
+        clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
+        parameters: parametersOf(snapshot, gateway.object),
+      }
+    })
 }
 
 /** Of several certificates, a listener shows the one that lists the SNI, else the first. */

@@ -36,15 +36,17 @@ import type { FeatureValues } from '../model/location.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { Certificate, ConfigFile } from '../model/tls.ts'
-import { type GatewayOptions, versionKey } from '../options/gateway-options.ts'
+import { type GatewayOptions, sharesAddress, versionKey } from '../options/gateway-options.ts'
 import { compiles } from '../values/compiles.ts'
 import { withEndpoints } from './backends.ts'
 import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
+import { readParameters } from './gateway-parameters.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
 import { gatewayFaults, gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
+import { gatewayStreams } from './gateway-streams.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
 import { createCertificateStore } from './tls.ts'
@@ -77,7 +79,8 @@ export function withGateways<T extends WithProblems<Model>>(
   const { features, loaded } = resources
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
   const resolution = withShadowedHosts(resolved, ports, model)
-  const gateway = { resolution, ports, features, denied: reader({}).denied, loaded: [...loaded] }
+  const streams = gatewayStreams(resolved.gateways, context, slicesOf, ({ routes }) => routes)
+  const gateway = { resolution, ports, streams, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
   return { ...translation, value, problems: [...translation.problems, ...problems] }
@@ -107,6 +110,15 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     assumedClasses,
     assumesCertificates,
     retryCodes,
+    servesStreams: true,
+    checkParameters: (gatewayClass, gateway) => {
+      const found = readParameters(context.snapshot, gatewayClass, gateway)
+      if (isFault(found)) return found
+      const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
+      return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(found).some(Boolean)
+        ? { reason: 'InvalidParameters', path: 'spec', message }
+        : undefined
+    },
     checkSize: ({ namespace }, rules, copies) =>
       whyRouteTooLarge(rules, copies, (filters) => {
         const read = extensions.get(extensionKey(namespace, filters.extensions))

@@ -82,7 +82,13 @@ export function summarizeCluster(
         ['nodes', snapshot.nodes.size],
         ['services', snapshot.services.size],
         ['ingresses', snapshot.ingresses.size],
-        ['routes', (snapshot.httpRoutes?.size ?? 0) + (snapshot.grpcRoutes?.size ?? 0)],
+        [
+          'routes',
+          [snapshot.httpRoutes, snapshot.grpcRoutes, snapshot.tlsRoutes, snapshot.tcpRoutes, snapshot.udpRoutes].reduce(
+            (sum, routes) => sum + (routes?.size ?? 0),
+            0,
+          ),
+        ],
         ['endpoint slices', snapshot.endpointSlices.size],
         ['pods', snapshot.pods.size],
       ] as const

@@ -1,4 +1,4 @@
-// A rule of an HTTPRoute or GRPCRoute that is dropped, or whose requests fail.
+// A rule of a route that is dropped, or whose requests fail.
 
 import { exampleRoute, gatewayFindings, isAttachmentFault } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
@@ -7,7 +7,7 @@ import type { LintRule } from '../lint-rule.ts'
 export const routeInvalid: LintRule = {
   id: 'route-invalid',
   severity: 'error',
-  summary: 'an HTTPRoute or GRPCRoute has an invalid rule, or a backend or filter that does not resolve',
+  summary: 'a route has an invalid rule, or a backend or filter that does not resolve',
   docs: 'An invalid rule is dropped. Requests to a backend or through an ExtensionRef that does not resolve get status 500. A backendRef names the `port` of a Service, not its `targetPort`, and a Service in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ port: 8080 }),
   check: (snapshot) =>

@@ -9,7 +9,7 @@ import { translationOf } from '../translation-of.ts'
 export const routeNotAttached: LintRule = {
   id: 'route-not-attached',
   severity: 'error',
-  summary: 'an HTTPRoute or GRPCRoute does not attach to a Gateway that it names',
+  summary: 'a route does not attach to a Gateway that it names',
   docs: "A route attaches to a listener if `sectionName` and `port` select it, `allowedRoutes` admits the route's kind and namespace, and their hostnames intersect. By default a listener admits only routes of its own namespace.",
   example: exampleRoute({ namespace: 'edge' }),
   check: (snapshot) => [

@@ -7,6 +7,7 @@ local endpoint_pickers = {
   chash = require("kubewire.hash_ring"),
   chashsubset = require("kubewire.hash_subset"),
   ewma = require("kubewire.ewma"),
+  failover = require("kubewire.failover"),
   round_robin = require("kubewire.round_robin"),
   sticky_balanced = require("kubewire.sticky_balanced"),
   sticky_persistent = require("kubewire.sticky_persistent"),
@@ -109,7 +110,7 @@ function _M.build(json, old)
     local dialled = host:find(":", 1, true) and "[" .. host .. "]" or host
     peers[i] = { host = host, dialled = dialled, port = port, key = key }
   end
-  local kind = data.algorithm or "round_robin"
+  local kind = data.failover and "failover" or data.algorithm or "round_robin"
   local picker_kind = endpoint_pickers[kind] or endpoint_pickers.round_robin
   return {
     name = data.name,

@@ -23,6 +23,11 @@ local function failed_peers(ctx)
   return failed
 end
 
+-- Whether the try before this one had a connection. nginx lists a time or a dash for each try, and a colon for this one.
+local function had_connected()
+  return (ngx.var.upstream_connect_time or ""):find("%d : $") ~= nil
+end
+
 local function pick(backend, failed)
   if not backend.affinity then
     return backend.picker:pick(failed)
@@ -40,7 +45,7 @@ local function pick(backend, failed)
 end
 
 -- Limits a try by the timeouts of a Gateway API rule; false when the request has no time left.
-local function limit_time(ctx)
+local function limit_time(ctx, has_another_try)
   local action, now = ctx.kubewire_action or no_timeouts, ngx.now()
   local seconds = action.backendTimeout
   if action.requestTimeout then
@@ -54,12 +59,23 @@ local function limit_time(ctx)
     return false
   end
   ctx.kubewire_deadline = now + seconds
-  ngx_balancer.set_timeouts(math.min(seconds, 5), seconds, seconds)
+  -- A silent endpoint must leave time for the next one.
+  local connect = has_another_try and action.requestTimeout and math.max(seconds / 3, 0.005) or seconds
+  ngx_balancer.set_timeouts(math.min(connect, 5), seconds, seconds)
   return true
 end
 
 -- Tells nginx the address of an endpoint.
 local function dial(backend, ctx)
+  local last = ctx.kubewire_last_peer
+  if last and not had_connected() then
+    if backend.picker.note_failure then
+      backend.picker:note_failure(last)
+    end
+  elseif last and (ctx.kubewire_action or no_timeouts).endsOnTimeout then
+    local _, status = ngx_balancer.get_last_failure()
+    ctx.kubewire_timed_out = status == ngx.HTTP_GATEWAY_TIMEOUT
+  end
   local peer = pick(backend, failed_peers(ctx))
   if not peer then
     return ngx.exit(ngx.HTTP_BAD_GATEWAY)
@@ -68,7 +84,7 @@ local function dial(backend, ctx)
   local retries = ctx.kubewire_retries
   if retries then
     ctx.kubewire_retries = retries - 1
-    if not limit_time(ctx) then
+    if ctx.kubewire_timed_out or not limit_time(ctx, retries > 0 and #backend.peers > 1) then
       ctx.kubewire_timed_out = true
       return ngx.exit(ngx.ERROR)
     end

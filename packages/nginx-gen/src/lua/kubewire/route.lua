@@ -128,7 +128,14 @@ end
 local function is_caught(uri, version)
   local entry = routes.get("_", version)
   local route = entry and find_route(entry, uri)
-  return route and route.set[4] ~= ""
+  if route and route.set[4] then
+    return route.set[4] ~= ""
+  end
+  for _, odd in ipairs(route and entry.odd or {}) do
+    if odd[1] == uri then
+      return true
+    end
+  end
 end
 
 -- rewrite of the same server with Gateway API. Ingresses keep their hosts; those without a host come before routes

@@ -1,0 +1,83 @@
+// Counters and histograms that share their labels. A request finds its series once; prom-client would hash the labels
+// again for each metric.
+
+import type { Metrics } from '@kubewire/daemon-kit'
+
+/** The labels of one series. */
+export type SeriesLabels = { readonly [label: string]: string }
+
+/** A counter of rows, or with `buckets` a histogram of the values in one column. Negative values are absent. */
+export interface Column {
+  readonly name: string
+  readonly help: string
+  readonly histogram?: { readonly buckets: readonly number[]; readonly at: number }
+}
+
+/** The series. */
+export interface SeriesTable {
+  add(labels: SeriesLabels, row: readonly (string | number)[]): void
+  /** Removes the series that do not pass. */
+  keep(isKept: (labels: SeriesLabels) => boolean): void
+}
+
+/** Registers a metric for each column. */
+export function createSeriesTable(
+  { registry }: Metrics,
+  labelNames: readonly string[],
+  columns: readonly Column[],
+): SeriesTable {
+  /** For each column, the count of each bucket, that of larger values, and the sum. */
+  const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
+  let size = 0
+  const placed = columns.map(({ histogram, ...column }) => {
+    const buckets = histogram?.buckets.toSorted((a, b) => a - b) ?? []
+    const start = size
+    size += buckets.length + 2
+    return { ...column, at: histogram?.at, buckets, start }
+  })
+  for (const { name, help, at, buckets, start } of placed) {
+    const type = at === undefined ? 'counter' : 'histogram'
+    const valuesOf = (labels: SeriesLabels, cells: Float64Array): readonly object[] => {
+      if (at === undefined) return [{ labels, value: cells[start] }]
+      let count = 0
+      const line = (suffix: string, value = 0, own = {}): object => ({
+        metricName: name + suffix,
+        labels: own,
+        sharedLabels: labels,
+        value,
+      })
+      const lines = [...buckets, '+Inf'].map((le, index) => {
+        count += cells[start + index] ?? 0
+        return line('_bucket', count, { le })
+      })
+      return count === 0 ? [] : [...lines, line('_sum', cells[start + buckets.length + 1]), line('_count', count)]
+    }
+    const get = async (): Promise<object> => ({
+      name,
+      help,
+      type,
+      values: [...series.values()].flatMap(({ labels, cells }) => valuesOf(labels, cells)),
+    })
+    registry.registerMetric({ name, help, type, labelNames, get } as never)
+  }
+  return {
+    add: (labels, row) => {
+      const key = Object.values(labels).join('\n')
+      const { cells } =
+        series.get(key) ??
+        (series.set(key, { labels, cells: new Float64Array(size) }).get(key) as { cells: Float64Array })
+      for (const { at, buckets, start } of placed) {
+        const value = at === undefined ? 0 : Number(row[at])
+        if (!(value >= 0)) continue
+        let index = 0
+        while (index < buckets.length && value > (buckets[index] ?? 0)) index++
+        const sum = start + buckets.length + 1
+        cells[start + index] = (cells[start + index] ?? 0) + 1
+        cells[sum] = (cells[sum] ?? 0) + value
+      }
+    },
+    keep: (isKept) => {
+      for (const [key, { labels }] of series) if (!isKept(labels)) series.delete(key)
+    },
+  }
+}

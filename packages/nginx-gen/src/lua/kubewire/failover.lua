@@ -1,0 +1,59 @@
+-- Round robin for Gateway routes that avoids endpoints to which connections fail. All workers share what one has learned.
+-- When the time is over, one request tries the endpoint again; each further failure doubles the time.
+
+local round_robin = require("kubewire.round_robin")
+
+local failures = ngx.shared.balancer_ewma_last_touched_at
+
+local _M = {}
+_M.__index = _M
+
+local first_wait, longest_wait = 10, 80
+
+function _M.new(peers, data)
+  -- By backend: a route's own timeouts must not mark the endpoint for another Service.
+  return setmetatable({ turns = round_robin.new(peers), prefix = "failed " .. data.name .. " " }, _M)
+end
+
+local function avoid(key, seconds)
+  failures:set(key, ngx.now() + seconds, seconds + 600, seconds)
+end
+
+function _M:pick(failed)
+  for _ = 1, #self.turns.peers do
+    local peer = self.turns:pick(failed)
+    local key = self.prefix .. peer.key
+    local until_time, seconds = failures:get(key)
+    if not until_time then
+      return peer
+    elseif ngx.now() >= until_time then
+      avoid(key, math.min(2 * seconds, longest_wait))
+      ngx.ctx.kubewire_probed = peer
+      return peer
+    end
+  end
+  ngx.ctx.kubewire_probed = self.turns:pick(failed)
+  return ngx.ctx.kubewire_probed
+end
+
+-- A connection to the endpoint has failed.
+function _M:note_failure(peer)
+  if not failures:get(self.prefix .. peer.key) then
+    avoid(self.prefix .. peer.key, first_wait)
+  end
+end
+
+-- log: `peer` is the endpoint of the last try.
+function _M:after(peer)
+  local is_probed = ngx.ctx.kubewire_probed == peer
+  if not is_probed and ngx.status < ngx.HTTP_BAD_GATEWAY then
+    return
+  end
+  if (ngx.var.upstream_connect_time or ""):find("%d$") then
+    failures:delete(self.prefix .. peer.key)
+  elseif ngx.status >= ngx.HTTP_BAD_GATEWAY and not ngx.ctx.kubewire_timed_out then
+    self:note_failure(peer)
+  end
+end
+
+return _M

@@ -1,0 +1,65 @@
+// The stream servers of the TLS, TCP and UDP listeners of Gateways.
+
+import { block, type ConfigNode, directive, interpolated, literal } from '../config/node.ts'
+import type { GatewayStream } from '../model/gateway.ts'
+import type { Model } from '../model/model.ts'
+import { listenAddresses, listenArgument } from './listeners.ts'
+import { renderChoice, renderPass } from './stream-target.ts'
+import { mapKey } from './variables.ts'
+
+/** The server of one port, and what it needs in the `stream` block. */
+export function renderGatewayStream(stream: GatewayStream, model: Model): readonly ConfigNode[] {
+  const { settings, options } = model
+  const { protocol, localPort, parameters } = stream
+  const hosts = model.gateway?.denied === undefined ? stream.hosts : []
+  const choices = hosts.map(({ hostname, targets }) => ({ hostname, ...renderChoice(targets, options) }))
+  const variable = `$gateway_${localPort}`
+  const byName = block(
+    'map',
+    ['$ssl_preread_server_name', variable],
+    [
+      directive('hostnames'),
+      ...choices.map(({ hostname, value }) => directive(hostname === '*' ? 'default' : mapKey(hostname), value)),
+    ],
+  )
+  const isProxied = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
+  // Without reuseport, the datagrams of one session would reach different workers.
+  const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : isProxied ? ['proxy_protocol'] : []
+  const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
+  const server = [
+    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
+    ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
+    ...renderSourceRanges(model),
+    ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
+    ...renderTimeouts(stream, model),
+    ...renderPass(protocol === 'TLS' ? interpolated(variable) : (choices[0]?.value ?? literal('')), options),
+  ]
+  return [
+    ...choices.flatMap(({ nodes }) => nodes),
+    ...(protocol === 'TLS' ? [byName] : []),
+    block('server', [], server),
+  ]
+}
+
+function renderSourceRanges({ settings }: Model): readonly ConfigNode[] {
+  const allowed = settings['whitelist-source-range']
+  return [
+    ...[...settings['block-cidrs'], ...settings['denylist-source-range']].map((range) =>
+      directive('deny', literal(range)),
+    ),
+    ...allowed.map((range) => directive('allow', literal(range))),
+    ...(allowed.length > 0 ? [directive('deny', 'all')] : []),
+  ]
+}
+
+/** A UDP session holds two of the worker's connections until it ends, so one of DNS ends with its response. */
+function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: Model): readonly ConfigNode[] {
+  const ports = [port, ...hosts.flatMap(({ targets }) => targets).map(({ backend }) => backend?.port)]
+  if (protocol === 'UDP')
+    return [directive('proxy_timeout', '30s'), ...(ports.includes(53) ? [directive('proxy_responses', 1)] : [])]
+  return [
+    directive('proxy_connect_timeout', `${settings['proxy-connect-timeout'] || 5}s`),
+    directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
+    directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
+  ]
+}

@@ -1,0 +1,248 @@
+// Gateways that have their own Service: stream routes, parameters, failover and status.
+
+import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer as createHttpServer, request } from 'node:http'
+import { connect, createServer } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { settle } from './isolation.ts'
+import { ask, get, type Lab, until } from './lab.ts'
+import { addresses, configMap, gateway, gatewayApi, route, service, times } from './objects.ts'
+
+/** `received` has the first bytes of each connection to a backend on port 5432. */
+const received = []
+let hasBackends = false
+
+/** On each address, a TCP and a UDP server that answer everything with the namespace's name. */
+function startBackends() {
+  for (const [name, address] of hasBackends ? [] : Object.entries(addresses)) {
+    createServer((socket) =>
+      socket.on('error', () => {}).on('data', (data) => received.push([name, data]) && socket.write(name)),
+    ).listen(5432, address)
+    const udp = createSocket('udp4').on('message', (_, from) => udp.send(name, from.port, from.address))
+    udp.bind(5432, address)
+  }
+  hasBackends = true
+}
+
+function streamService(name: string, endpoints: readonly string[], namespace = 'victim') {
+  const [one, slice] = service(namespace, name, endpoints, 5432)
+  const ports = (port) => ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, ...port }))
+  return [
+    { ...one, spec: { ...one.spec, ports: ports({ port: 80, targetPort: 5432 }) } },
+    { ...slice, ports: ports({ port: 5432 }) },
+  ]
+}
+
+function streamRoute(kind: string, name: string, sectionName: string, backends, spec = {}) {
+  const rules = [{ backendRefs: backends.map((one) => ({ port: 80, ...one })) }]
+  const parentRefs = [{ name: 'streams', sectionName }]
+  return { apiVersion: gatewayApi, kind, metadata: { namespace: 'victim', name }, spec: { parentRefs, rules, ...spec } }
+}
+
+const serviceOf = (lab: Lab, name: string) =>
+  lab.api.list('Service').find(({ metadata }) => metadata.ownerReferences?.[0].name === name)
+
+async function podPort(lab: Lab, name: string, portName: string): Promise<number> {
+  const find = () => serviceOf(lab, name)?.spec.ports.find((one) => one.name === portName)?.targetPort
+  await until(() => find() !== undefined)
+  return find()
+}
+
+function condition(lab: Lab, kind: string, name: string, type: string): string {
+  const { status } = lab.api.get(kind, name, 'victim')
+  const found = (status?.parents?.[0] ?? status)?.conditions?.find((one) => one.type === type)
+  return `${found?.status} ${found?.reason}`
+}
+
+/** The answer to one message, or `closed`. */
+function exchange(socket): Promise<string> {
+  return new Promise((resolve) => {
+    const closed = () => resolve('closed')
+    socket.once('close', closed).once('data', (data) => resolve(String(data)) ?? socket.off('close', closed))
+    socket.write('hello')
+  })
+}
+
+const open = (port: number) => connect(port, '127.0.0.1').on('error', () => {})
+
+function tcp(port: number): Promise<string> {
+  const socket = open(port)
+  return exchange(socket).finally(() => socket.destroy())
+}
+
+async function udp(port: number): Promise<string> {
+  const socket = createSocket('udp4')
+  socket.send('hello', port, '127.0.0.1')
+  const [answer] = await once(socket, 'message', { signal: AbortSignal.timeout(1000) }).catch(() => ['silent'])
+  socket.close()
+  return String(answer)
+}
+
+/** The backend that gets the ClientHello. None speaks TLS, so the handshake fails. */
+async function tls(port: number, servername: string): Promise<string> {
+  received.length = 0
+  await once(connectTls({ port, host: '127.0.0.1', servername }), 'error')
+  return received.find(([, data]) => data.includes(servername))?.[0] ?? 'closed'
+}
+
+const reloads = async (lab: Lab) => JSON.parse((await lab.health('/syncz')).slice(4)).reloads
+
+const streams = gateway('victim', 'streams', [
+  { name: 'db', protocol: 'TCP', port: 5432 },
+  { name: 'split', protocol: 'TCP', port: 5433 },
+  { name: 'udp', protocol: 'UDP', port: 5432 },
+  { name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } },
+  { name: 'own', protocol: 'TLS', port: 443, hostname: '*.own.test', tls: { mode: 'Passthrough' } },
+])
+
+export const gatewayScenarios = {
+  'TCP, UDP and TLS routes reach their backends by weight and server name': async (lab: Lab) => {
+    startBackends()
+    lab.apply(
+      streams,
+      ...streamService('one', [addresses.victim]),
+      ...streamService('two', [addresses.tenant]),
+      streamRoute('TCPRoute', 'db', 'db', [{ name: 'one' }]),
+      streamRoute('TCPRoute', 'split', 'split', [
+        { name: 'one', weight: 3 },
+        { name: 'two' },
+        { name: 'absent', weight: 0 },
+      ]),
+      streamRoute('UDPRoute', 'udp', 'udp', [{ name: 'two' }]),
+      streamRoute('TLSRoute', 'all', 'tls', [{ name: 'one' }], { hostnames: ['*.test'] }),
+      streamRoute('TLSRoute', 'exact', 'tls', [{ name: 'two' }], { hostnames: ['b.test', 'b.own.test'] }),
+    )
+    const [db, split, dns, sni] = await Promise.all(
+      ['tcp-5432', 'tcp-5433', 'udp-5432', 'tls-443'].map((name) => podPort(lab, 'streams', name)),
+    )
+    await settle(lab)
+    assert.deepEqual([await tcp(db), await udp(dns)], ['victim', 'tenant'])
+    const share = (await Promise.all(times(400, () => tcp(split)))).filter((name) => name === 'victim').length
+    assert.ok(share > 250 && share < 350, `${share} of 400`)
+    const names = { 'a.b.test': 'victim', 'b.test': 'tenant', 'b.own.test': 'closed', 'other.example': 'closed' }
+    for (const [name, wanted] of Object.entries(names)) assert.equal(await tls(sni, name), wanted, name)
+    await until(() => condition(lab, 'TLSRoute', 'exact', 'Accepted'), 'True Accepted')
+    await until(() => condition(lab, 'Gateway', 'streams', 'Programmed'), 'True Programmed')
+    assert.deepEqual(
+      lab.api.get('Gateway', 'streams', 'victim').status.listeners.map((one) => one.attachedRoutes),
+      [1, 1, 1, 2, 0],
+    )
+  },
+
+  'an endpoint change reloads nothing and closes no stream': async (lab: Lab) => {
+    await settle(lab, configMap('ingress', 'tcp', { 9000: 'victim/two:80' }))
+    const ports = [await podPort(lab, 'streams', 'tcp-5432'), 9000]
+    const sessions = ports.map(open)
+    assert.deepEqual(await Promise.all(sessions.map(exchange)), ['victim', 'tenant'])
+    const before = await reloads(lab)
+    for (const [endpoints, wanted] of [
+      [[], 'closed'],
+      [[addresses.victim], 'victim'],
+    ]) {
+      lab.apply(...streamService('two', endpoints))
+      await until(() => tcp(9000), wanted)
+    }
+    lab.apply(...streamService('one', [addresses.tenant]), route('victim', 'new'))
+    await until(() => tcp(ports[0]), 'tenant')
+    await until(() => get('new.victim.test'), '200 victim')
+    assert.deepEqual([await Promise.all(sessions.map(exchange)), await reloads(lab)], [['victim', 'tenant'], before])
+  },
+
+  'a stream route needs a ReferenceGrant for another namespace': async (lab: Lab) => {
+    const port = await podPort(lab, 'streams', 'tcp-5432')
+    const from = [{ group: 'gateway.networking.k8s.io', kind: 'TCPRoute', namespace: 'victim' }]
+    const spec = { from, to: [{ group: '', kind: 'Service' }] }
+    const grant = {
+      apiVersion: gatewayApi,
+      kind: 'ReferenceGrant',
+      metadata: { namespace: 'tenant', name: 'db' },
+      spec,
+    }
+    const borrowed = streamRoute('TCPRoute', 'db', 'db', [{ name: 'db', namespace: 'tenant' }])
+    await settle(lab, ...streamService('db', [addresses.tenant], 'tenant'), borrowed, grant)
+    assert.equal(await tcp(port), 'tenant')
+    lab.remove(grant)
+    await until(() => tcp(port), 'closed')
+    await until(() => condition(lab, 'TCPRoute', 'db', 'ResolvedRefs'), 'False RefNotPermitted')
+  },
+
+  'parameters shape the Service and the client address, within the limits of the class': async (lab: Lab) => {
+    const parametersRef = { group: '', kind: 'ConfigMap', name: 'parameters' }
+    const spec = { controllerName: 'kubewire/ingress-ts', parametersRef: { ...parametersRef, namespace: 'ingress' } }
+    const own = gateway('victim', 'own')
+    const ofClass = (keys) =>
+      configMap('ingress', 'parameters', { 'service-type': 'LoadBalancer', 'gateway-keys': keys })
+    lab.apply(
+      ofClass('load-balancer-source-ranges'),
+      { apiVersion: gatewayApi, kind: 'GatewayClass', metadata: { name: 'public' }, spec },
+      configMap('victim', 'parameters', {
+        'load-balancer-source-ranges': '10.0.0.0/8',
+        'trusted-proxies': '127.0.0.0/8',
+      }),
+      { ...own, spec: { ...own.spec, gatewayClassName: 'public', infrastructure: { parametersRef } } },
+      route('victim', 'own', { parentRefs: [{ name: 'own' }] }),
+    )
+    await until(() => condition(lab, 'Gateway', 'own', 'Accepted'), 'False InvalidParameters')
+    lab.apply(ofClass('load-balancer-source-ranges, trusted-proxies'))
+    const port = await podPort(lab, 'own', 'http-80')
+    const { type, loadBalancerSourceRanges } = serviceOf(lab, 'own').spec
+    assert.deepEqual([type, loadBalancerSourceRanges], ['LoadBalancer', ['10.0.0.0/8']])
+    const headers = { 'x-forwarded-for': '203.0.113.7' }
+    await until(
+      () => ask({ port, headers: { ...headers, host: 'own.victim.test', cookie: 'a'.repeat(9000) } }),
+      '200 victim',
+    )
+    assert.equal(lab.seen.victim.at(-1).headers['x-real-ip'], '203.0.113.7')
+    await get('menu.victim.test', '/', headers)
+    assert.equal(lab.seen.victim.at(-1).headers['x-real-ip'], '127.0.0.1')
+  },
+
+  'a route with timeouts fails over, and avoids the endpoint that failed': async (lab: Lab) => {
+    const rule = (name, timeouts) => ({ timeouts, backendRefs: [{ name, port: 80 }] })
+    let slowRequests = 0
+    createHttpServer(() => slowRequests++).listen(8081, addresses.victim)
+    await settle(
+      lab,
+      ...service('victim', 'half', [addresses.victim, '198.51.100.1']),
+      ...service('victim', 'slow', [addresses.victim], 8081),
+      route('victim', 'long', { rules: [rule('half', { request: '0s' })] }),
+      route('victim', 'slow', { rules: [rule('slow', { backendRequest: '200ms' })] }),
+    )
+    for (let count = 0; count < 20; count++) assert.equal(await get('long.victim.test'), '200 victim')
+    assert.equal(lab.controller.output().match(/\[(?:error|crit)\].*198\.51\.100\.1/g).length, 1)
+    assert.deepEqual([await get('slow.victim.test'), slowRequests], ['504', 1])
+  },
+
+  "nginx's defaults do not change a route": async (lab: Lab) => {
+    createHttpServer((_, response) => response.setHeader('set-cookie', 'a'.repeat(9000)).end()).listen(
+      8082,
+      addresses.victim,
+    )
+    const filters = [
+      { type: 'ResponseHeaderModifier', responseHeaderModifier: { set: [{ name: 'x_build', value: '7' }] } },
+    ]
+    const hostless = route('victim', 'hostless', { hostnames: [] })
+    const large = route('victim', 'large', { rules: [{ filters, backendRefs: [{ name: 'large', port: 80 }] }] })
+    await settle(lab, hostless, large, ...service('victim', 'large', [addresses.victim], 8082))
+    const [response] = await once(
+      request('http://127.0.0.1/', { headers: { host: 'large.victim.test' } }).end(),
+      'response',
+    )
+    assert.deepEqual([response.resume().statusCode, response.headers.x_build], [200, '7'])
+    const paths = { '/healthz': '200', '/healthz/ready': '200 victim', '/healthzone': '200 victim' }
+    for (const [path, wanted] of Object.entries(paths)) assert.equal(await get('any.example', path), wanted)
+    lab.remove(hostless)
+  },
+
+  'a Gateway is not Programmed without endpoints or without its class': async (lab: Lab) => {
+    const programmed = () => condition(lab, 'Gateway', 'streams', 'Programmed')
+    lab.apply(...service('ingress', 'controller', []))
+    await until(programmed, 'False Pending')
+    lab.apply(...service('ingress', 'controller', ['192.0.2.100']))
+    await until(programmed, 'True Programmed')
+    lab.api.delete('GatewayClass', 'kubewire')
+    await until(programmed, 'False Pending')
+  },
+}

@@ -1,0 +1,16 @@
+// Gateways with their own Service, on a real nginx. The scenarios are in lab/gateways.ts.
+
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import { whyNoNetns } from '../harness/netns.ts'
+import { openLab } from './lab/open-lab.ts'
+import { gatewayScenarios } from './lab/gateways.ts'
+
+describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
+  let lab: Awaited<ReturnType<typeof openLab>>
+  beforeAll(async () => {
+    lab = await openLab('streams')
+  })
+  afterAll(() => lab?.close())
+
+  it.each(Object.keys(gatewayScenarios))('%s', (name) => lab.run(name), 150_000)
+})
