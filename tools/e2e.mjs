@@ -3,13 +3,14 @@
 import { join } from 'node:path'
 import { handOver } from './setup/hand-over.mjs'
 import { root, setUp } from './setup/set-up.mjs'
+import { imagePackages } from './setup/system-packages.mjs'
 
 const packages = new Map([
-  ['debootstrap', 'base images and the root file system of the nodes'],
+  ...imagePackages,
   ['iproute2', 'the network of the nodes'],
   ['procps', 'sysctl settings in namespaces'],
   ['curl', 'requests from outside the cluster'],
-  ['openssl', 'certificates and layer digests'],
+  ['openssl', 'certificates'],
   ['git', 'the previous release, for the upgrade scenario'],
 ])
 

@@ -1,15 +1,14 @@
 // The images of `deploy/*/Dockerfile` without a container engine, so that their content can be tested anywhere:
-//   node tools/image.mjs build NAME DIR            the root file system of the last stage, by debootstrap and chroot
+//   node tools/image.mjs build NAME DIR            the root file system of the image, built with buildah
 //   node tools/image.mjs run DIR [--user U] [--env K=V]… [-- ARG…]  the entry point in it: read-only root, /tmp and /run fresh
 // Needs root. The base image's Debian comes from this machine's apt mirror, its Node from conda-forge. Layers are cached.
 
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { tsImport } from 'tsx/esm/api'
-import { writeImageFiles } from './build/image-files.mjs'
+import { imagePackages, installMissingPackages } from './setup/system-packages.mjs'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 /** Where the image's facts that are no files (user, entry point …) are noted, beside the root file system. */
@@ -24,18 +23,12 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
 
 /** Makes the root file system of a daemon's image. */
 async function buildImage(name, dir) {
-  const { buildLayers, unpackImage } = await tsImport('./image/build-layers.ts', import.meta.url)
-  const scratch = mkdtempSync(join(tmpdir(), 'image-'))
-  const files = join(scratch, name)
-  try {
-    await writeImageFiles(name, files)
-    const dockerfile = join(root, 'deploy', name, 'Dockerfile')
-    const image = await buildLayers({ dockerfile, context: root, buildStage: async () => files })
-    await unpackImage(image, resolve(dir))
-    writeFileSync(factsOf(dir), JSON.stringify(image.facts, undefined, 2))
-  } finally {
-    rmSync(scratch, { recursive: true })
-  }
+  if (dir === '') throw new Error('usage: image.mjs build NAME DIR')
+  installMissingPackages(console.error, imagePackages)
+  const { buildImage: build, imageFacts, unpackImage } = await tsImport('./image/build-image.ts', import.meta.url)
+  const image = await build({ dockerfile: join(root, 'deploy', name, 'Dockerfile'), context: root })
+  await unpackImage(image, resolve(dir))
+  writeFileSync(factsOf(dir), JSON.stringify(await imageFacts(image), undefined, 2))
 }
 
 /**

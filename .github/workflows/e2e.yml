@@ -1,4 +1,5 @@
-# Every night on kind, with images from the real Dockerfiles: the e2e scenarios, and Kubernetes' own network specs.
+# Every night on kind, with images from the real Dockerfiles: the e2e scenarios and Kubernetes' own network specs in each
+# IP family.
 name: e2e
 
 on:
@@ -17,6 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         suite: [scenarios, upstream]
+        family: [ipv4, dual, ipv6]
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 } # the upgrade scenario builds the previous release
@@ -26,10 +28,13 @@ jobs:
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - uses: azure/setup-helm@v4
       - run: go install sigs.k8s.io/kind@v0.30.0
-      - run: kind create cluster --config test/e2e/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
-      - run: npm run e2e -- --kubeconfig "$RUNNER_TEMP/kubeconfig" ${{ matrix.suite == 'upstream' && '--upstream' || '' }}
+      - name: Create the cluster
+        run: |
+          echo 'networking: { ipFamily: ${{ matrix.family }} }' | cat test/e2e/kind.yaml - > "$RUNNER_TEMP/kind.yaml"
+          kind create cluster --config "$RUNNER_TEMP/kind.yaml" --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+      - run: npm run e2e -- --kubeconfig "$RUNNER_TEMP/kubeconfig" ${{ matrix.suite != 'scenarios' && format('--{0}', matrix.suite) || '' }}
       - if: failure()
         run: kind export logs "$RUNNER_TEMP/logs"
       - if: failure()
         uses: actions/upload-artifact@v4
-        with: { name: "logs-${{ matrix.suite }}", path: "${{ runner.temp }}/logs" }
+        with: { name: "logs-${{ matrix.suite }}-${{ matrix.family }}", path: "${{ runner.temp }}/logs" }

@@ -2,20 +2,38 @@
 #   docker build -f deploy/coredns-ts/Dockerfile -t coredns-ts .
 FROM node:24-trixie AS build
 WORKDIR /src
+COPY pnpm-lock.yaml pnpm-workspace.yaml ./
+RUN CI=true npx --yes pnpm@10.34.8 fetch
 COPY . .
-RUN npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/build/image-files.mjs coredns-ts /out
+RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
+RUN node tools/build/image-files.mjs coredns-ts /out
 
-FROM node:24-trixie-slim
+# The root file system: Node, the programs that deploy/launch runs, their libraries, and the system's CA certificates.
+FROM node:24-trixie-slim AS runtime
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libcap2-bin \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libcap2-bin ca-certificates \
     && rm -rf /var/lib/apt/lists/*
+WORKDIR /rootfs
+RUN mkdir -p usr/bin usr/lib usr/lib64 var/lib/dpkg/status.d dev proc run sys && mkdir -m 1777 tmp \
+    && ln -s usr/bin usr/lib usr/lib64 . \
+    && programs='/usr/local/bin/node /usr/bin/sh /usr/bin/env /usr/bin/readlink /usr/bin/true' \
+    # koffi needs the C++ library, and Node may not.
+    && libraries=$(ldd $programs /usr/bin/setpriv /usr/lib/*/libstdc++.so.6 | grep -o '/[^ :]*\.so[^ :]*' | sort -u) \
+    && for file in $programs $libraries /etc/ssl/certs/ca-certificates.crt /etc/passwd /etc/group /etc/nsswitch.conf /etc/os-release; do \
+        install -D -m "$(stat -L -c %a "$file")" "$file" ".$(realpath -s "$file")"; done \
+    # Vulnerability scanners read these, as in a distroless image.
+    && for package in $(dpkg -S $(realpath $programs $libraries /usr/bin/setpriv) 2>/dev/null | sed -n 's/^\([^ :]*\):.*/\1/p' | sort -u); do \
+        dpkg -s "$package" > "var/lib/dpkg/status.d/$package"; done
 # Lets a non-root user bind ports below 1024: see deploy/launch.
-RUN install -D -t /usr/local/libexec /usr/bin/sh /usr/bin/setpriv \
-    && setcap cap_net_bind_service=+p /usr/local/libexec/sh cap_net_bind_service=+p /usr/local/libexec/setpriv
-COPY deploy/launch /opt/coredns-ts/launch
-RUN ln -s /opt/coredns-ts/launch /coredns
+RUN install -D -t usr/local/libexec /usr/bin/sh /usr/bin/setpriv \
+    && setcap cap_net_bind_service=+p usr/local/libexec/sh cap_net_bind_service=+p usr/local/libexec/setpriv
+# OpenShift's Pod finds the program on PATH.
+RUN ln -s /opt/coredns-ts/launch coredns && ln -s /opt/coredns-ts/launch usr/bin/coredns
+
+FROM scratch
+COPY --from=runtime /rootfs/ /
 COPY --from=build /out/ /opt/coredns-ts/
-ENV NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
+ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
 USER 65534:65534
 EXPOSE 53/udp 53/tcp
 ENTRYPOINT ["/coredns"]

@@ -3,10 +3,18 @@
 #   docker build -f deploy/ingress-ts/Dockerfile -t ingress-ts .
 FROM node:24-trixie AS build
 WORKDIR /src
+COPY pnpm-lock.yaml pnpm-workspace.yaml ./
+RUN CI=true npx --yes pnpm@10.34.8 fetch
 COPY . .
-RUN npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/build/image-files.mjs ingress-ts /out
+RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
+RUN node tools/build/image-files.mjs ingress-ts /out
 
-FROM node:24-trixie-slim
+# Node alone, without package managers, headers and documentation.
+FROM node:24-trixie-slim AS runtime
+RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -mindepth 1 ! -name node -delete
+
+FROM debian:trixie-slim
+COPY --from=runtime /usr/local/ /usr/local/
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         nginx libnginx-mod-http-ndk libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-http-headers-more-filter \
@@ -25,9 +33,7 @@ RUN cd /etc/nginx && mkdir modsecurity owasp-modsecurity-crs \
     && sed -i -e 's|^SecAuditLog .*|SecAuditLog /dev/stdout|' -e 's|^SecStatusEngine .*|SecStatusEngine Off|' modsecurity/modsecurity.conf \
     && sed 's/^IncludeOptional/Include/' /usr/share/modsecurity-crs/owasp-crs.load > owasp-modsecurity-crs/nginx-modsecurity.conf \
     && ln -s /etc/modsecurity/crs/crs-setup.conf /usr/share/modsecurity-crs/rules owasp-modsecurity-crs/
-COPY deploy/launch /opt/ingress-ts/launch
-COPY deploy/ingress-ts/wait-shutdown /wait-shutdown
-RUN ln -s /opt/ingress-ts/launch /nginx-ingress-controller \
+RUN ln -s /opt/ingress-ts/launch /nginx-ingress-controller && ln -s /opt/ingress-ts/wait-shutdown /wait-shutdown \
     # The kubectl plugin of ingress-nginx runs /dbg.
     && printf '#!/bin/sh\nexec /nginx-ingress-controller dbg "$@"\n' > /dbg && chmod 755 /dbg \
     # ingress-nginx's manifests choose their own user and mount nothing, so any user may write here.

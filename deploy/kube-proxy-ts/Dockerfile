@@ -2,10 +2,18 @@
 #   docker build -f deploy/kube-proxy-ts/Dockerfile -t kube-proxy-ts .
 FROM node:24-trixie AS build
 WORKDIR /src
+COPY pnpm-lock.yaml pnpm-workspace.yaml ./
+RUN CI=true npx --yes pnpm@10.34.8 fetch
 COPY . .
-RUN npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/build/image-files.mjs kube-proxy-ts /out
+RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
+RUN node tools/build/image-files.mjs kube-proxy-ts /out
 
-FROM node:24-trixie-slim
+# Node alone, without package managers, headers and documentation.
+FROM node:24-trixie-slim AS runtime
+RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -mindepth 1 ! -name node -delete
+
+FROM debian:trixie-slim
+COPY --from=runtime /usr/local/ /usr/local/
 # The iptables package has both the legacy and the nft programs. The proxy chooses between them at startup.
 # iproute2, ipset and ipvsadm only remove what IPVS mode left on a node.
 RUN apt-get update \
@@ -22,7 +30,7 @@ RUN apt-get update && mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Code
     && chmod 755 /usr/local/sbin/nft \
     && ln -s /usr/sbin/nft /usr/local/sbin/nft-fallback \
     && rm -rf /tmp/*.deb /etc/apt/sources.list.d/bookworm.list /var/lib/apt/lists/*
-RUN ln -s /opt/kube-proxy-ts/main.js /usr/local/bin/kube-proxy
+RUN ln -s /opt/kube-proxy-ts/main.js /usr/local/bin/kube-proxy && ln -s /opt/kube-proxy-ts/go-runner /go-runner
 COPY --from=build /out/ /opt/kube-proxy-ts/
 # A small young generation keeps the process small; source maps would take 45 MiB.
 ENV NODE_OPTIONS=--max-semi-space-size=4

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { familyChoices, type IpFamily } from './cluster/addresses.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import { connectToKind } from './cluster/kind-cluster.ts'
 import { LocalCluster } from './cluster/local-cluster.ts'
@@ -18,6 +19,7 @@ const usage = `Usage: npm run e2e -- [flags]
   --focus REGEX         run only the scenarios or specs whose name matches
   --upstream            run Kubernetes' [sig-network] specs instead of the scenarios
   --gateway             run the Gateway API conformance suite instead; --focus takes the name of one test
+  --ip-family FAMILY    ipv4 (default), ipv6 or dual, for the built-in cluster
   --keep                leave the cluster up afterwards
   --kubeconfig FILE     use this disposable kind cluster, or one that --keep left up
   --delete              delete the cluster that --keep left up (with --kubeconfig)
@@ -27,6 +29,7 @@ const options = {
   focus: { type: 'string', default: '' },
   upstream: { type: 'boolean', default: false },
   gateway: { type: 'boolean', default: false },
+  'ip-family': { type: 'string', default: 'ipv4' },
   keep: { type: 'boolean', default: false },
   kubeconfig: { type: 'string' },
   delete: { type: 'boolean', default: false },
@@ -64,8 +67,12 @@ async function main(): Promise<void> {
     return kept.delete()
   }
   const focus = new RegExp(flags.focus)
-  const scenarios = flags.upstream || flags.gateway ? [] : selectScenarios(focus)
-  const cluster = kubeconfig === undefined ? await startCluster(flags) : (kept ?? (await connectToKind(kubeconfig)))
+  const given = kubeconfig === undefined ? undefined : (kept ?? (await connectToKind(kubeconfig)))
+  const families = given?.families ?? familyChoices[flags['ip-family']]
+  if (families === undefined) throw new Error('--ip-family must be ipv4, ipv6 or dual')
+  if (flags.gateway && families.includes('IPv6')) throw new Error('--gateway needs an IPv4 cluster')
+  const scenarios = flags.upstream || flags.gateway ? [] : selectScenarios(focus, families)
+  const cluster = given ?? (await startCluster(flags, families))
   const directory = mkdtempSync(join(tmpdir(), 'kubewire-e2e-'))
   cleanups.push(() => rmSync(directory, { recursive: true }))
   const shell = new Workstation(cluster, directory)
@@ -77,10 +84,10 @@ async function main(): Promise<void> {
   for await (const outcome of results) outcomes.push(outcome)
 }
 
-async function startCluster(flags: Flags): Promise<Cluster> {
+async function startCluster(flags: Flags, families: readonly IpFamily[]): Promise<Cluster> {
   say(`starting Kubernetes ${flags.kubernetes}; the first run also downloads and builds it`)
   // The traffic distribution specs need three zones.
-  const cluster = await LocalCluster.create(flags.kubernetes, flags.upstream ? 3 : 2)
+  const cluster = await LocalCluster.create(flags.kubernetes, flags.upstream ? 3 : 2, families)
   const howToUse = `the cluster is still up:
   ${cluster.outside.join(' ')} KUBECONFIG=${cluster.kubeconfig} bash
   npm run e2e -- --kubeconfig ${cluster.kubeconfig} --delete`

@@ -62,7 +62,9 @@ export class Workstation {
     return pods
   }
 
-  nodeAddress(node: string): Promise<string> {
-    return this.sh(`kubectl get node ${node} -o jsonpath='{.status.addresses[?(@.type=="InternalIP")].address}'`)
+  /** One for each IP family. */
+  async nodeAddresses(node: string): Promise<readonly string[]> {
+    const path = '{.status.addresses[?(@.type=="InternalIP")].address}'
+    return (await this.sh(`kubectl get node ${node} -o jsonpath='${path}'`)).split(' ')
   }
 }

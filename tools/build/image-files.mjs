@@ -1,12 +1,27 @@
 // The files of one daemon's image: `node tools/build/image-files.mjs NAME DIR` writes the bundle to DIR, beside it the optional
-// native packages that the bundle finds in node_modules. Used by `deploy/*/Dockerfile` and by `image.mjs`.
+// native packages that the bundle finds in node_modules, and the image's scripts. Used by `deploy/*/Dockerfile`.
 
-import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { bundleEntry, executables } from './bundle-entry.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
+const scripts = {
+  'coredns-ts': ['deploy/launch'],
+  'ingress-ts': ['deploy/launch', 'deploy/ingress-ts/wait-shutdown'],
+  'kube-proxy-ts': ['deploy/kube-proxy-ts/go-runner'],
+}
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [name = '', dir = ''] = process.argv.slice(2)
@@ -26,6 +41,13 @@ export async function writeImageFiles(name, dir) {
   const app = join(root, dirname(dirname(executable.entry)))
   const { optionalDependencies = {} } = JSON.parse(readFileSync(join(app, 'package.json'), 'utf8'))
   for (const dependency of Object.keys(optionalDependencies)) copyPackage(app, dependency, join(dir, 'node_modules'))
+  // Neither the line ends nor the modes of a checkout may reach the image.
+  for (const script of scripts[name] ?? [])
+    writeFileSync(join(dir, basename(script)), readFileSync(join(root, script), 'utf8').replaceAll('\r\n', '\n'), {
+      mode: 0o700,
+    })
+  for (const path of ['', ...readdirSync(dir, { recursive: true })])
+    chmodSync(join(dir, path), statSync(join(dir, path)).mode & 0o100 ? 0o755 : 0o644)
 }
 
 /** Copies a package and those of its optional dependencies that are installed: the ones for this architecture. */

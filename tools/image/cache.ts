@@ -1,4 +1,4 @@
-// Downloads and image layers, kept in the user's cache directory so that every checkout shares them.
+// Downloads and images, kept in the user's cache directory so that every checkout shares them.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'

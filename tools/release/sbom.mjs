@@ -74,7 +74,7 @@ function debianPackages(one) {
   } catch {
     return []
   }
-  const words = /--no-install-recommends\s+([^&#\n]*)/.exec(text)?.[1] ?? ''
+  const words = /--no-install-recommends\s+([^&#\n]*)/.exec(text.slice(text.lastIndexOf('\nFROM ')))?.[1] ?? ''
   return words.split(/\s+/).filter((word) => /^[a-z0-9][a-z0-9+.-]+$/.test(word))
 }
 

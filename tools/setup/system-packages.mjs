@@ -40,6 +40,12 @@ export const testPackages = new Map([
   ['knot', 'an upstream name server'],
 ])
 
+/** The same for building the images. */
+export const imagePackages = new Map([
+  ['buildah', 'builds the Dockerfiles'],
+  ['debootstrap', 'the base images'],
+])
+
 /** The packages that are not installed, or undefined where this is no Debian system. */
 export function missingPackages(wanted = systemPackages) {
   const names = [...wanted.keys()]

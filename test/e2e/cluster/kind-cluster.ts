@@ -2,6 +2,7 @@
 
 import type { V1NodeList } from '@kubernetes/client-node'
 import { run } from '../../../tools/image/run.ts'
+import { familyOf } from './addresses.ts'
 import type { Cluster } from './cluster.ts'
 
 export async function connectToKind(kubeconfig: string): Promise<Cluster> {
@@ -12,6 +13,7 @@ export async function connectToKind(kubeconfig: string): Promise<Cluster> {
   return {
     kubeconfig,
     nodes: list.items.map(({ metadata }) => metadata?.name ?? ''),
+    families: list.items[0]?.spec?.podCIDRs?.map(familyOf) ?? ['IPv4'],
     outside: [],
     onNode: (node) => ['docker', 'exec', '--interactive', node],
     async loadImage({ dockerfile, context }, references) {

@@ -3,21 +3,21 @@
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { buildLayers, type Image, type ImageSource } from '../../../tools/image/build-layers.ts'
-import { cacheDirectory } from '../../../tools/image/cache.ts'
-import { lowerDirectories } from '../../../tools/image/layer.ts'
-import { writeOciLayout } from '../../../tools/image/oci-layout.ts'
+import { buildImage, type ImageSource, saveImage, unpackImage } from '../../../tools/image/build-image.ts'
+import { cacheDirectory, cached } from '../../../tools/image/cache.ts'
 import { bash, run } from '../../../tools/image/run.ts'
 import { testImage } from '../images/sources.ts'
 import { kubernetesPrograms, originalPrograms } from '../programs.ts'
 import { eventually } from '../wait.ts'
+import { type IpFamily, primaryAddresses } from './addresses.ts'
 import { deleteCgroups, ownCgroups, startInCgroups } from './cgroups.ts'
 import type { Cluster } from './cluster.ts'
-import { createNetwork, deleteNetwork, hubAddress, inNetwork } from './network.ts'
+import { createNetwork, deleteNetwork, inNetwork } from './network.ts'
 import { controlPlaneNode, nodeFiles, pauseImage } from './node-files.ts'
 
 interface State {
   readonly nodes: readonly string[]
+  readonly families: readonly IpFamily[]
   readonly parentCgroups: readonly string[]
   /** The conda prefix with Kubernetes' programs. */
   readonly programs: string
@@ -26,6 +26,7 @@ interface State {
 export class LocalCluster implements Cluster {
   readonly kubeconfig: string
   readonly nodes: readonly string[]
+  readonly families: readonly IpFamily[]
   readonly outside: readonly string[]
   readonly #directory: string
   readonly #name: string
@@ -37,18 +38,24 @@ export class LocalCluster implements Cluster {
     this.#state = JSON.parse(readFileSync(join(directory, 'e2e-cluster.json'), 'utf8')) as State
     this.kubeconfig = join(directory, 'shared/kubeconfig')
     this.nodes = this.#state.nodes
+    this.families = this.#state.families
     const path = `PATH=${this.#state.programs}/bin:${dirname(process.execPath)}:/usr/sbin:/usr/bin`
     this.outside = [...inNetwork(this.#name, 'hub'), 'env', path]
   }
 
   /** Reserves a name and a directory. Nothing runs before `start`. */
-  static async create(kubernetesVersion: string, nodeCount: number): Promise<LocalCluster> {
+  static async create(
+    kubernetesVersion: string,
+    nodeCount: number,
+    families: readonly IpFamily[],
+  ): Promise<LocalCluster> {
     if (process.getuid?.() !== 0 || !ownCgroups().some((group) => group.startsWith('/sys/fs/cgroup/memory')))
       throw new Error(
         'The built-in cluster needs root and cgroup v1. Use kind and --kubeconfig: see test/e2e/README.md.',
       )
     const state: State = {
       nodes: Array.from({ length: nodeCount }, (_, index) => `node-${index + 1}`),
+      families,
       parentCgroups: ownCgroups(),
       programs: await kubernetesPrograms(kubernetesVersion),
     }
@@ -65,14 +72,14 @@ export class LocalCluster implements Cluster {
   }
 
   async start(): Promise<void> {
-    const [root, originals] = await Promise.all([buildLayers(testImage('node')), originalPrograms()])
+    const [root, originals] = await Promise.all([nodeRoot(), originalPrograms()])
     const version = await run([join(this.#state.programs, 'bin/kubeadm'), 'version', '-o', 'short'])
-    await createNetwork(this.#name, this.nodes)
+    await createNetwork(this.#name, this.nodes, this.families)
     this.#startOn('hub', [
       process.execPath,
       ...process.execArgv,
       join(import.meta.dirname, 'resolver-child.ts'),
-      hubAddress,
+      primaryAddresses(this.families).hub,
     ])
     await Promise.all(this.nodes.map((node) => this.#startNode(node, root, version.trim())))
 
@@ -125,31 +132,26 @@ export class LocalCluster implements Cluster {
   }
 
   async loadImage(source: ImageSource, references: readonly string[]): Promise<void> {
-    await this.importImage(await buildLayers(source), references)
+    await this.importImage(await buildImage(source), references)
   }
 
-  /** Sends each node only the layers that it does not have. */
-  async importImage(image: Image, references: readonly string[]): Promise<void> {
-    const importInto = async (node: string): Promise<void> => {
-      const ctr = [...this.onNode(node), 'ctr', '-n', 'k8s.io']
-      const layout = mkdtempSync(join(this.#directory, 'image-'))
-      writeOciLayout(image, references, layout)
-      const stored = await run([...ctr, 'content', 'list', '--quiet'])
-      for (const { digest } of image.layers) if (stored.includes(digest)) rmSync(join(layout, 'blobs/sha256', digest))
-      await bash('cd "$1" && shift && tar --dereference -c * | "$@" images import -', layout, ...ctr)
-    }
-    await Promise.all(this.nodes.map(importInto))
+  async importImage(image: string, references: readonly string[]): Promise<void> {
+    const archive = join(this.#directory, `${image}.tar`)
+    await saveImage(image, references, archive)
+    const script = 'archive=$1 && shift && "$@" ctr -n k8s.io images import - < "$archive"'
+    await Promise.all(this.nodes.map((node) => bash(script, archive, ...this.onNode(node))))
+    rmSync(archive)
   }
 
-  async #startNode(node: string, root: Image, kubernetesVersion: string): Promise<void> {
+  async #startNode(node: string, root: string, kubernetesVersion: string): Promise<void> {
     const directory = join(this.#directory, node)
-    for (const [path, content] of Object.entries(nodeFiles(node, kubernetesVersion))) {
+    for (const [path, content] of Object.entries(nodeFiles(node, kubernetesVersion, this.families))) {
       const file = join(directory, 'upper/etc', path)
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, content)
     }
     const unshare = ['unshare', '--mount', '--pid', '--uts', '--ipc', '--cgroup', '--fork', '--kill-child']
-    const mounts = [directory, lowerDirectories(root.layers), this.#state.programs, dirname(this.kubeconfig)]
+    const mounts = [directory, root, this.#state.programs, dirname(this.kubeconfig)]
     this.#startOn(node, [...unshare, join(import.meta.dirname, 'node-init.sh'), ...mounts])
     // The log appears once the node has changed its root. Until then, `onNode` would see the machine's files.
     await eventually(async () => {
@@ -170,4 +172,9 @@ export class LocalCluster implements Cluster {
   #cgroupsOf(host: string): readonly string[] {
     return this.#state.parentCgroups.map((parent) => join(parent, `${this.#name}-${host}`))
   }
+}
+
+async function nodeRoot(): Promise<string> {
+  const image = await buildImage(testImage('node'))
+  return join(await cached('node', [image], (directory) => unpackImage(image, join(directory, 'root'))), 'root')
 }

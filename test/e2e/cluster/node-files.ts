@@ -2,35 +2,39 @@
 
 import { randomBytes } from 'node:crypto'
 import { stringify } from 'yaml'
-import { hubAddress, nodeAddress, podCidr } from './network.ts'
+import { addresses, type IpFamily, inEachFamily, primaryAddresses } from './addresses.ts'
 
 export const controlPlaneNode = 'node-1'
 export const pauseImage = 'registry.k8s.io/pause:3.10.2'
 
 const pki = '/shared/pki'
-const serviceCidr = '10.96.0.0/16'
 /** Kubelets and controllers use the administrator's credentials. Pods have real RBAC. */
 const kubeconfig = '/shared/kubeconfig'
 
 /** Path below /etc → content. */
-export function nodeFiles(node: string, kubernetesVersion: string): Readonly<Record<string, string>> {
+export function nodeFiles(
+  node: string,
+  kubernetesVersion: string,
+  families: readonly IpFamily[],
+): Readonly<Record<string, string>> {
+  const primary = primaryAddresses(families)
   return {
-    'resolv.conf': `nameserver ${hubAddress}\n`,
-    hosts: `127.0.0.1 localhost\n${nodeAddress(node)} ${node}\n`,
+    'resolv.conf': `nameserver ${primary.hub}\n`,
+    hosts: `127.0.0.1 localhost\n${primary.node(node)} ${node}\n`,
     'machine-id': randomBytes(16).toString('hex'),
     'containerd/config.toml': containerd,
-    'cni/net.d/10-e2e.conflist': JSON.stringify(cni(node)),
-    'kubelet.yaml': stringify(kubelet),
+    'cni/net.d/10-e2e.conflist': JSON.stringify(cni(node, families)),
+    'kubelet.yaml': stringify({ ...kubelet, clusterDNS: [primary.dns] }),
     'services.d/containerd': 'exec containerd',
     'services.d/kubelet': service('kubelet', {
       config: '/etc/kubelet.yaml',
       kubeconfig,
-      'node-ip': nodeAddress(node),
+      'node-ip': inEachFamily(families, (family) => family.node(node)),
       'node-labels': `topology.kubernetes.io/zone=zone-of-${node}`,
       'max-open-files': '$(ulimit -Hn)',
     }),
     ...(node === controlPlaneNode
-      ? { ...controlPlane(kubernetesVersion), 'kubeadm.yaml': kubeadm(kubernetesVersion) }
+      ? { ...controlPlane(kubernetesVersion, families), 'kubeadm.yaml': kubeadm(kubernetesVersion, families) }
       : {}),
   }
 }
@@ -52,8 +56,10 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
   cni.bin_dir = "/usr/lib/cni"
 `
 
-function cni(node: string): object {
-  const ipam = { type: 'host-local', dataDir: '/run/ipam', subnet: podCidr(node), routes: [{ dst: '0.0.0.0/0' }] }
+function cni(node: string, families: readonly IpFamily[]): object {
+  const ranges = families.map((family) => [{ subnet: addresses[family].podsOf(node) }])
+  const routes = families.map((family) => ({ dst: addresses[family].everything }))
+  const ipam = { type: 'host-local', dataDir: '/run/ipam', ranges, routes }
   const plugins = [
     { type: 'ptp', ipam },
     { type: 'portmap', capabilities: { portMappings: true } },
@@ -71,7 +77,6 @@ const kubelet = {
   failSwapOn: false,
   protectKernelDefaults: true,
   oomScoreAdj: 0,
-  clusterDNS: ['10.96.0.10'],
   clusterDomain: 'cluster.local',
   // A collected image could not be pulled again.
   imageGCHighThresholdPercent: 100,
@@ -81,14 +86,14 @@ const kubelet = {
 }
 
 const controller = { kubeconfig, 'leader-elect': false, 'secure-port': 0 }
-const controlPlane = (kubernetesVersion: string): Readonly<Record<string, string>> => ({
+const controlPlane = (kubernetesVersion: string, families: readonly IpFamily[]): Readonly<Record<string, string>> => ({
   'services.d/etcd': service('etcd', { 'data-dir': '/var/lib/etcd', 'unsafe-no-fsync': true }),
   'services.d/kube-apiserver': service('kube-apiserver', {
     'etcd-servers': 'http://127.0.0.1:2379',
-    'advertise-address': nodeAddress(controlPlaneNode),
+    'advertise-address': primaryAddresses(families).node(controlPlaneNode),
     'allow-privileged': true,
     'authorization-mode': 'Node,RBAC',
-    'service-cluster-ip-range': serviceCidr,
+    'service-cluster-ip-range': inEachFamily(families, ({ services }) => services),
     'client-ca-file': `${pki}/ca.crt`,
     'tls-cert-file': `${pki}/apiserver.crt`,
     'tls-private-key-file': `${pki}/apiserver.key`,
@@ -109,13 +114,13 @@ const controlPlane = (kubernetesVersion: string): Readonly<Record<string, string
   'services.d/kube-scheduler': service('kube-scheduler', controller),
 })
 
-function kubeadm(kubernetesVersion: string): string {
+function kubeadm(kubernetesVersion: string, families: readonly IpFamily[]): string {
   const apiVersion = `kubeadm.k8s.io/${Number(kubernetesVersion.split('.')[1]) < 31 ? 'v1beta3' : 'v1beta4'}`
   const documents = [
     {
       apiVersion,
       kind: 'InitConfiguration',
-      localAPIEndpoint: { advertiseAddress: nodeAddress(controlPlaneNode) },
+      localAPIEndpoint: { advertiseAddress: primaryAddresses(families).node(controlPlaneNode) },
       nodeRegistration: { name: controlPlaneNode, criSocket: 'unix:///run/containerd/containerd.sock' },
     },
     {
@@ -124,7 +129,10 @@ function kubeadm(kubernetesVersion: string): string {
       kubernetesVersion,
       certificatesDir: pki,
       imageRepository: 'kubeadm.test',
-      networking: { podSubnet: '10.244.0.0/16', serviceSubnet: serviceCidr },
+      networking: {
+        podSubnet: inEachFamily(families, ({ pods }) => pods),
+        serviceSubnet: inEachFamily(families, ({ services }) => services),
+      },
     },
     // The size of the conntrack table is a machine-wide setting.
     { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', conntrack: { maxPerCore: 0 } },

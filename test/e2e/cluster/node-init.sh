@@ -1,6 +1,6 @@
 #!/bin/bash
 # Process 1 of a node, started in new namespaces: mounts the node's root, changes into it and runs /etc/services.d/*.
-#   node-init.sh NODE-DIRECTORY LOWER-DIRECTORIES KUBERNETES-PREFIX SHARED-DIRECTORY
+#   node-init.sh NODE-DIRECTORY IMAGE-ROOT KUBERNETES-PREFIX SHARED-DIRECTORY
 set -euo pipefail
 [ $$ = 1 ] || { echo 'node-init.sh must be process 1 of a new PID namespace' >&2; exit 1; }
 cd "$1"

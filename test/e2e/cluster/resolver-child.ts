@@ -11,7 +11,9 @@ function toResponse(query: Buffer, headerOffset: number): Buffer {
   return query
 }
 
-const udp = createSocket('udp4', (query, client) => udp.send(toResponse(query, 0), client.port, client.address))
+const udp = createSocket(address.includes(':') ? 'udp6' : 'udp4', (query, client) =>
+  udp.send(toResponse(query, 0), client.port, client.address),
+)
 udp.bind(53, address)
 createServer((tcp) => tcp.on('data', (query: Buffer) => tcp.write(toResponse(query, 2))).on('error', () => {})).listen(
   53,

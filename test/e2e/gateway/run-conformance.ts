@@ -26,7 +26,7 @@ export async function* runGatewayConformance(shell: Workstation, test: string): 
     testImage('echo-basic', programs),
     ['v0.1.0', 'v0.2.0'].map((tag) => `registry.k8s.io/gateway-api/conformance/echo-basic:${tag}`),
   )
-  await shell.cluster.loadImage(daemonImage('ingress-ts', repository, shell.directory), [imageOf('ingress-ts')])
+  await shell.cluster.loadImage(daemonImage('ingress-ts'), [imageOf('ingress-ts')])
   await shell.sh(`kubectl apply --server-side -f ${programs}/crds
     kubectl wait --for condition=Established crd --all
     helm uninstall gateway -n gateway --ignore-not-found --wait

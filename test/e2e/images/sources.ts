@@ -1,10 +1,9 @@
 // The images of an e2e run, and what each is built from.
 
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ImageSource } from '../../../tools/image/build-layers.ts'
+import type { ImageSource } from '../../../tools/image/build-image.ts'
 import { cached } from '../../../tools/image/cache.ts'
-import { bash, run } from '../../../tools/image/run.ts'
+import { bash } from '../../../tools/image/run.ts'
 import { repository } from '../programs.ts'
 
 export const daemons = ['coredns-ts', 'kube-proxy-ts', 'ingress-ts'] as const
@@ -26,23 +25,12 @@ export function testImage(name: string, context: string = import.meta.dirname): 
   return { dockerfile: join(import.meta.dirname, `${name}.Dockerfile`), context }
 }
 
-export function daemonImage(daemon: Daemon, checkout: string, scratch: string): ImageSource {
-  return {
-    dockerfile: join(checkout, 'deploy', daemon, 'Dockerfile'),
-    context: checkout,
-    async buildStage() {
-      const script = ['tools/build/image-files.mjs', 'tools/image-files.mjs'].find((path) =>
-        existsSync(join(checkout, path)),
-      )
-      await run([process.execPath, script ?? '', daemon, join(scratch, daemon)], { cwd: checkout })
-      return join(scratch, daemon)
-    },
-  }
+export function daemonImage(daemon: Daemon, checkout: string = repository): ImageSource {
+  return { dockerfile: join(checkout, 'deploy', daemon, 'Dockerfile'), context: checkout }
 }
 
-/** A checkout of the previous release with its dependencies. Needs the Git history. */
+/** The files of the previous release. Needs the Git history. */
 export function previousCheckout(): Promise<string> {
-  const script = `git -C "$1" archive "$2" | tar -x -C "$3" && cd "$3"
-    CI=true npx --yes "$(node -p 'require("./package.json").packageManager')" install --frozen-lockfile`
-  return cached('release', [previousRelease], (directory) => bash(script, repository, previousRelease, directory))
+  const script = 'git -C "$1" archive "$2" | tar -x -C "$3"'
+  return cached('source', [previousRelease], (directory) => bash(script, repository, previousRelease, directory))
 }

@@ -5,6 +5,7 @@ import { dnsAddon, proxyAddon } from '../addons.ts'
 import { expectProxies } from '../proxy-census.ts'
 import { eventually } from '../wait.ts'
 import type { Workstation } from '../workstation.ts'
+import { expectIngressInEveryFamily, expectServicesInEveryFamily } from './every-family.ts'
 import type { Scenario } from './scenario.ts'
 import {
   expectCleanStart,
@@ -20,22 +21,22 @@ export const imageSwap: readonly Scenario[] = [
   {
     name: "image swap: a Pod resolves and reaches a new Service through kubeadm's DaemonSet and Deployment",
     addons: 'kubewire',
+    isForEveryFamily: true,
     async run(shell) {
       await expectProxies(shell, 'kube-proxy-ts')
-      // New, so that no rule left by kube-proxy can serve it.
-      const service = `new-${Date.now()}`
-      await shell.sh(`kubectl expose deployment web --name ${service} --port 80 --target-port 8080`)
-      const request = `fetch('http://${service}').then((response) => response.text()).then(console.log)`
-      for (const pod of (await shell.sh('kubectl get pods -l app=client -o name')).split('\n'))
-        assert.match(await eventually(() => shell.sh(`kubectl exec ${pod} -- node -e "${request}"`)), /"pod":"web-/)
-      await shell.sh(`kubectl delete service ${service}`)
+      await expectServicesInEveryFamily(shell)
       for (const { pods } of [proxyAddon, dnsAddon]) await expectCleanStart(shell, pods)
       await shell.sh('kubectl -n kube-system exec daemonset/kube-proxy -- nfacct version')
+      // As kops and OpenShift start them.
+      const kops = '/go-runner --log-file=/tmp/log --also-stdout /usr/local/bin/kube-proxy --version'
+      assert.match(await shell.sh(`kubectl -n kube-system exec daemonset/kube-proxy -- ${kops}`), /^Kubernetes v/)
+      assert.match(await shell.sh('kubectl -n kube-system exec deployment/coredns -- coredns -version'), /^CoreDNS-/)
     },
   },
   {
     name: "image swap: ingress-nginx's Deployment serves, logs, validates, publishes its address and exits with 0",
     addons: 'kubewire',
+    isForEveryFamily: true,
     async run(shell) {
       const url = await installIngressNginxManifest(shell)
       await expectCleanStart(shell, controller)
@@ -48,10 +49,11 @@ export const imageSwap: readonly Scenario[] = [
       await requestWeb(shell, `${url}/upload`, '-T body')
       await expectLogged(/\[warn\].* buffered to a temporary file \/tmp\/nginx\//)
       await expectWorkingWebhook(shell)
+      await expectIngressInEveryFamily(shell, 'ingress-nginx')
 
       await expectIngressAddress(
         shell,
-        await shell.sh(`kubectl get pods ${controller} -o jsonpath='{.items[0].status.hostIP}'`),
+        await shell.sh(`kubectl get pods ${controller} -o jsonpath='{.items[0].status.hostIPs[*].ip}'`),
       )
       for (const command of ['cat /etc/nginx/nginx.conf', '/dbg conf'])
         assert.match(

@@ -1,12 +1,12 @@
 // docs/installation.md, executed on a cluster that has neither DNS nor a service proxy.
 
-import assert from 'node:assert/strict'
 import type { KubeObject } from '@kubewire/kube-model'
+import { inEachFamily } from '../cluster/addresses.ts'
 import { guideSections } from '../guide.ts'
 import { registry } from '../images/sources.ts'
 import { expectProxies } from '../proxy-census.ts'
-import { eventually } from '../wait.ts'
 import type { Workstation } from '../workstation.ts'
+import { expectIngressInEveryFamily, expectServicesInEveryFamily } from './every-family.ts'
 import type { Scenario } from './scenario.ts'
 import { ingressUrl } from './steps.ts'
 
@@ -15,6 +15,7 @@ const addons = '-n kube-system daemonset/kube-proxy deployment/coredns service/k
 export const installation: Scenario = {
   name: 'guide: installation with Helm',
   addons: 'kubewire',
+  isForEveryFamily: true,
   async run(shell) {
     const saved = await shell.get<{ items: readonly KubeObject[] }>(addons)
     try {
@@ -31,15 +32,19 @@ export const installation: Scenario = {
 async function install(shell: Workstation): Promise<void> {
   const dnsAddress = await shell.sh("kubectl -n kube-system get service kube-dns -o jsonpath='{.spec.clusterIP}'")
   await shell.sh(`kubectl delete ${addons} --cascade=foreground`)
-  for (const node of shell.cluster.nodes) await shell.onNode(node, 'iptables -t nat -F KUBE-SERVICES')
+  const { nodes, families } = shell.cluster
+  for (const node of nodes)
+    for (const family of families)
+      await shell.onNode(node, `${family === 'IPv4' ? 'iptables' : 'ip6tables'} -t nat -F KUBE-SERVICES`)
 
-  // The test cluster has no load balancer, so the last command gets the flag that the page gives for that.
-  await shell.sh(`REGISTRY=${registry} TAG=current DNS_ADDRESS=${dnsAddress} POD_CIDR=10.244.0.0/16
+  // The test cluster has no load balancer, so the last command gets the flags that the page gives for that and for IPv6.
+  const ipv6 = families[0] === 'IPv6' ? "--set 'controller.service.ipFamilies={IPv6}'" : ''
+  await shell.sh(`REGISTRY=${registry} TAG=current DNS_ADDRESS=${dnsAddress} POD_CIDR=${inEachFamily(families, ({ pods }) => pods)}
     API_SERVER=$(kubectl get endpointslice kubernetes -o jsonpath='{.endpoints[0].addresses[0]}')
-    ${guideSections('installation').get('Install with Helm')?.trimEnd()} --set controller.service.type=NodePort`)
+    ${guideSections('installation').get('Install with Helm')?.trimEnd()} --set controller.service.type=NodePort ${ipv6}`)
 
   await expectProxies(shell, 'kube-proxy-ts')
-  const request = "fetch('http://web').then((response) => response.text()).then(console.log)"
-  assert.match(await eventually(() => shell.sh(`kubectl exec daemonset/client -- node -e "${request}"`)), /"pod":"web-/)
+  await expectServicesInEveryFamily(shell)
   await ingressUrl(shell, 'ingress-ts')
+  await expectIngressInEveryFamily(shell, 'ingress-ts')
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { V1PodList } from '@kubernetes/client-node'
 import { run } from '../../../tools/image/run.ts'
 import { useAddons } from '../addons.ts'
+import { addresses, type IpFamily, primaryAddresses } from '../cluster/addresses.ts'
 import { daemonImage, daemons, imageOf, testImage, toolboxImage } from '../images/sources.ts'
 import { repository } from '../programs.ts'
 import { type Outcome, say } from '../results.ts'
@@ -31,21 +32,19 @@ const scenarios = [
   ...migrateIngressNginx,
 ]
 
-export function selectScenarios(focus: RegExp): readonly Scenario[] {
-  const selected = scenarios.filter(({ name }) => focus.test(name))
+export function selectScenarios(focus: RegExp, families: readonly IpFamily[]): readonly Scenario[] {
+  const possible = scenarios.filter(({ isForEveryFamily }) => isForEveryFamily || !families.includes('IPv6'))
+  const selected = possible.filter(({ name }) => focus.test(name))
   if (selected.length > 0) return selected
   throw new Error(
-    `No scenario matches --focus ${focus.source}. The scenarios are:\n${scenarios.map(({ name }) => name).join('\n')}`,
+    `No scenario matches --focus ${focus.source}. The scenarios are:\n${possible.map(({ name }) => name).join('\n')}`,
   )
 }
 
 export async function* runScenarios(shell: Workstation, selected: readonly Scenario[]): AsyncGenerator<Outcome> {
   say('building and loading the images')
   for (const daemon of daemons)
-    await shell.cluster.loadImage(daemonImage(daemon, repository, shell.directory), [
-      imageOf(daemon),
-      imageOf(daemon, 'next'),
-    ])
+    await shell.cluster.loadImage(daemonImage(daemon), [imageOf(daemon), imageOf(daemon, 'next')])
   await shell.cluster.loadImage(testImage('toolbox'), [toolboxImage])
   await run([
     process.execPath,
@@ -79,7 +78,7 @@ async function reset(shell: Workstation, { addons }: Scenario): Promise<void> {
     kubectl -n kube-system delete pods -l k8s-app=kube-proxy-ts --ignore-not-found
     kubectl delete ingresses --all
     kubectl label nodes --all kubewire-
-    kubectl apply -f manifests/shop.yaml`)
+    sed 's/${addresses.IPv4.web}/"${primaryAddresses(shell.cluster.families).web}"/' manifests/shop.yaml | kubectl apply -f -`)
   await useAddons(shell, { images: addons, mode: 'iptables' })
   // The namespace controller would wait for half of a remaining Pod's grace period before it looks again.
   await shell.sh(`for namespace in ingress-ts ingress-nginx; do kubectl -n $namespace delete pods --all --timeout 2m; done

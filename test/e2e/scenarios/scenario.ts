@@ -7,5 +7,7 @@ export interface Scenario {
   readonly name: string
   /** The images in kubeadm's kube-proxy DaemonSet and CoreDNS Deployment at the start. */
   readonly addons: Addons['images']
+  /** Also runs on dual-stack and IPv6-only clusters. */
+  readonly isForEveryFamily?: true
   run(shell: Workstation): Promise<void>
 }

@@ -1,6 +1,7 @@
 // Steps and checks that several scenarios share.
 
 import assert from 'node:assert/strict'
+import { urlHost } from '../cluster/addresses.ts'
 import { imageOf, toolboxImage } from '../images/sources.ts'
 import { eventually } from '../wait.ts'
 import type { Workstation } from '../workstation.ts'
@@ -41,7 +42,8 @@ export async function ingressUrl(
   service = `${namespace}-controller`,
 ): Promise<string> {
   const port = await shell.sh(`kubectl -n ${namespace} get service ${service} -o jsonpath='{.spec.ports[0].nodePort}'`)
-  const url = `http://${await shell.nodeAddress(shell.cluster.nodes[0] ?? '')}:${port}`
+  const [address = ''] = await shell.nodeAddresses(shell.cluster.nodes[0] ?? '')
+  const url = `http://${urlHost(address)}:${port}`
   await eventually(() => requestWeb(shell, url))
   return url
 }

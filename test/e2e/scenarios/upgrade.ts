@@ -45,7 +45,7 @@ async function upgradeAndRollBack(shell: Workstation): Promise<void> {
 async function installPreviousRelease(shell: Workstation): Promise<string> {
   const checkout = await previousCheckout()
   for (const daemon of daemons)
-    await shell.cluster.loadImage(daemonImage(daemon, checkout, shell.directory), [imageOf(daemon, 'previous')])
+    await shell.cluster.loadImage(daemonImage(daemon, checkout), [imageOf(daemon, 'previous')])
   const install = (daemon: string, values: object): Promise<string> =>
     shell.sh(
       `helm install ${daemon} '${checkout}/deploy/${daemon}/chart' -n kube-system --wait -f -`,

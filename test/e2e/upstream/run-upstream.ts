@@ -1,14 +1,14 @@
 // `--upstream`: runs the selected specs with kube-proxy and CoreDNS, then with kubewire's images, in every mode and layout.
 
 import { join } from 'node:path'
-import { buildLayers } from '../../../tools/image/build-layers.ts'
+import { buildImage, withCommand } from '../../../tools/image/build-image.ts'
 import { type Addons, useAddons } from '../addons.ts'
 import { LocalCluster } from '../cluster/local-cluster.ts'
 import { daemonImage, imageOf, testImage } from '../images/sources.ts'
-import { repository, upstreamTestPrograms } from '../programs.ts'
+import { upstreamTestPrograms } from '../programs.ts'
 import { type Outcome, say, summarize } from '../results.ts'
 import type { Workstation } from '../workstation.ts'
-import { groupOf, isSlow, mustRunAlone, whyExcluded } from './selection.ts'
+import { fitsCluster, groupOf, isSlow, mustRunAlone, whyExcluded } from './selection.ts'
 import { listSpecs, runSpec } from './specs.ts'
 
 const concurrentSpecs = 10
@@ -19,10 +19,12 @@ export async function* runUpstream(shell: Workstation, focus: RegExp): AsyncGene
   const programs = await upstreamTestPrograms()
   if (shell.cluster instanceof LocalCluster) await loadStandIns(shell.cluster, programs)
   for (const daemon of ['coredns-ts', 'kube-proxy-ts'] as const)
-    await shell.cluster.loadImage(daemonImage(daemon, repository, shell.directory), [imageOf(daemon)])
+    await shell.cluster.loadImage(daemonImage(daemon), [imageOf(daemon)])
 
   const program = join(programs, 'network-specs')
-  const specs = (await listSpecs(shell, program)).filter(groupOf)
+  const specs = (await listSpecs(shell, program)).filter(
+    (spec) => groupOf(spec) && fitsCluster(spec, shell.cluster.families.length),
+  )
   for (const spec of specs.filter(whyExcluded)) say(`excluded ${spec}: ${whyExcluded(spec)}`)
   const runFocused = (addons: Addons): Promise<ReadonlyMap<string, Outcome>> => {
     const focused = specs.filter((spec) => !whyExcluded(spec) && focus.test(`${labelOf(addons)} ${spec}`))
@@ -81,13 +83,17 @@ async function runWith(
 
 /** The names are those of test/utils/image/manifest.go. A kind cluster pulls the real images. */
 async function loadStandIns(cluster: LocalCluster, programs: string): Promise<void> {
-  const { layers, facts } = await buildLayers(testImage('agnhost', programs))
-  const load = (entrypoint: readonly string[], cmd: readonly string[], ...names: readonly string[]): Promise<void> =>
+  const image = await buildImage(testImage('agnhost', programs))
+  const load = async (
+    entrypoint: readonly string[],
+    cmd: readonly string[],
+    ...names: readonly string[]
+  ): Promise<void> =>
     cluster.importImage(
-      { layers, facts: { ...facts, entrypoint, cmd } },
+      await withCommand(image, entrypoint, cmd),
       names.map((name) => `registry.k8s.io/${name}`),
     )
-  await load(facts.entrypoint, facts.cmd, 'e2e-test-images/agnhost:2.66.1', 'e2e-test-images/glibc-dns-testing:2.1.1')
+  await load(['/agnhost'], ['pause'], 'e2e-test-images/agnhost:2.66.1', 'e2e-test-images/glibc-dns-testing:2.1.1')
   await load(['/regression-issue-74839'], [], 'e2e-test-images/regression-issue-74839:1.5')
   await load(
     [],

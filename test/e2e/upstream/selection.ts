@@ -1,6 +1,7 @@
 // Which of Kubernetes' [sig-network] specs run. docs/compat/kubernetes-e2e.md lists the same exclusions.
 
-const groups = /^\[sig-network\] (Services|DNS|EndpointSlice|Conntrack|KubeProxy|Networking|Traffic Distribution)/
+const groups =
+  /^\[sig-network\] (Services|DNS|EndpointSlice|Conntrack|KubeProxy|Networking|Traffic Distribution|\[Feature:IPv6DualStack\])/
 
 const exclusions: readonly (readonly [RegExp, string])[] = [
   [/Internet connection|should forward (PTR records|externalname) lookup/, 'names hosts on the Internet'],
@@ -14,6 +15,11 @@ const exclusions: readonly (readonly [RegExp, string])[] = [
 /** Undefined for a spec that is not about DNS or the Service proxy. */
 export function groupOf(spec: string): string | undefined {
   return groups.exec(spec)?.[1]
+}
+
+/** A dual-stack cluster runs the specs that need one, and the other clusters run the rest. */
+export function fitsCluster(spec: string, familyCount: number): boolean {
+  return spec.includes('[Feature:IPv6DualStack]') === familyCount > 1
 }
 
 export function whyExcluded(spec: string): string | undefined {

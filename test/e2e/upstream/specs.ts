@@ -35,11 +35,16 @@ export async function runSpec(shell: Workstation, program: string, name: string)
 }
 
 async function ginkgo(shell: Workstation, program: string, flags: readonly string[]): Promise<readonly SpecReport[]> {
-  const { outside, kubeconfig, nodes } = shell.cluster
+  const { outside, kubeconfig, nodes, families } = shell.cluster
   // kind's control plane takes no ordinary Pods.
   const workers = nodes.filter((node) => !node.endsWith('-control-plane'))
   const file = join(shell.directory, `${randomUUID()}.json`)
-  const cluster = [`--kubeconfig=${kubeconfig}`, '--provider=skeleton', `--num-nodes=${workers.length}`]
+  const cluster = [
+    `--kubeconfig=${kubeconfig}`,
+    '--provider=skeleton',
+    `--num-nodes=${workers.length}`,
+    `--ip-family=${families[0]?.toLowerCase()}`,
+  ]
   const command = [...outside, program, ...cluster, `--ginkgo.json-report=${file}`, ...flags]
   // A failed spec is in the report. The exit status matters only if there is no report.
   const output = await run(command, { env: shell.environment }).catch((error: Error) => error.message)

@@ -22,10 +22,11 @@ func (noTest) Fail() {}
 func main() {
 	framework.RegisterCommonFlags(flag.CommandLine)
 	framework.RegisterClusterFlags(flag.CommandLine)
+	family := flag.String("ip-family", "ipv4", "the cluster's primary family: ipv4 or ipv6")
 	flag.Parse()
 	framework.AfterReadingAllFlags(&framework.TestContext)
 	// The full suite detects this in its own set-up.
-	framework.TestContext.IPFamily = "ipv4"
+	framework.TestContext.IPFamily = *family
 
 	gomega.RegisterFailHandler(framework.Fail)
 	suite, reporter := framework.CreateGinkgoConfig()
