@@ -39,7 +39,8 @@ export async function useAddons(shell: Workstation, { images, mode, isFlat }: Ad
     await shell.settledPods(addon.pods, image)
   }
   for (const node of shell.cluster.nodes) {
-    const ask = 'curl -fsS -o /dev/null 127.0.0.1:10256/healthz && curl -fsS 127.0.0.1:10249/proxyMode'
+    const loopback = shell.cluster.families[0] === 'IPv6' ? '[::1]' : '127.0.0.1'
+    const ask = `curl -fsS -o /dev/null 127.0.0.1:10256/healthz && curl -fsS '${loopback}:10249/proxyMode'`
     await eventually(async () => assert.equal(await shell.onNode(node, ask), mode))
     if (isFlat) await eventually(() => shell.onNode(node, 'nft list map ip kube-proxy flat/endpoints-ips-tcp'))
   }
