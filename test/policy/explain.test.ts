@@ -61,6 +61,14 @@ describe('explain', () => {
     expect(await verdict(healthy, '192.0.2.9')).toBe('fails')
   })
 
+  it('a node with a public address can use a cluster IP, but may not ask the cluster DNS', async () => {
+    const addresses = [{ type: 'InternalIP', address: '192.0.2.9' }]
+    const objects = [...healthy, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' }, status: { addresses } }]
+    const ask = (to) => explain(objects, { from: 'node/n', to }, { isComplete: true })
+    expect((await ask('svc/shop/api:80')).verdict).toBe('reaches')
+    expect((await ask('api.shop.svc.cluster.local:80')).verdict).toBe('unknown')
+  })
+
   it('a host whose top-level domain is also a namespace goes to its Ingress', async () => {
     const objects = changed(({ front }) => Object.assign(front.spec.rules[0], { host: 'front.data' }))
     for (const client of [from, ''])

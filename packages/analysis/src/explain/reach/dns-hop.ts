@@ -25,7 +25,7 @@ import { searchNames } from '../search-list.ts'
 import { decidingHop, fails, type Hop, passes, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import { policyHop } from './policy-hop.ts'
-import { isPrivate, missing, type Scene } from './scene.ts'
+import { isNode, isOutsider, isPrivate, missing, type Scene } from './scene.ts'
 import { callService } from './service-hop.ts'
 
 /** What a name stands for. With neither addresses nor `outside`, the last hop says why. */
@@ -53,8 +53,13 @@ export async function resolveName(scene: Scene, from: Peer, name: string, namesp
   const alias = parseIp(name === 'localhost' && pod !== undefined ? '127.0.0.1' : (pinned?.ip ?? ''))
   if (alias !== undefined)
     return { hops: [passes('dns', `/etc/hosts has ${name} as ${alias.text}`)], addresses: [alias] }
-  if (from.kind === 'address' && (from.ip === undefined || !isPrivate(from.ip))) {
+  const isFromNode = isNode(scene, from)
+  if (isFromNode || isOutsider(scene, from)) {
     if (meant === undefined || isRouted(scene, name)) return { hops: [], outside: name }
+    if (isFromNode) {
+      const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
+      return { hops: [unknown('dns', { what, object: meant, fix: 'use the cluster IP, or ask with --from a Pod' })] }
+    }
     return {
       hops: [
         fails('dns', {

@@ -23,7 +23,16 @@ import type { WebRequest } from './entrance.ts'
 import { andThen, type Diagnosis, decidingHop, either, fails, type Hop, shared, unknown, verdictOf } from './hop.ts'
 import { policyHop } from './policy-hop.ts'
 import { type Question, readClients, readTarget, type Target } from './read-question.ts'
-import { type ExplainOptions, externalAddresses, missing, peerAt, type Scene, sceneOf, servicesAt } from './scene.ts'
+import {
+  type ExplainOptions,
+  externalAddresses,
+  isNode,
+  missing,
+  peerAt,
+  type Scene,
+  sceneOf,
+  servicesAt,
+} from './scene.ts'
 import { callEndpoint, callService } from './service-hop.ts'
 import { enter, entrancesFor, follow, throughBest, unclaimedHost } from './web-hops.ts'
 
@@ -106,7 +115,7 @@ function toNamedService(scene: Scene, from: Peer, { host, port, protocol }: Targ
   if (found === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
   const via =
-    from.kind !== 'address'
+    from.kind !== 'address' || isNode(scene, from)
       ? 'clusterIP'
       : type === 'LoadBalancer'
         ? 'loadBalancer'

@@ -84,15 +84,32 @@ export function isPrivate(ip: Ip): boolean {
   return privateNetworks.some((network) => contains(network, ip))
 }
 
+/** Whether a client is a node, which has the Service rules itself. */
+export function isNode({ snapshot }: Scene, peer: Peer): boolean {
+  const text = peer.kind === 'address' ? peer.ip?.text : undefined
+  return (
+    text !== undefined &&
+    [...snapshot.nodes].some(({ status }) => status?.addresses?.some(({ address }) => address === text))
+  )
+}
+
+/** Whether a client is certainly outside the cluster. Nodes and Pod ranges can have public addresses. */
+export function isOutsider(scene: Scene, peer: Peer): boolean {
+  if (peer.kind !== 'address') return false
+  const { ip } = peer
+  if (ip === undefined) return true
+  const { podNetworks } = scene.policies.facts
+  return !isPrivate(ip) && !isNode(scene, peer) && !podNetworks.some((network) => contains(network, ip))
+}
+
 /** Who has an address. */
 export function peerAt(scene: Scene, ip: Ip): Peer {
   const pod = scene.pods.at(ip.text)
   if (pod !== undefined) return { kind: 'pod', pod, ip }
-  const isNode = [...scene.snapshot.nodes].some(({ status }) =>
-    status?.addresses?.some(({ address }) => address === ip.text),
-  )
   const mayBePod =
-    !isNode && !scene.knows('Pod') && scene.policies.facts.podNetworks.some((network) => contains(network, ip))
+    !isNode(scene, { kind: 'address', ip }) &&
+    !scene.knows('Pod') &&
+    scene.policies.facts.podNetworks.some((network) => contains(network, ip))
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }
 

@@ -25,7 +25,7 @@ import { hostPrefix } from '../place-on-node.ts'
 import { andThen, either, fails, type Hop, passes, shared, unknown } from './hop.ts'
 import { stateOf, whyNoBackend } from './no-backend.ts'
 import { policyHop, policyHops } from './policy-hop.ts'
-import { isPrivate, nameOf, peerAt, type Scene } from './scene.ts'
+import { isOutsider, nameOf, peerAt, type Scene } from './scene.ts'
 
 /** A connection to a Service. */
 export interface ServiceCall {
@@ -58,7 +58,7 @@ export function callService(scene: Scene, call: ServiceCall): readonly Hop[] {
     ]
   const port = ports.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === call.protocol)
   if (port === undefined) return [noSuchPort(scene, service, call)]
-  if (via === 'clusterIP' && from.kind === 'address' && (from.ip === undefined || !isPrivate(from.ip)))
+  if (via === 'clusterIP' && isOutsider(scene, from))
     return [
       fails('service', {
         what: 'a cluster IP cannot be reached from outside the cluster',
