@@ -115,9 +115,12 @@ function conflictOf(
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
   const holder = claim?.hostnames.get(hostname)
   if (holder === undefined && !rivals.some((one) => one.hostname === listener.hostname)) return undefined
+  const overlap = ['TCP', 'UDP'].includes(protocol)
+    ? `also uses ${protocol} port ${port}`
+    : `has the same hostname (${hostname}) on port ${port}`
   return {
     reason: 'HostnameConflict',
-    message: `${holder === undefined ? 'another listener' : printRef(holder)} has the same hostname (${hostname}) on port ${port}`,
+    message: `${holder === undefined ? 'another listener' : printRef(holder)} ${overlap}`,
   }
 }
 

@@ -158,6 +158,15 @@ describe('resolveGateways', () => {
   })
 })
 
+it.each(['TCP', 'UDP'])('names the port that two %s listeners compete for', (protocol) => {
+  const twice = gateway(
+    'shop/edge',
+    ['a', 'b'].map((name) => ({ name, protocol, port: 162 })),
+  )
+  const { gateways } = resolveGateways(snapshotOf([...base, twice]), { ...options, servesStreams: true })
+  expect(gateways[0]?.listeners[0]?.fault?.message).toBe(`another listener also uses ${protocol} port 162`)
+})
+
 describe('gatewayStatusUpdates', () => {
   const updates = (now: string, objects: KubeObject[], current = objects): KubeObject[] => {
     const all = gatewayStatusUpdates(resolve(...objects), snapshotOf([...base, ...current]), {
@@ -198,6 +207,19 @@ describe('gatewayStatusUpdates', () => {
 
   it('removes only its own entry when the parent goes', () => {
     expect(updates('now', edited(route({ parentRefs: [] }))).at(-1)).toMatchObject({ status: { parents: [foreign] } })
+  })
+
+  it.each([
+    [
+      'parameters',
+      gateway('shop/edge', [{}], { infrastructure: { parametersRef: { group: '', kind: 'ConfigMap', name: 'x' } } }),
+      'this controller takes no parametersRef',
+    ],
+    ['listeners', gateway('shop/edge', [{ protocol: 'SCTP' }]), 'no listener is valid'],
+  ])('says in Programmed that the %s are invalid', (_, object, message) => {
+    expect(updates('now', [object]).find(({ kind }) => kind === 'Gateway')).toMatchObject({
+      status: { conditions: expect.arrayContaining([expect.objectContaining({ type: 'Programmed', message })]) },
+    })
   })
 
   it('skips an object that is newer than the resolution', () => {

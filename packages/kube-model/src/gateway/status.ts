@@ -128,8 +128,11 @@ export function* gatewayStatusUpdates(
     if (progress === undefined) continue
     const { addresses, fault, notices = [] } = progress
     const attached = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted')).length
+    const rejection = gateway.conditions.find(
+      ({ type, status, reason }) => type === 'Accepted' && status === 'False' && reason !== 'ListenersNotValid',
+    )
     const invalid = gateway.listeners.every((one) => one.fault)
-      ? { reason: 'Invalid', message: 'no listener is valid' }
+      ? { reason: 'Invalid', message: rejection?.message ?? 'no listener is valid' }
       : undefined
     const statusOf = (
       { ref, conditions }: Resolved<KubeObject>,
