@@ -24,6 +24,8 @@ describe.each([
     ['toServe', url, 'svc/shop/api:80 /cups'],
     ['toServe', url, 'svc/shop/api:http'],
     ['toServe', url, 'backend shop/api'],
+    ['toServe', url, 'svc/api:80'],
+    ['toServe', 'http://other.example/', '404'],
     ['toAnswer', name, 'svc/shop/api'],
     ['toAnswer', 'apy.shop.svc.cluster.local. A', 'NXDOMAIN'],
   ])('holds: %s %s %s', async (matcher, ...args) => {

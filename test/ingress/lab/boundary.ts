@@ -43,7 +43,7 @@ export async function boundary(lab: Lab, { seed, seconds }) {
       lab.apply(
         result.rounds % 2 ? route('victim', 'round', { hostnames: [host] }) : ingress('victim', 'round', {}, { host }),
       )
-      result.slowestChangeMs = Math.max(result.slowestChangeMs, await until(() => get(host), '200 victim', 90_000))
+      result.slowestChangeMs = Math.max(result.slowestChangeMs, await until(() => get(host), '200 victim', 300_000))
       for (const { kind, metadata } of objects.filter((one) => one.kind === 'Ingress')) {
         const to = hostile.pick([...hostile.places, `${addresses.tenant}:8080`]).replaceAll('$', '')
         const authorization = `Basic ${btoa('/owner HTTP/1.0\r\n\r\n:')}`

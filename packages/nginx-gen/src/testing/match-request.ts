@@ -2,7 +2,7 @@
 
 import { type Explanation, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
-import type { Backend } from '../model/backend.ts'
+import { type Backend, defaultBackendName } from '../model/backend.ts'
 import { servingBackends } from '../simulate/canary.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { simulateGateway } from '../simulate/gateway.ts'
@@ -34,7 +34,7 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
         (!name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)),
     )
     return [
-      `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => names.slice(0, 2).join(' or ')).join('; ')}\n`,
+      `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
         .filter(isDecisive)
         .slice(-4)
@@ -69,6 +69,8 @@ function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: Expe
     ...model.backends.flatMap(namesOf),
   ]
   if (known.includes(`${name}${port}`)) return `backend ${name}${port}${path}`
+  const inAnyNamespace = [...new Set(known)].filter((one) => one.endsWith(`/${name}${port}`))
+  if (inAnyNamespace.length === 1) return `backend ${inAnyNamespace[0]}${path}`
   const own = known.filter((one) => one.startsWith(`${name}:`))
   const there = [...new Set(own.length > 0 ? own : known.filter((one) => /^[^:]+\/[^:]+$/.test(one)))].sort()
   throw new Error(`Service ${name}${port} is not in the input; there is ${there.slice(0, 8).join(', ') || 'none'}`)
@@ -90,10 +92,12 @@ function spellings(
   if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
-    return [
+    const isBuiltIn = backend.name === defaultBackendName && backend.service === undefined
+    const spelled = [
       ...names,
       ...(front.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
       outcome.upstream,
     ].flatMap((name) => [`backend ${name}`, `backend ${name} ${outcome.path}`])
+    return isBuiltIn ? ['404', ...spelled] : spelled
   })
 }

@@ -40,7 +40,7 @@ describe('toServe', () => {
 
   it('fails with the way of the request', () => {
     expect(() => expect(front).toServe('shop.example.org/tea/cups', '404')).toThrow(
-      /expected 404, found backend shop\/tea or backend shop\/tea \/cups\n.*location/s,
+      /expected 404, found backend shop\/tea \/cups\n.*location/s,
     )
   })
 
