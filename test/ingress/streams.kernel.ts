@@ -2,8 +2,8 @@
 
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
-import { openLab } from './lab/open-lab.ts'
 import { gatewayScenarios } from './lab/gateways.ts'
+import { openLab } from './lab/open-lab.ts'
 
 describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
   let lab: Awaited<ReturnType<typeof openLab>>

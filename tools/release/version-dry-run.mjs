@@ -62,6 +62,8 @@ function packedFaults(next) {
     mkdirSync(scope, { recursive: true })
     for (const other of names) symlinkSync(join(clone, 'packages', other), join(scope, other))
   }
+  // Only the manifests are read, and the clone has no dependencies to build with.
+  process.env['npm_config_ignore_scripts'] = 'true'
   return packPackages(join(scratch, 'tarballs'), { workspace: clone, filters: ['./packages/*'] }).flatMap((path) => {
     const read = (file) => execFileSync('tar', ['-xOzf', path, `package/${file}`], { encoding: 'utf8' })
     const { name, dependencies = {} } = JSON.parse(read('package.json'))

@@ -1,12 +1,22 @@
 // Turns the reports of the synchronizer into log lines, Events and metrics.
 
-import { systemClock } from '@kubewire/daemon-kit'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type KubeObject, type Problem, printProblem } from '@kubewire/kube-model'
+import type { IngressFlags } from '@kubewire/nginx-gen'
 import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
 import { createExpiryReport } from '../certificates/expiry-report.ts'
+import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
+import type { EventWriter } from './events.ts'
 import { certificateFact, certificateFacts, orphansOf, servedSeries } from './model-facts.ts'
+
+interface Base {
+  readonly flags: IngressFlags
+  readonly log: Log
+  readonly pod: { readonly name: string; readonly namespace: string }
+  readonly controllerMetrics: ControllerMetrics
+  readonly events: EventWriter
+}
 
 /** The reporter. */
 export interface Reporter {

@@ -2,7 +2,6 @@
 // RE2, which takes linear time. What neither can do is reported, not guessed.
 
 import { RE2JS } from 're2js'
-import { oncePerObject } from '../model/once-per-object.ts'
 import { type NativePattern, nativePattern } from './native-pattern.ts'
 
 /** The whole match and its groups. */
@@ -54,7 +53,14 @@ function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pat
   return steps(length) <= maxPcreSteps || length <= shortSubject ? linearEngine(regex) : undefined
 }
 
-const linearEngine = oncePerObject(({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undefined => {
+const linearEngines = new WeakMap<RegExp, Pick<Pattern, 'exec'> | undefined>()
+
+function linearEngine(regex: RegExp): Pick<Pattern, 'exec'> | undefined {
+  if (!linearEngines.has(regex)) linearEngines.set(regex, compileLinear(regex))
+  return linearEngines.get(regex)
+}
+
+function compileLinear({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undefined {
   try {
     const compiled = RE2JS.compile(flags === '' ? source : `(?${flags})${source}`)
     return {
@@ -70,4 +76,4 @@ const linearEngine = oncePerObject(({ source, flags }: RegExp): Pick<Pattern, 'e
     // RE2 has no look-around and no back references.
     return undefined
   }
-})
+}

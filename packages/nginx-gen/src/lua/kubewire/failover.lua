@@ -1,4 +1,4 @@
--- Round robin for Gateway routes that avoids endpoints to which connections fail. All workers share what one has learned.
+-- Round robin for Gateway routes that avoids endpoints to which connections fail. The workers share the list.
 -- When the time is over, one request tries the endpoint again; each further failure doubles the time.
 
 local round_robin = require("kubewire.round_robin")

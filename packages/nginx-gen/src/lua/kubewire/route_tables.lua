@@ -1,5 +1,6 @@
 -- Each configuration has a routing table of its own in the shared dictionary, so a worker never reads a route whose
--- settings class it lacks. Before a start or reload the controller leaves the new table in a file, one `[name, text]` a line.
+-- settings class it lacks. Before a start or reload the controller leaves the new table in a file, one
+-- `[name, text]` a line.
 
 local cjson = require("cjson.safe")
 

@@ -1,4 +1,4 @@
--- OpenTelemetry: one server span for each request, with W3C Trace Context. tracing/spans.ts of ingress-ts reads the rows.
+-- OpenTelemetry: one server span for each request, with W3C Trace Context. ingress-ts exports the rows.
 
 local batches = require("kubewire.batches")
 

@@ -2,8 +2,8 @@
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
-import { configMap, secret } from '../src/testing/objects.ts'
-import { pem } from '../src/testing/pem.ts'
+import { configMap, secret } from '../../../packages/nginx-gen/src/testing/objects.ts'
+import { pem } from '../../../packages/nginx-gen/src/testing/pem.ts'
 
 const apiVersion = 'gateway.networking.k8s.io/v1'
 const ports = [{ port: 80, targetPort: 8080, protocol: 'TCP' }]

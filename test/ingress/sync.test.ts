@@ -3,13 +3,13 @@
 import { keyOf, printProblem } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { dynamicData } from '../dynamic/backends.ts'
-import { planGatewayStatuses } from '../gateway/status.ts'
-import { renderRouted } from '../routes/render-routed.ts'
-import { translateIngresses } from '../translate/translate.ts'
-import { anyObject, around, httpRoute, settings, site } from '../../test/sync-objects.ts'
-import { options, paths, Simulation } from '../../test/sync-simulation.ts'
-import { wholeData } from './pending.ts'
+import { dynamicData } from '../../packages/nginx-gen/src/dynamic/backends.ts'
+import { planGatewayStatuses } from '../../packages/nginx-gen/src/gateway/status.ts'
+import { renderRouted } from '../../packages/nginx-gen/src/routes/render-routed.ts'
+import { wholeData } from '../../packages/nginx-gen/src/sync/pending.ts'
+import { translateIngresses } from '../../packages/nginx-gen/src/translate/translate.ts'
+import { anyObject, around, httpRoute, settings, site } from './lab/sync-objects.ts'
+import { options, paths, Simulation } from './lab/sync-simulation.ts'
 
 const runs = {
   numRuns: Number(process.env.SYNC_RUNS ?? 15),

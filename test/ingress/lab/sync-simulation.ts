@@ -3,10 +3,10 @@
 import { setImmediate } from 'node:timers/promises'
 import { keyOf, snapshotOf } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
-import { classesIn } from '../src/dynamic/plan-update.ts'
-import { readFrame } from '../src/routes/render-routed.ts'
-import { Pipeline } from '../src/sync/pipeline.ts'
-import { Synchronizer } from '../src/sync/synchronizer.ts'
+import { classesIn } from '../../../packages/nginx-gen/src/dynamic/plan-update.ts'
+import { readFrame } from '../../../packages/nginx-gen/src/routes/render-routed.ts'
+import { Pipeline } from '../../../packages/nginx-gen/src/sync/pipeline.ts'
+import { Synchronizer } from '../../../packages/nginx-gen/src/sync/synchronizer.ts'
 
 export const options = {
   watchWithoutClass: true,
