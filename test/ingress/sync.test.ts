@@ -1,13 +1,11 @@
 // The pipeline and the sync machine against a simulated nginx.
 
 import { keyOf, printProblem } from '@kubewire/kube-model'
+import { dynamicData, renderRouted, translateIngresses } from '@kubewire/nginx-gen'
+import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
+import { wholeData } from '@kubewire/nginx-gen/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { dynamicData } from '../../packages/nginx-gen/src/dynamic/backends.ts'
-import { planGatewayStatuses } from '../../packages/nginx-gen/src/gateway/status.ts'
-import { renderRouted } from '../../packages/nginx-gen/src/routes/render-routed.ts'
-import { wholeData } from '../../packages/nginx-gen/src/sync/pending.ts'
-import { translateIngresses } from '../../packages/nginx-gen/src/translate/translate.ts'
 import { anyObject, around, httpRoute, settings, site } from './lab/sync-objects.ts'
 import { options, paths, Simulation } from './lab/sync-simulation.ts'
 

@@ -2,8 +2,19 @@
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
-import { configMap, secret } from '../../../packages/nginx-gen/src/testing/objects.ts'
-import { pem } from '../../../packages/nginx-gen/src/testing/pem.ts'
+import { makePair } from '../../deploy/canaries.ts'
+
+const { cert: certificate, key } = makePair('tea.example')
+const pem = { certificate, key, otherKey: makePair('tea.example').key }
+const ofKind = (kind, name, data) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { namespace: 'shop', name: name.split('/')[1] },
+  data,
+})
+const configMap = (name, data) => ofKind('ConfigMap', name, data)
+const secret = (name, data) =>
+  ofKind('Secret', name, Object.fromEntries(Object.entries(data).map(([field, text]) => [field, btoa(text)])))
 
 const apiVersion = 'gateway.networking.k8s.io/v1'
 const ports = [{ port: 80, targetPort: 8080, protocol: 'TCP' }]

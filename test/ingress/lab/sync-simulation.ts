@@ -3,10 +3,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { keyOf, snapshotOf } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
-import { classesIn } from '../../../packages/nginx-gen/src/dynamic/plan-update.ts'
-import { readFrame } from '../../../packages/nginx-gen/src/routes/render-routed.ts'
-import { Pipeline } from '../../../packages/nginx-gen/src/sync/pipeline.ts'
-import { Synchronizer } from '../../../packages/nginx-gen/src/sync/synchronizer.ts'
+import { readFrame } from '@kubewire/nginx-gen'
+import { Pipeline, Synchronizer } from '@kubewire/nginx-gen/internal'
 
 export const options = {
   watchWithoutClass: true,
@@ -138,7 +136,8 @@ export class Simulation {
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
     // No server reads the table if a catch-all Ingress has every host of the Gateways.
     for (const [key, text] of Object.entries(loaded.length === 0 ? {} : this.nginx.data.routes))
-      if (classesIn(text).some((one) => !loaded.includes(one))) this.violations.push(`${name}: ${key} lacks its class`)
+      if ((text.match(/@class-[0-9a-f]+/g) ?? []).some((one) => !loaded.includes(one)))
+        this.violations.push(`${name}: ${key} lacks its class`)
     if (fault === 'fail-after') throw new Error(`the answer to ${name} was lost`)
     return result
   }

@@ -1,7 +1,8 @@
 // Kustomizations and Helm charts, rendered by the user's own kubectl and helm.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { InputError, type ManifestFile } from '@kubewire/analysis'
 import { currentApis } from '@kubewire/analysis/internal'
@@ -36,12 +37,23 @@ export function runKustomize(
     ...(options.usesHelm ? ['--enable-helm'] : []),
     ...(options.allowsAnyPath ? ['--load-restrictor=LoadRestrictionsNone'] : []),
   ]
-  return render(
-    directory,
-    'kubectl',
-    ['kustomize', ...flags, target],
-    options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' },
-  ).text
+  const environment = options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' }
+  const run = (...more: readonly string[]): string =>
+    render(directory, 'kubectl', ['kustomize', ...flags, ...more, target], environment).text
+  try {
+    return run()
+  } catch (error) {
+    if (!options.usesHelm || !isInstalled('helm')) throw error
+    // Older versions of kubectl accept only Helm 3, and ask for its version with a flag that Helm 4 lacks.
+    const scratch = mkdtempSync(join(tmpdir(), 'kubewire-helm-'))
+    try {
+      const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
+      writeFileSync(join(scratch, 'helm'), script, { mode: 0o700 })
+      return run(`--helm-command=${join(scratch, 'helm')}`)
+    } finally {
+      rmSync(scratch, { recursive: true, force: true })
+    }
+  }
 }
 
 /**
