@@ -17,7 +17,7 @@ import { addresses, configMap, gateway, gatewayApi, ingress, route, service } fr
 export function ask(options, body?: string): Promise<string> {
   return new Promise((resolve) => {
     const sent = request({ host: '127.0.0.1', agent: false, timeout: 10_000, ...options }, async (response) => {
-      const answer = await text(response).catch(() => '')
+      const answer = await text(response).catch(() => 'truncated')
       resolve(`${response.statusCode} ${answer.startsWith('<html') ? '' : answer}`.trim())
     })
     sent.on('timeout', () => sent.destroy(new Error('timeout')))

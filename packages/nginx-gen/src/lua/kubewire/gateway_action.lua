@@ -133,7 +133,7 @@ function _M.change_response()
   -- A balancer can only fail with 500.
   if ctx.kubewire_timed_out then
     ngx.status = ngx.HTTP_GATEWAY_TIMEOUT
-    ngx.header.content_length = 0
+    ngx.header["Content-Length"] = 0
   elseif ngx.status == ngx.HTTP_GATEWAY_TIMEOUT then
     ctx.kubewire_deadline = nil
   end
