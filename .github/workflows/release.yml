@@ -115,7 +115,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with: { pattern: release-*, merge-multiple: true }
       - uses: actions/setup-node@v4
-        with: { node-version: 24, registry-url: "https://registry.npmjs.org" }
+        with: { node-version: 24 }
       - name: Push the images
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
@@ -129,6 +129,8 @@ jobs:
           done
       - name: Publish the packages that the registry does not have yet
         run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NODE_AUTH_TOKEN"
           for tarball in ./*.tgz; do
             package=$(tar -xOzf "$tarball" package/package.json | jq -r '.name + "@" + .version')
             [ -n "$(npm view "$package" version 2> /dev/null)" ] || npm publish "$tarball" --access public --provenance
