@@ -65,7 +65,7 @@ for (const which of ['mini', 'real']) {
       expect(items).toMatchObject([{ endpoints: null, ports: null }])
       expect(items[0].kind).toBeUndefined()
       const seen = []
-      for (const initialList of ['streaming', 'paged']) {
+      for (const initialList of ['auto', 'paged']) {
         const slices = createInformer(server.cluster.source(EndpointSlices), { initialList }).start()
         await slices.synced()
         seen.push(slices.store.get('idle-1', 'default'))
