@@ -1,5 +1,6 @@
 // What one change costs in a large cluster and in one of 100 hosts. Prints rows as JSON.
 
+import { randomUUID } from 'node:crypto'
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { Agent, request } from 'node:https'
@@ -115,10 +116,12 @@ async function lifeCycle(api: MiniApiServer, pid: number, kind: string, make: Ma
 
 async function review(name: string): Promise<void> {
   const kind = { group: 'networking.k8s.io', version: 'v1', kind: 'Ingress' }
+  const { metadata, ...rest } = ingressAt(name)
+  const object = { ...rest, metadata: { ...metadata, uid: randomUUID() } }
   const body = {
     apiVersion: 'admission.k8s.io/v1',
     kind: 'AdmissionReview',
-    request: { uid: name, kind, object: ingressAt(name) },
+    request: { uid: name, kind, object },
   }
   const answer = await new Promise<string>((resolve, reject) =>
     request('https://127.0.0.1:8443/', { agent, method: 'POST' }, (response) => resolve(text(response)))

@@ -9,15 +9,20 @@ export const reservedAddress = '172.31.255.1'
 
 /** Assigns addresses until the signal aborts. */
 export async function runLoadBalancer(shell: Workstation, nodeAddress: string, signal: AbortSignal): Promise<void> {
-  await shell.sh(`ip route replace 172.31.0.0/16 via ${nodeAddress}`)
+  await shell.sh('ip route replace unreachable 172.31.0.0/16')
+  // A connection that reaches the node before the proxy has its rules hangs, because conntrack keeps it without NAT.
+  const route = (ip: string): void =>
+    void sleep(3000)
+      .then(() => shell.sh(`ip route replace ${ip}/32 via ${nodeAddress}`))
+      .catch(() => {})
   while (!signal.aborted) {
     // A Service may be deleted between the list and the patch; the next round catches up.
-    await assignAddresses(shell).catch(() => {})
+    await assignAddresses(shell, route).catch(() => {})
     await sleep(1000)
   }
 }
 
-async function assignAddresses(shell: Workstation): Promise<void> {
+async function assignAddresses(shell: Workstation, route: (ip: string) => void): Promise<void> {
   const { items } = await shell.get<V1ServiceList>('services -A --field-selector spec.type=LoadBalancer')
   for (const { metadata, spec, status } of items) {
     const unique = spec?.healthCheckNodePort ?? 0
@@ -27,5 +32,6 @@ async function assignAddresses(shell: Workstation): Promise<void> {
     await shell.sh(
       `kubectl -n ${metadata?.namespace} patch service ${metadata?.name} --subresource status --type merge -p '${patch}'`,
     )
+    route(ip)
   }
 }
