@@ -55,6 +55,7 @@ describe('after any changes', () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: change(anyObject(true)) },
     { weight: 6, arbitrary: fc.integer({ min: 1, max: 6 }).map((calls) => ({ calls })) },
+    { weight: 1, arbitrary: fc.constant({ pushes: true }) },
     {
       weight: 1,
       arbitrary: fc.constantFrom('fail-before', 'fail-after', 'crash', 'restart').map((fault) => ({ fault })),
@@ -66,6 +67,7 @@ describe('after any changes', () => {
       const world = await new Simulation(around).settled()
       for (const one of steps) {
         if (one.calls) await world.run(one.calls)
+        else if (one.pushes) await world.runPushes()
         else if (one.fault) await world.suffer(one.fault)
         else apply(world, one)
       }
@@ -152,6 +154,25 @@ describe('what nginx rejects', () => {
     await world.put(timeout('a', 62)).put(timeout('late', 13)).settled()
     expect(quarantined(world)).toEqual(['shop/late: proxy_read_timeout 13s is rejected'])
     expect(world.hosts().length).toBe(13)
+  })
+
+  it.each([
+    ['testing', 13],
+    ['isolating', 13],
+    ['reloading', 61],
+  ])('delays no endpoint change while %s', async (phase, seconds) => {
+    const world = await new Simulation([...around, ...sites]).settled()
+    const slice = around.find(({ kind }) => kind === 'EndpointSlice')
+    world.put(timeout('a', seconds))
+    for (await world.runPushes(); world.synchronizer.state.phase !== phase; await world.runPushes())
+      expect(await world.run(1)).toBe(true)
+    for (const address of ['10.9.9.1', '10.9.9.2']) {
+      await world.put({ ...slice, endpoints: [{ addresses: [address] }] }).runPushes()
+      expect(JSON.stringify(world.nginx.data.backends)).toContain(address)
+    }
+    expect(world.synchronizer.state.phase).toBe(phase)
+    await world.settled()
+    expect(world.nginx.data).toEqual(wholeData(world.pipeline.outputs))
   })
 
   it('is one setting of several', async () => {

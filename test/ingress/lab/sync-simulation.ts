@@ -37,7 +37,7 @@ export class Simulation {
   synchronizer: Synchronizer
   #objects = new Map()
   #snapshot
-  #waiting: (() => void)[] = []
+  #waiting: { name: string; resolve: () => void }[] = []
   #fault: string | undefined
   #nowMs = 0
   #wakeMs = 0
@@ -71,13 +71,23 @@ export class Simulation {
       await setImmediate()
       const { phase } = this.synchronizer.state
       if (phase === 'idle') return false
-      if (phase !== 'waiting') this.#waiting.shift()?.()
+      if (phase !== 'waiting') this.#waiting.shift()?.resolve()
       else {
         this.#nowMs = this.#wakeMs
         this.synchronizer.dispatch({ kind: 'elapsed' })
       }
     }
     return true
+  }
+
+  /** Lets the pushes run while any other call stays unanswered. */
+  async runPushes() {
+    for (;;) {
+      await setImmediate()
+      const at = this.#waiting.findIndex(({ name }) => name.startsWith('push'))
+      if (at < 0) return
+      this.#waiting.splice(at, 1)[0].resolve()
+    }
   }
 
   async settled() {
@@ -127,7 +137,7 @@ export class Simulation {
   }
 
   async #call(name: string, effect, needsNginx = true) {
-    await new Promise((resolve) => this.#waiting.push(resolve))
+    await new Promise((resolve) => this.#waiting.push({ name, resolve }))
     const fault = this.#fault
     this.#fault = undefined
     this.calls.push(name)

@@ -38,6 +38,7 @@ export interface WantedFrame {
 /** What the pipeline uses. */
 export interface FrameStages {
   readonly singles: readonly Stage[]
+  readonly backendStage: Stage
   readonly frameStage: Stage
   readonly frames: Table<WantedFrame>
   /** The model of the whole cluster. */
@@ -113,6 +114,7 @@ export function addFrameStages(
   })
   return {
     singles: [flagStage, frameStage],
+    backendStage,
     frameStage,
     frames,
     model: () => {

@@ -71,8 +71,8 @@ export class Graph {
   }
 
   /** Computes the marked cells. If one throws, it stays marked. */
-  run(): void {
-    for (const stage of this.#stages) {
+  run(stages: readonly Stage[] = this.#stages): void {
+    for (const stage of stages) {
       if (stage.dirty.size === 0) continue
       try {
         for (const key of stage.dirty) {

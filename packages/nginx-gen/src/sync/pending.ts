@@ -35,7 +35,7 @@ export function pendingChange(outputs: Outputs): DataChange {
 }
 
 /** The part of it that need not wait for a reload: nothing is removed, and no route names a class that nginx lacks. */
-export function earlyChange(outputs: Outputs, { classes }: Loaded): DataChange {
+export function earlyChange(outputs: Outputs, classes: Loaded['classes'], only?: Table<string>): DataChange {
   // A backend name that passes to another namespace must not change under the routes that still use it.
   const passesOn = outputs.backends.changes().some(([name, now]) => {
     const before = outputs.backends.committed(name)?.service
@@ -43,7 +43,9 @@ export function earlyChange(outputs: Outputs, { classes }: Loaded): DataChange {
   })
   const isReady = (text: string): boolean => classesIn(text).every((name) => classes.has(name))
   return byKind(outputs, (table) =>
-    table.changes().flatMap(([key, text]) => (passesOn || text === undefined || !isReady(text) ? [] : [[key, text]])),
+    (table === (only ?? table) ? table.changes() : []).flatMap(([key, text]) =>
+      passesOn || text === undefined || !isReady(text) ? [] : [[key, text]],
+    ),
   )
 }
 

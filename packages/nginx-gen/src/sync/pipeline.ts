@@ -108,6 +108,12 @@ export class Pipeline {
     this.quarantine.forgetUnused()
   }
 
+  /** Recomputes only the backends. Routes and nginx.conf stay those of the last `update`. */
+  updateEndpoints(): void {
+    this.#model = undefined
+    this.#graph.run([this.#frame.backendStage])
+  }
+
   /** Whether anything depends on an object. */
   references(object: Change): boolean {
     return this.#graph.isRead(inputName(object))

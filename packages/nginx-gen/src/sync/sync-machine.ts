@@ -1,10 +1,12 @@
 // The decisions of a sync as a pure function: (state, event, now) → state and commands. `synchronizer.ts` carries the
-// commands out, one at a time, and each ends with an event.
+// commands out, and each ends with an event.
 //
 //   idle ─changed─▶ rendering ─▶ adopting ─▶ auditing ─▶ pushing ─▶ idle             (each only where it is needed)
 //                       ▲            a reload is needed: pushing-early ─▶ testing ─▶ reloading ─▶ auditing …
 //                       └── quarantined ◀── auditing, or isolating ◀── nginx rejects ┘
 //   a failure, a rate limit ─▶ waiting ─elapsed─▶ rendering
+//
+// Testing, isolating and reloading take as long as the largest tenant makes them, so endpoints are pushed meanwhile.
 
 /** What the machine is doing. */
 export type SyncPhase =
@@ -55,20 +57,24 @@ export interface SyncState {
   readonly nextRenderMs: number
   readonly nextReloadMs: number
   readonly failures: number
+  /** Something has changed since endpoints were last read. */
+  readonly hasStaleEndpoints: boolean
+  /** Present while endpoints are pushed. The end of the phase's own command waits in it. */
+  readonly endpointPush: { readonly waiting?: SyncEvent } | undefined
 }
 
 /** What happens. The first four may come at any time; the others end a command. */
 export type SyncEvent =
   | { readonly kind: 'changed' | 'elapsed' | 'exited' | 'data-lost' }
   | { readonly kind: 'rendered'; readonly wanted: Wanted }
-  | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' }
+  | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'endpoints-pushed' }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'reloaded'; readonly loaded: Loaded }
   | { readonly kind: 'failed'; readonly error: unknown }
 
 /** What to do. `accept` records the last good versions, reports, and has statuses written. */
 export type SyncCommand =
-  | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' }
+  | { readonly kind: 'render' | 'adopt' | 'audit' | 'test' | 'reload' | 'accept' | 'report-unread' | 'push-endpoints' }
   | { readonly kind: 'push'; readonly scope: PushScope }
   | { readonly kind: 'push-early'; readonly loaded: Loaded }
   | { readonly kind: 'isolate'; readonly message: string }
@@ -91,21 +97,40 @@ export interface SyncContext {
 const renderIntervalMs = 50
 const serialReloadPollMs = 1000
 const longestBackoffMs = 30_000
+const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
+const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
 /** The state before the first change. `found` describes an nginx that already runs. */
 export function initialSyncState(found?: { readonly loaded: Loaded | undefined }): SyncState {
   return {
     ...{ phase: 'idle', isDirty: false, wanted: undefined, loaded: found?.loaded, isForeign: found !== undefined },
     ...{ hasStarted: false, nextPush: 'all', nextRenderMs: 0, nextReloadMs: 0, failures: 0 },
+    ...{ hasStaleEndpoints: false, endpointPush: undefined },
   }
 }
 
 /** One step. */
 export function syncStep(state: SyncState, event: SyncEvent, context: SyncContext): SyncStep {
+  if (state.endpointPush !== undefined && endsOfSlowPhases.has(event.kind))
+    return { state: { ...state, endpointPush: { waiting: event } }, commands: [] }
+  const step = react(state, event, context)
+  const { phase, hasStaleEndpoints, endpointPush, loaded, isForeign } = step.state
+  if (!slowPhases.has(phase) || !hasStaleEndpoints || endpointPush || loaded === undefined || isForeign) return step
+  return {
+    state: { ...step.state, hasStaleEndpoints: false, endpointPush: {} },
+    commands: [...step.commands, { kind: 'push-endpoints' }],
+  }
+}
+
+function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncStep {
   const { nowMs } = context
   switch (event.kind) {
     case 'changed':
-      return resume({ ...state, isDirty: true }, nowMs)
+      return resume({ ...state, isDirty: true, hasStaleEndpoints: true }, nowMs)
+    case 'endpoints-pushed': {
+      const [next, waiting] = [{ ...state, endpointPush: undefined }, state.endpointPush?.waiting]
+      return waiting === undefined ? { state: next, commands: [] } : react(next, waiting, context)
+    }
     case 'elapsed':
       return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
     case 'exited':
@@ -147,7 +172,8 @@ function enter(state: SyncState, phase: SyncPhase, command: SyncCommand): SyncSt
 }
 
 function render(state: SyncState, nowMs: number): SyncStep {
-  return enter({ ...state, isDirty: false, nextRenderMs: nowMs + renderIntervalMs }, 'rendering', { kind: 'render' })
+  const next = { ...state, isDirty: false, hasStaleEndpoints: false, nextRenderMs: nowMs + renderIntervalMs }
+  return enter(next, 'rendering', { kind: 'render' })
 }
 
 /** Renders if something has changed, unless a command is running. */

@@ -44,7 +44,7 @@ export class Synchronizer {
     | undefined
   #candidate: { readonly text: string; readonly classes: readonly SettingsClass[] } = { text: '', classes: [] }
   #certificates: Accepted['certificates'] = []
-  #work: Promise<void> | undefined
+  readonly #work = new Set<Promise<void>>()
   #isClosed = false
 
   constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
@@ -68,16 +68,20 @@ export class Synchronizer {
     const { state, commands } = syncStep(this.#state, event, { ...this.#options, nowMs: this.#port.nowMs() })
     this.#state = state
     for (const command of commands) {
-      const result = this.#execute(command)
-      if (result !== undefined)
-        this.#work = result.catch((error): SyncEvent => ({ kind: 'failed', error })).then((next) => this.dispatch(next))
+      const work: Promise<void> | undefined = this.#execute(command)
+        ?.catch((error): SyncEvent => ({ kind: 'failed', error }))
+        .then((next) => {
+          if (work !== undefined) this.#work.delete(work)
+          this.dispatch(next)
+        })
+      if (work !== undefined) this.#work.add(work)
     }
   }
 
-  /** Lets the running command finish. */
+  /** Lets the running commands finish. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#work
+    await Promise.all(this.#work)
   }
 
   #execute(command: SyncCommand): Promise<SyncEvent> | undefined {
@@ -92,7 +96,9 @@ export class Synchronizer {
       case 'push':
         return this.#push(pendingChange(this.#pipeline.outputs), command.scope)
       case 'push-early':
-        return this.#push(earlyChange(this.#pipeline.outputs, command.loaded), 'changes')
+        return this.#push(earlyChange(this.#pipeline.outputs, command.loaded.classes), 'changes')
+      case 'push-endpoints':
+        return this.#pushEndpoints()
       case 'test':
         return this.#test()
       case 'isolate':
@@ -211,6 +217,22 @@ export class Synchronizer {
       table.commit(this.#state.phase === 'pushing' ? undefined : Object.keys(change[kind as keyof DynamicData]))
     this.#certificates = [...this.#certificates, ...certificates]
     return { kind: 'pushed' }
+  }
+
+  async #pushEndpoints(): Promise<SyncEvent> {
+    const { outputs } = this.#pipeline
+    // The changes of one turn of the event loop are one push.
+    await undefined
+    try {
+      this.#pipeline.updateEndpoints()
+      const change = earlyChange(outputs, new Set(), outputs.data.backends)
+      if (!isEmptyChange(change)) await this.#port.pushChange(change)
+      outputs.data.backends.commit(Object.keys(change.backends))
+    } catch {
+      // Whether nginx has them is unknown, so the sync that is under way sends everything and reports what fails.
+      this.dispatch({ kind: 'data-lost' })
+    }
+    return { kind: 'endpoints-pushed' }
   }
 
   async #test(): Promise<SyncEvent> {
