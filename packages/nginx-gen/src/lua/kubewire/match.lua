@@ -16,14 +16,18 @@ local function test(pattern, text, flags)
 end
 
 -- Of repeated headers the joined value counts, of repeated query parameters the first.
+local function value_of(values, name, joins)
+  local found = rawget(values, name)
+  if type(found) == "table" then
+    found = joins and table.concat(found, ",") or found[1]
+  end
+  return found == true and "" or found
+end
+
 local function all_hold(conditions, values, joins)
   for i = 1, #conditions do
     local one = conditions[i]
-    local found = rawget(values, one.name)
-    if type(found) == "table" then
-      found = joins and table.concat(found, ",") or found[1]
-    end
-    found = found == true and "" or found
+    local found = value_of(values, one.name, joins)
     if not found or not (found == one.value or one.pattern and test(one.pattern, found, "sjo")) then
       return false
     end
@@ -31,23 +35,61 @@ local function all_hold(conditions, values, joins)
   return true
 end
 
--- The route with this number, or the first of its successors that fits. Headers and query are parsed at most once.
-local function first_fit(entry, at, uri)
-  local routes, headers, query = entry.routes, nil, nil
+local function fits(route, uri, headers, query)
+  return (not route.method or route.method == ngx.req.get_method())
+    and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
+    and (not route.headers or all_hold(route.headers, headers, true))
+    and (not route.query or all_hold(route.query, query, false))
+end
+
+local function child(parent, key)
+  parent[key] = parent[key] or {}
+  return parent[key]
+end
+
+-- The routes of one path in order, and their positions by a header value that they need. The rest is in `others`.
+local function index_chain(routes, at)
+  local chain = { by_header = {}, names = {}, others = {} }
   while at do
-    local route = routes[at + 1]
-    headers = headers or route.headers and ngx.req.get_headers(0)
-    query = query or route.query and ngx.req.get_uri_args(0)
-    if
-      (not route.method or route.method == ngx.req.get_method())
-      and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
-      and (not route.headers or all_hold(route.headers, headers, true))
-      and (not route.query or all_hold(route.query, query, false))
-    then
-      return route
+    local route, list = routes[at + 1], chain.others
+    for _, one in ipairs(route.headers or {}) do
+      if not one.pattern then
+        chain.names[#chain.names + 1] = not chain.by_header[one.name] and one.name or nil
+        list = child(child(chain.by_header, one.name), one.value)
+        break
+      end
     end
+    chain[#chain + 1] = route
+    list[#list + 1] = #chain
+    chain.headers, chain.query = chain.headers or route.headers, chain.query or route.query
     at = route.next
   end
+  return chain
+end
+
+-- The first position of a list whose route fits, or `best` if that comes before.
+local function earliest(chain, list, best, uri, headers, query)
+  for i = 1, list and #list or 0 do
+    if list[i] > best or fits(chain[list[i]], uri, headers, query) then
+      return math.min(list[i], best)
+    end
+  end
+  return best
+end
+
+-- The route with this number, or the first of its successors that fits.
+local function first_fit(entry, at, uri)
+  local first = at and entry.routes[at + 1]
+  if not first or not (first.next or first.headers or first.query) then
+    return first and fits(first, uri) and first or nil
+  end
+  first.chain = first.chain or index_chain(entry.routes, at)
+  local chain, best = first.chain, math.huge
+  local headers, query = chain.headers and ngx.req.get_headers(0), chain.query and ngx.req.get_uri_args(0)
+  for _, name in ipairs(chain.names) do
+    best = earliest(chain, chain.by_header[name][value_of(headers, name, true)], best, uri, headers, query)
+  end
+  return chain[earliest(chain, chain.others, best, uri, headers, query)]
 end
 
 local function first_pattern(entry, uri)
