@@ -1,6 +1,7 @@
 // The controller with its nginx, an API server, a name server and backends. It must run inside a network namespace whose
 // resolv.conf names 127.0.0.1. The workers run as the controller's user, as in a Pod.
 
+import { hash } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, request } from 'node:http'
@@ -55,6 +56,13 @@ function startNameServer() {
   return dns
 }
 
+/** Completes the handshake of RFC 6455, and closes. */
+function acceptWebSocket({ headers }, socket) {
+  const accept = hash('sha1', `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`, 'base64')
+  const fields = `Upgrade: websocket\r\nConnection: upgrade\r\nSec-WebSocket-Accept: ${accept}`
+  socket.on('error', () => {}).end(`HTTP/1.1 101 Switching Protocols\r\n${fields}\r\n\r\n`)
+}
+
 export type Lab = Awaited<ReturnType<typeof startLab>>
 
 /** Starts it. `shop.victim.test` is an Ingress, and `menu.victim.test` a route of the shared Gateway. */
@@ -67,11 +75,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       if (seen[name].push({ url: received.url, headers: received.headers }) > 100) seen[name].shift()
       response.end(name)
     })
-      .on('upgrade', (_, socket) =>
-        socket
-          .on('error', () => {})
-          .end('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n'),
-      )
+      .on('upgrade', acceptWebSocket)
       .listen(8080, address)
   const dns = startNameServer()
   const api = await createMiniApiServer({ isPlainHttp: true })

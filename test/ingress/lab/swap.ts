@@ -5,6 +5,7 @@ import { createServer } from 'node:http2'
 import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { startProgram } from '../../harness/process.ts'
 import { settle } from './isolation.ts'
 import { ask, get, type Lab, until } from './lab.ts'
 import { addresses, ingress } from './objects.ts'
@@ -16,6 +17,17 @@ const tracing = {
   'otlp-collector-host': '127.0.0.1',
   'otel-schedule-delay-millis': '50',
 }
+
+/** Node's WebSocket follows the WHATWG standard: it fails unless `Connection` is exactly `upgrade`. */
+const handshakes = `const next = (result) => {
+  console.log(result)
+  setTimeout(() => {
+    const socket = new WebSocket('ws://localhost/')
+    socket.onerror = () => next('failed')
+    socket.onopen = () => next('opened', (socket.onerror = null))
+  }, 20)
+}
+next('start')`
 
 /** The head of a response, as nginx sent it. */
 function headOf(host: string, headers = ''): Promise<string> {
@@ -52,6 +64,26 @@ export const swapScenarios = {
     for (const host of ['shop', 'menu', 'block'])
       assert.equal(await connection(`${host}.victim.test`, upgrade), 'upgrade')
     await until(() => connection('shop.victim.test'), 'keep-alive')
+  },
+
+  'a strict WebSocket client connects throughout reloads': async (lab: Lab) => {
+    await settle(lab, ingress('victim', 'strict', {}, { host: 'localhost' }))
+    const client = startProgram({ program: process.execPath, args: ['--experimental-websocket', '-e', handshakes] })
+    // Only an open connection has the controller drain before it reloads.
+    const idle = []
+    try {
+      await until(() => client.output().includes('opened'))
+      for (const annotations of [{ 'proxy-read-timeout': '71' }, { 'ssl-ciphers': 'HIGH' }, { 'ssl-ciphers': 'ALL' }]) {
+        idle.push(connect(80, '127.0.0.1').on('error', () => {}))
+        const before = await lab.control('/generation')
+        lab.apply(ingress('victim', 'strict', annotations, { host: 'localhost' }))
+        await until(async () => (await lab.control('/generation')) !== before)
+      }
+    } finally {
+      await client.stop()
+      for (const socket of idle) socket.destroy()
+    }
+    assert.doesNotMatch(client.output(), /failed/)
   },
 
   'a log format may name the trace ID while tracing is off': async (lab: Lab) => {
