@@ -1,5 +1,5 @@
 # Every night on kind, with images from the real Dockerfiles: the e2e scenarios and Kubernetes' own network specs in each
-# IP family.
+# IP family, and the Gateway API conformance suite.
 name: e2e
 
 on:
@@ -19,6 +19,7 @@ jobs:
       matrix:
         suite: [scenarios, upstream]
         family: [ipv4, dual, ipv6]
+        include: [{ suite: gateway, family: ipv4 }]
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 } # the upgrade scenario builds the previous release

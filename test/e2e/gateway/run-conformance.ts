@@ -7,19 +7,16 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { cacheDirectory } from '../../../tools/image/cache.ts'
-import { LocalCluster } from '../cluster/local-cluster.ts'
 import { daemonImage, imageOf, testImage } from '../images/sources.ts'
 import { gatewayTestPrograms, repository } from '../programs.ts'
 import { type Outcome, say } from '../results.ts'
 import type { Workstation } from '../workstation.ts'
-import { reservedAddress, runLoadBalancer } from './load-balancer.ts'
+import { reservedAddress, startLoadBalancer } from './load-balancer.ts'
 
 const report = 'docs/compat/gateway-api-report.yaml'
 
 /** Runs one test, or all of them and then rewrites the report. */
 export async function* runGatewayConformance(shell: Workstation, test: string): AsyncGenerator<Outcome> {
-  if (!(shell.cluster instanceof LocalCluster))
-    throw new Error('--gateway needs the built-in cluster: it adds a route for load balancer addresses')
   say('building the conformance suite and the images')
   const programs = await gatewayTestPrograms()
   await shell.cluster.loadImage(
@@ -34,13 +31,11 @@ export async function* runGatewayConformance(shell: Workstation, test: string): 
       --set gatewayAPI.enabled=true,gatewayAPI.serviceType=LoadBalancer`)
   const [pod] = await shell.settledPods('-n gateway', imageOf('ingress-ts'))
   await shell.sh('kubectl wait --for condition=Accepted gatewayclass kubewire --timeout 2m')
-  const done = new AbortController()
-  const balancing = runLoadBalancer(shell, pod?.status?.hostIP ?? '', done.signal)
+  const stopLoadBalancer = await startLoadBalancer(shell, pod?.status?.hostIP ?? '')
   try {
     yield* runSuite(shell, join(programs, 'conformance'), test)
   } finally {
-    done.abort()
-    await balancing
+    await stopLoadBalancer()
   }
   // Fails if the controller restarted.
   await shell.settledPods('-n gateway', imageOf('ingress-ts'))
