@@ -6,13 +6,10 @@ import type { TrackedFlow } from '@kubewire/iptables-gen'
 import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { ConntrackError } from './conntrack.ts'
 
-const NLMSG_ERROR = 2
-const NLMSG_DONE = 3
-const NLM_F_REQUEST = 1
-const NLM_F_DUMP = 0x300
+const NLMSG = { ERROR: 2, DONE: 3 }
+const NLM_F = { REQUEST: 1, DUMP: 0x300 }
 const NLA_F_NESTED = 0x8000
-const CT_GET = 0x101
-const CT_DELETE = 0x102
+const CT = { GET: 0x101, DELETE: 0x102 }
 const CTA = { TUPLE_ORIG: 1, TUPLE_REPLY: 2, ID: 12, ZONE: 18, FILTER: 25 }
 const CTA_TUPLE = { IP: 1, PROTO: 2 }
 const CTA_PROTO = { NUM: 1, SRC_PORT: 2, DST_PORT: 3 }
@@ -36,13 +33,13 @@ export function encodeDump(family: IpFamily): Buffer {
   const protocol = nested(CTA_TUPLE.PROTO, attribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
   const flags = attribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
   const filter = Buffer.concat([nested(CTA.TUPLE_ORIG, protocol), nested(CTA.FILTER, flags)])
-  return encodeRequests(CT_GET, NLM_F_DUMP, family, [filter.toString('latin1')])
+  return encodeRequests(CT.GET, NLM_F.DUMP, family, [filter.toString('latin1')])
 }
 
 /** One deletion for each identity. The kernel replies only to those that fail. */
 export function encodeDeletions(family: IpFamily, identities: readonly string[]): Buffer {
   if (identities.includes('')) throw new Error('a deletion without a tuple would flush the table')
-  return encodeRequests(CT_DELETE, 0, family, identities)
+  return encodeRequests(CT.DELETE, 0, family, identities)
 }
 
 /**
@@ -54,10 +51,10 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
   for (let at = 0; at < data.length; ) {
     const end = at + Math.max(data.readUInt32LE(at), headerBytes)
     const type = data.readUInt16LE(at + 4)
-    if (type === NLMSG_ERROR || type === NLMSG_DONE) {
+    if (type === NLMSG.ERROR || type === NLMSG.DONE) {
       const code = data.readInt32LE(at + 16)
       if (code < 0 && code !== -ENOENT) throw new ConntrackError(`netlink request failed: ${getSystemErrorName(code)}`)
-      if (type === NLMSG_DONE) return true
+      if (type === NLMSG.DONE) return true
     } else {
       const entry = decodeEntry(data, at + headerBytes, end, family)
       if (entry !== undefined) onEntry(entry)
@@ -122,7 +119,7 @@ function encodeRequests(type: number, flags: number, family: IpFamily, payloads:
   for (const payload of payloads) {
     data.writeUInt32LE(headerBytes + payload.length, at)
     data.writeUInt16LE(type, at + 4)
-    data.writeUInt16LE(NLM_F_REQUEST | flags, at + 6)
+    data.writeUInt16LE(NLM_F.REQUEST | flags, at + 6)
     // AF_INET or AF_INET6.
     data[at + 16] = family === 4 ? 2 : 10
     at += headerBytes + data.write(payload, at + headerBytes, 'latin1')
