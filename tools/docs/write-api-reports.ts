@@ -4,7 +4,13 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Extractor, ExtractorConfig, type ExtractorLogLevel, type IConfigFile } from '@microsoft/api-extractor'
+import {
+  CompilerState,
+  Extractor,
+  ExtractorConfig,
+  type ExtractorLogLevel,
+  type IConfigFile,
+} from '@microsoft/api-extractor'
 import { printExportsPage } from '../reference/exports-page.ts'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
@@ -24,6 +30,8 @@ const entries = publicEntries()
 rmSync(scratch, { recursive: true, force: true })
 mkdirSync(scratch, { recursive: true })
 mkdirSync(reportFolder, { recursive: true })
+// One program for all entries: they share most of their declarations.
+let compilerState: CompilerState | undefined
 const changed = entries.filter(writeReport).map(({ name }) => name)
 const wanted = new Set(entries.map(({ name }) => `${name}.api.md`))
 const left = readdirSync(reportFolder).filter((file) => file.endsWith('.api.md') && !wanted.has(file))
@@ -86,7 +94,7 @@ function writeReport({ packageDir, name, types }: Entry): boolean {
           types: ['node'],
           typeRoots: [join(root, 'node_modules/@types')],
         },
-        files: [types],
+        files: entries.map((entry) => entry.types),
       },
     },
     messages: {
@@ -100,7 +108,9 @@ function writeReport({ packageDir, name, types }: Entry): boolean {
     configObjectFullPath: undefined,
     packageJsonFullPath: join(packageDir, 'package.json'),
   })
+  compilerState ??= CompilerState.create(config)
   const result = Extractor.invoke(config, {
+    compilerState,
     localBuild: !isCheck,
     messageCallback: (message) => {
       message.handled = message.logLevel !== 'error'
