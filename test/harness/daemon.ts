@@ -1,7 +1,9 @@
-// Our executables as processes: bundled from source once per test process, started (in a namespace), waited for.
-// Bundles lie under node_modules/.cache; those of processes that are gone are removed.
+// Our executables as processes: bundled from source, started (in a namespace), waited for.
+// Bundles lie under node_modules/.cache; those of processes that are gone are removed. Each test process has its own.
+// Where KUBEWIRE_BUNDLES names a directory, a whole run builds each bundle once, there.
 
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { randomUUID } from 'node:crypto'
+import { cpSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleEntry, bundlePage, executables } from '../../tools/build/bundle-entry.mjs'
@@ -55,10 +57,29 @@ export function bundleDaemon(daemon: DaemonName): Promise<string> {
   let bundle = bundles.get(daemon)
   if (bundle === undefined) {
     if (bundles.size === 0) prepareCache()
-    bundle = bundleOne(daemon, join(cacheDir, String(process.pid), String(bundles.size)))
+    const outDir = join(cacheDir, String(process.pid), String(bundles.size))
+    const shared = process.env['KUBEWIRE_BUNDLES']
+    bundle = shared && !isAbsolute(daemon) ? copyShared(daemon, shared, outDir) : bundleOne(daemon, outDir)
     bundles.set(daemon, bundle)
   }
   return bundle
+}
+
+/** A copy, because a test may change its bundle. */
+async function copyShared(daemon: DaemonName, shared: string, outDir: string): Promise<string> {
+  const kept = join(shared, daemon.replaceAll('/', '-'))
+  if (!existsSync(kept)) {
+    const partial = `${kept}.${randomUUID()}`
+    await bundleOne(daemon, partial)
+    try {
+      renameSync(partial, kept)
+    } catch (error) {
+      // Another process may have finished first.
+      if (!existsSync(kept)) throw error
+    }
+  }
+  cpSync(kept, outDir, { recursive: true })
+  return join(outDir, 'main.js')
 }
 
 async function bundleOne(daemon: DaemonName, outDir: string): Promise<string> {

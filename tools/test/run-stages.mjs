@@ -9,6 +9,8 @@ import { runInOrder } from './run-in-order.mjs'
 import { planStages } from './stages.mjs'
 
 const vitest = join(root, 'node_modules/.bin/vitest')
+/** Where test/harness/daemon.ts keeps each bundle for all files of this run. It removes those of dead processes. */
+const bundles = join(root, `node_modules/.cache/test-bundles/${process.pid}`)
 
 /**
  * Runs the test files whose path contains one of `filters`, or all of them.
@@ -20,6 +22,10 @@ const vitest = join(root, 'node_modules/.bin/vitest')
 export async function runStages(filters) {
   const read = (file) => readFileSync(join(root, file), 'utf8')
   const stages = planStages(listFiles(filters), read, availableParallelism())
+  const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
+  // A killed run with the same process ID may have left some.
+  removeBundles()
+  process.once('exit', removeBundles)
   const results = new Map()
   const jobs = stages.map((stage) => ({ ...stage, run: async () => results.set(stage, await runStage(stage)) }))
   await runInOrder(jobs, stages.length)
@@ -49,7 +55,7 @@ function listFiles(filters) {
 
 async function runStage({ name, project, include, maxWorkers, isolate }) {
   if (include.length === 0) return []
-  const env = { KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, isolate }) }
+  const env = { KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, isolate }), KUBEWIRE_BUNDLES: bundles }
   const { status, report } = await runCounted(name, vitest, ['run', '--project', project], env)
   const oneFailure = (file) => ({ file, passed: 0, failed: 1, skipped: 0 })
   const files = include.map((file) => report?.files.find((one) => one.file === file) ?? oneFailure(file))
