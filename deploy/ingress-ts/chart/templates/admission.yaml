@@ -81,7 +81,7 @@ webhooks:
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [ingresses]
-      {{- if .Values.gatewayAPI.enabled }}
+      {{- if (.Values.gatewayAPI).enabled }}
       - apiGroups: [gateway.networking.k8s.io]
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
