@@ -42,6 +42,7 @@ jobs:
         image: ["node:20-bookworm", "node:22-bookworm", "node:24-bookworm", "node:26-bookworm"]
     steps:
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 } # the upgrade tests read the released commits
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/download-artifact@v4
         with: { name: upstream-programs }
