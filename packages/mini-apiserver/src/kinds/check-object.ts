@@ -44,11 +44,11 @@ export function checkObject(object: KubeObject): readonly ObjectFault[] {
 }
 
 /** Invalid names, labels and annotation keys, for kinds whose names are DNS names (not those of RBAC). */
-export function checkMetadata({ kind, metadata = {} }: KubeObject): readonly ObjectFault[] {
+export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObject): readonly ObjectFault[] {
   const { namespace = '', name, generateName } = metadata as ApiObject['metadata']
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem
   const named = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
-  const causes = validateMeta(named, { rules: { validateName } })
+  const causes = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)
   if (problem !== undefined) causes.push(invalidValue('metadata.namespace', namespace, problem))
   return causes.map(({ field, message }) => ({ field, message }))

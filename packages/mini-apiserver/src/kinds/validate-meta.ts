@@ -41,7 +41,7 @@ export function pathSegmentProblem(text: string): string | undefined {
 }
 
 /** Causes for a new object's metadata. */
-export function validateMeta(object: ApiObject, kind: Pick<ApiKind, 'rules'>): Cause[] {
+export function validateMeta(object: ApiObject, kind: Pick<ApiKind, 'rules' | 'isCustom'>): Cause[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
   const causes: Cause[] = []
   if (name === '') causes.push(required('metadata.name', 'name or generateName is required'))
@@ -66,7 +66,7 @@ export function validateMeta(object: ApiObject, kind: Pick<ApiKind, 'rules'>): C
   }
   finalizers.forEach((finalizer, i) => {
     if (!isLabelKey(finalizer)) causes.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
-    else if (!finalizer.includes('/') && !standardFinalizers.has(finalizer)) {
+    else if (!kind.isCustom && !finalizer.includes('/') && !standardFinalizers.has(finalizer)) {
       const detail = 'name is neither a standard finalizer name nor is it fully qualified'
       causes.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, detail))
     }
