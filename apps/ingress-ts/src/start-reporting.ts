@@ -88,6 +88,7 @@ function startStatus(
       gateways?.onLeader(isLeader)
     },
     onAddresses: gateways?.onAddresses,
+    onLastReplica: gateways?.release,
     log,
   })
 }

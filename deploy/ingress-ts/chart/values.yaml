@@ -685,7 +685,7 @@ gatewayAPI:
   # -- `spec.controllerName` of the GatewayClasses to handle. Each release in a cluster needs its own.
   controllerName: kubewire/ingress-ts
   gatewayClass:
-    # -- Create a GatewayClass. Set to `false` to install before the CRDs exist.
+    # -- Create a GatewayClass, which `helm uninstall` keeps. Set to `false` to install before the CRDs exist.
     create: true
     # -- Name of the GatewayClass.
     name: kubewire

@@ -5,6 +5,7 @@ export { type EndpointQuery, parseEndpointName } from './destinations/endpoint-n
 export { whyForbidden } from './destinations/policy.ts'
 export { type DestinationQuery, parseDestinationName } from './destinations/query-name.ts'
 export { parseSearchList, type SearchList, searchNames } from './destinations/search-list.ts'
+export { planClassFinalizers } from './gateway/finalizer.ts'
 export type { Change, ClusterView } from './sync/inputs.ts'
 export { wholeData } from './sync/pending.ts'
 export { Pipeline } from './sync/pipeline.ts'

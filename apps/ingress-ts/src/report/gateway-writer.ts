@@ -1,4 +1,4 @@
-// Writes what Gateway API needs to the cluster: statuses, and the Services and EndpointSlices of Gateways.
+// Writes what Gateway API needs to the cluster: statuses, finalizers, and the Services and EndpointSlices of Gateways.
 
 import { createSyncLoop, type Log, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
@@ -11,9 +11,9 @@ import {
   planGatewaySlices,
   planGatewayStatuses,
 } from '@kubewire/nginx-gen/gateway'
-import type { Accepted, Pipeline } from '@kubewire/nginx-gen/internal'
+import { type Accepted, type Pipeline, planClassFinalizers } from '@kubewire/nginx-gen/internal'
 import type { StateChange } from '../cluster/cluster-state.ts'
-import { createWriteQueue, type WriteQueue } from './write-queue.ts'
+import { createWriteQueue, type Write, type WriteQueue } from './write-queue.ts'
 
 /** What the writer works with. */
 export interface GatewayWriterParts {
@@ -31,6 +31,8 @@ export interface GatewayWriter {
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
   onAccepted(accepted: Accepted): void
   onChange(change: StateChange): void
+  /** Removes the finalizers, when the last replica stops. */
+  release(): Promise<void>
   close(): Promise<void>
 }
 
@@ -105,10 +107,25 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       })),
     )
   })
+  const finalizerWrites = (isLeaving: boolean): readonly Write[] =>
+    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLeaving).map(({ metadata = {} }) => {
+      const { name = '', resourceVersion, finalizers } = metadata
+      const path = resourcePath(gatewayResource('GatewayClass', 'v1'), { name })
+      const body = { metadata: { resourceVersion, finalizers } }
+      return {
+        object: { kind: 'GatewayClass', name },
+        content: JSON.stringify(body),
+        send: () => cluster.request({ method: 'PATCH', path, contentType: 'application/merge-patch+json', body }),
+      }
+    })
+  const finalizers = loopOf('the finalizer of a GatewayClass', (queue) =>
+    queue.replace(isLeader ? finalizerWrites(false) : []),
+  )
   return {
     onLeader: (leads) => {
       isLeader = leads
       check(undefined)
+      finalizers.markDirty()
       infrastructure.markDirty()
     },
     onAddresses: (found) => {
@@ -120,6 +137,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       if (haveGatewaysChanged || changed.length > 0) check(haveGatewaysChanged ? undefined : changed)
     },
     onChange: ({ kind, key, previous }) => {
+      if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
       // The version after one that this writer replaced is its own.
       if (previous !== undefined && kind !== 'ingresses' && !sent.has(previous.metadata ?? {}))
         check([`${previous.kind} ${key}`])
@@ -131,7 +149,12 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       infrastructure.markDirty()
       check([])
     },
-    close: async () => void (await Promise.all([statuses.close(), infrastructure.close()])),
+    release: async () => {
+      isLeader = false
+      await finalizers.close()
+      await Promise.all(finalizerWrites(true).map(({ send }) => send()))
+    },
+    close: async () => void (await Promise.all([statuses.close(), infrastructure.close(), finalizers.close()])),
   }
 }
 

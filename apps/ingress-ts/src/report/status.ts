@@ -33,6 +33,8 @@ export interface StatusParts {
   readonly election: { readonly id: string; readonly ttlMs: number } | undefined
   readonly onLeader: (isLeader: boolean) => void
   readonly onAddresses?: ((addresses: readonly LoadBalancerIngress[]) => void) | undefined
+  /** Called when the leader stops and no other replica runs. */
+  readonly onLastReplica?: (() => Promise<void>) | undefined
   readonly log: Log
 }
 
@@ -99,6 +101,12 @@ export function createStatusWriter(parts: StatusParts): StatusWriter {
         await clearIfAlone(parts).catch((error: unknown) =>
           parts.log.warn('failed to clear Ingress status on shutdown', { error: String(error) }),
         )
+      if (isLeader && parts.onLastReplica)
+        await isAlone(parts)
+          .then((isLast) => (isLast ? parts.onLastReplica?.() : undefined))
+          .catch((error: unknown) =>
+            parts.log.warn('failed to remove the finalizer of a GatewayClass on shutdown', { error: String(error) }),
+          )
       closing.abort()
       await running
     },
@@ -224,12 +232,14 @@ async function writeOne(
 // COMPAT: cleared only with exactly one address and no other pod of this controller (ingress-nginx 1.15 status.go).
 async function clearIfAlone(parts: StatusParts): Promise<void> {
   const addresses = await currentAddresses(parts)
-  if (addresses.length !== 1) return
-  const others = (await controllerPods(parts)).filter(
-    (one) => one.metadata?.name !== parts.pod.name && one.status?.phase === 'Running',
-  )
+  if (addresses.length !== 1 || !(await isAlone(parts))) return
   const limit = limitParallel(10)
-  if (others.length === 0) await Promise.allSettled(dueWrites(parts, [], new Map()).map(({ send }) => limit(send)))
+  await Promise.allSettled(dueWrites(parts, [], new Map()).map(({ send }) => limit(send)))
+}
+
+async function isAlone(parts: StatusParts): Promise<boolean> {
+  const pods = await controllerPods(parts)
+  return pods.every(({ metadata, status }) => metadata?.name === parts.pod.name || status?.phase !== 'Running')
 }
 
 async function read<T>(cluster: Cluster, path: string): Promise<T | undefined> {

@@ -8,6 +8,9 @@ metadata:
   name: {{ dig "gatewayClass" "name" "kubewire" $gateway }}
   labels:
     {{- include "ingress.controllerLabels" . | nindent 4 }}
+  annotations:
+    # Helm deletes the controller and its permissions first, so it would wait forever for the finalizer of a class in use.
+    helm.sh/resource-policy: keep
 spec:
   controllerName: {{ default "kubewire/ingress-ts" $gateway.controllerName }}
 {{- end }}

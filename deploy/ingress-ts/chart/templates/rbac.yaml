@@ -77,7 +77,7 @@ rules:
   {{- if (.Values.gatewayAPI).enabled }}
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses]
-    verbs: [list, watch]
+    verbs: [list, watch, patch]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses/status]
     verbs: [update]
