@@ -26,19 +26,17 @@ function resolveClasses({ snapshot, options }: Scope): readonly Resolved<Gateway
     }))
 }
 
-/** The Gateways of the classes. Those of a rejected class are rejected. */
+/** The Gateways of the classes. `checkParameters` decides about those of a rejected class. */
 function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayClass>[]): readonly ResolvedGateway[] {
   const { snapshot, options } = scope
   const names = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const rejectionOf = (gateway: Gateway): Fault | undefined => {
     const found = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
-    if (found !== undefined && !isTrue(found.conditions, 'Accepted'))
-      return {
-        reason: 'InvalidParameters',
-        path: 'spec.gatewayClassName',
-        message: `${printRef(found.ref)} is not accepted`,
-      }
-    return (options.checkParameters ?? noParameters)(found?.object, gateway) ?? addressFault(gateway)
+    const fault = (options.checkParameters ?? noParameters)(found?.object, gateway)
+    if (fault === undefined || found === undefined || isTrue(found.conditions, 'Accepted'))
+      return fault ?? addressFault(gateway)
+    const message = `${printRef(found.ref)} is not accepted: ${found.conditions[0]?.message}`
+    return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
   }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
   const sets = groupBy(
@@ -138,8 +136,7 @@ function addressFault({ spec }: Gateway): Fault | undefined {
 }
 
 function noParameters(gatewayClass: GatewayClass | undefined, gateway?: Gateway): Fault | undefined {
-  const reference =
-    gateway === undefined ? gatewayClass?.spec?.parametersRef : gateway.spec?.infrastructure?.parametersRef
+  const reference = gatewayClass?.spec?.parametersRef ?? gateway?.spec?.infrastructure?.parametersRef
   const path = gateway === undefined ? 'spec.parametersRef' : 'spec.infrastructure.parametersRef'
   return reference && { reason: 'InvalidParameters', path, message: 'this controller takes no parametersRef' }
 }

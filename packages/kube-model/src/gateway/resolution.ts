@@ -36,7 +36,7 @@ export interface ResolveOptions {
   readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
   /** Whether TLS passthrough, TCP and UDP listeners are supported. Default: false. */
   readonly servesStreams?: boolean
-  /** Checks the parameters of a class, or those that apply to one of its Gateways. Default: none are supported. */
+  /** Checks the parameters of a class, or with a Gateway all that apply to it. Default: none are supported. */
   readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
   /** Status codes that can be retried. Default: all. */
   readonly retryCodes?: readonly number[]

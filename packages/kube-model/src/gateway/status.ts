@@ -78,6 +78,7 @@ const ownTypes: ReadonlySet<string> = new Set([
   'InsecureFrontendValidationMode',
   'PartiallyInvalid',
   'kubewire/SharedAddress',
+  'kubewire/LastGoodParameters',
   shadowedCondition,
   lostHostCondition,
   ignoredOptionsCondition,

@@ -67,6 +67,37 @@ describe('a Gateway with its own Service', () => {
   })
 })
 
+describe('a mistake in the parameters of the class', () => {
+  const ranges = 'load-balancer-source-ranges'
+  const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'system', name: 'class' }
+  const named = gatewayObject('GatewayClass', 'kubewire', { controllerName: 'a/b', parametersRef })
+  const withData = (data) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: parametersRef, data })
+  const good = { [ranges]: '10.0.0.0/8' }
+
+  it.each([
+    ['an invalid value keeps the last good one', good, { [ranges]: '10.0.0.0/88' }, { sourceRanges: ['10.0.0.0/8'] }],
+    ['a misspelled key removes nothing', good, { ranges: '10.0.0.0/8' }, { sourceRanges: ['10.0.0.0/8'] }],
+    [
+      'a valid restriction beside it applies',
+      good,
+      { [ranges]: '10.1.0.0/16', x: '' },
+      { sourceRanges: ['10.1.0.0/16'] },
+    ],
+    [
+      'PROXY protocol waits for trusted proxies',
+      {},
+      { 'use-proxy-protocol': 'true' },
+      { usesProxyProtocol: undefined },
+    ],
+    ['invalid first source ranges deny', {}, { [ranges]: '10.0.0.0/88' }, undefined],
+    ['so do misspelled ones', {}, { loadBalancerSourceRanges: '10.0.0.0/8' }, undefined],
+  ])('%s', (_, before, after, parameters) => {
+    const running = settle(named, withData(before), gateway('shop/edge'))
+    const { ports } = modelOf(settle(...running, withData(after), gateway('shop/new'))).gateway
+    expect(ports).toMatchObject(parameters ? [{ gateway: { name: 'edge' }, parameters }] : [])
+  })
+})
+
 describe('the shared address', () => {
   it('takes neither an internal Gateway, nor another port, nor a hostname twice', () => {
     const internal = gateway('shop/a', [{}], { infrastructure: { annotations: { internal: 'true' } } })

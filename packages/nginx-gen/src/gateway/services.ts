@@ -20,9 +20,10 @@ import { hashText } from '../encoding/hash.ts'
 import { budgets } from '../model/budgets.ts'
 import type { GatewayModel, GatewayParameters } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
-import { type GatewayOptions, gatewayPortRange, sharesAddress } from '../options/gateway-options.ts'
+import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../options/gateway-options.ts'
 import { indexSlices } from '../translate/endpoints.ts'
-import { listenersBySocket, portsConfigMapOf, recordedPorts } from '../translate/gateway-ports.ts'
+import { lastGoodEntry } from '../translate/gateway-parameters.ts'
+import { listenersBySocket, recordedPorts } from '../translate/gateway-ports.ts'
 
 /** A write to the API server. `apply` is server-side apply. */
 export interface InfrastructureWrite {
@@ -103,8 +104,11 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       (sharesAddress(options, owner) || controller !== options.controllerName)
     )
   }
+  const lastGood = gateway.resolution.classes
+    .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
+    .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
   return [
-    ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options)),
+    ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
     ...wanted.filter(isDue).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
     ...existing
       .filter(isObsolete)
@@ -118,6 +122,7 @@ function planPorts(
   services: readonly Service[],
   { options, stream }: Model,
   record: ConfigMap | undefined,
+  lastGood: Readonly<Record<string, string>>,
 ): readonly InfrastructureWrite[] {
   const { first, last } = gatewayPortRange
   const size = last - first + 1
@@ -152,7 +157,11 @@ function planPorts(
     return undefined
   }
   const entries = sockets.map((socket) => [recorded.get(socket) ?? allocate(), socket] as const)
-  const data = { ...Object.fromEntries(entries.filter(([port]) => port !== undefined)), allocated: String(count) }
+  const data = {
+    ...Object.fromEntries(entries.filter(([port]) => port !== undefined)),
+    ...lastGood,
+    allocated: String(count),
+  }
   if (record === undefined ? entries.length === 0 : deepEqual(record.data, data)) return []
   const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
   return [

@@ -8,6 +8,7 @@ import {
   type GatewayProgress,
   type GatewaySnapshot,
   gatewayStatusUpdates,
+  isTrue,
   type ResolvedGateway,
   type StatusUpdate,
 } from '@kubewire/kube-model/gateway'
@@ -68,7 +69,7 @@ export function planGatewayStatuses(
     return {
       addresses,
       fault: denied ?? addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
-      notices: isShared && !options.shared?.length ? [sharedNotice] : [],
+      notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
     }
   }
   // In a server block, an Ingress without a host keeps every path of the hosts that nothing names.
@@ -80,6 +81,14 @@ export function planGatewayStatuses(
     supportedFeatures: supportedGatewayFeatures(model),
     progressOf,
   })
+}
+
+function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }: GatewayModel): readonly Condition[] {
+  const name = object.spec?.gatewayClassName
+  const [accepted] = resolution.classes.find(({ ref }) => ref.name === name)?.conditions ?? []
+  if (accepted?.status !== 'False' || !isTrue(conditions, 'Accepted')) return []
+  const message = `GatewayClass ${name} is not accepted, so its last good parameters apply: ${accepted.message}`
+  return [{ type: 'kubewire/LastGoodParameters', status: 'True', reason: 'InvalidParameters', message }]
 }
 
 function serviceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {

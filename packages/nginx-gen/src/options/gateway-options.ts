@@ -1,6 +1,6 @@
 // What the command line decides about Gateway API.
 
-import { type KubeObject, keyOf } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ConfigMap, type KubeObject, keyOf } from '@kubewire/kube-model'
 import type { Gateway } from '@kubewire/kube-model/gateway'
 
 /** The options of `--enable-gateway-api`. */
@@ -43,6 +43,15 @@ export function sharesAddress({ shared = [], serviceType, assumedClasses }: Gate
   const isDescribed =
     infrastructure?.parametersRef !== undefined || Object.keys(infrastructure?.annotations ?? {}).length > 0
   return addresses.every(({ value }) => !value) && !isDescribed
+}
+
+/** The ConfigMap in which the leader records the ports. */
+export function portsConfigMapOf(
+  snapshot: ClusterSnapshot,
+  { portsConfigMap = '' }: GatewayOptions,
+): ConfigMap | undefined {
+  const [namespace, name = ''] = portsConfigMap.split('/')
+  return snapshot.configMaps.get(name, namespace)
 }
 
 /** Names one version of a Secret or ConfigMap. */

@@ -9,7 +9,9 @@ import {
   type GatewaySnapshot,
   isFault,
 } from '@kubewire/kube-model/gateway'
+import { ownSocket } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayParameters } from '../model/gateway.ts'
+import { type GatewayOptions, portsConfigMapOf } from '../options/gateway-options.ts'
 
 const areCidrs = (items: readonly string[]): boolean => items.every((item) => parseCidr(item) !== undefined)
 const oneOf = (...words: readonly string[]) =>
@@ -32,29 +34,36 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
 /** A Gateway may set these unless its class does. The others change who reaches it, or which address its clients have. */
 const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
+const untrusted = 'use-proxy-protocol needs trusted-proxies'
+
+/** The valid entries of a ConfigMap, and its first mistake. */
+interface Entries {
+  readonly values: ReadonlyMap<string, readonly string[]>
+  readonly fault: Fault | undefined
+  /** Whether a restriction of who may connect is among the invalid entries. */
+  readonly lacksRanges?: boolean
+}
+
 /** The parameters of a class, or those of one of its Gateways. */
 export function readParameters(
   snapshot: GatewaySnapshot,
+  options: GatewayOptions,
   gatewayClass: GatewayClass | undefined,
   gateway?: Gateway,
 ): GatewayParameters | Fault {
-  const classRef = gatewayClass?.spec?.parametersRef
-  const ofClass = readConfigMap(snapshot, classRef, classRef?.namespace, 'spec.parametersRef')
-  if (isFault(ofClass)) return ofClass
+  const { values: ofClass, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
+  if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
   const path = 'spec.infrastructure.parametersRef'
-  const own = readConfigMap(snapshot, gateway?.spec?.infrastructure?.parametersRef, gateway?.metadata?.namespace, path)
-  if (isFault(own)) return own
+  const reference = gateway?.spec?.infrastructure?.parametersRef
+  const { values: own, fault: ownFault } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
+  if (ownFault !== undefined) return ownFault
   const allowed = ofClass.get('gateway-keys') ?? openKeys.filter((key) => !ofClass.has(key))
   const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
   const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const get = (key: string): readonly string[] | undefined => own.get(key) ?? ofClass.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  if (usesProxyProtocol === 'true' && get('trusted-proxies') === undefined)
-    return invalid(
-      own.has('use-proxy-protocol') ? path : 'spec.parametersRef',
-      'use-proxy-protocol needs trusted-proxies',
-    )
+  if (usesProxyProtocol === 'true' && get('trusted-proxies') === undefined) return invalid(path, untrusted)
   const type = get('service-type')?.[0]
   if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
     return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
@@ -70,9 +79,50 @@ export function readParameters(
 }
 
 /** The parameters of a Gateway that was accepted. */
-export function parametersOf(snapshot: GatewaySnapshot, gateway: Gateway): GatewayParameters {
-  const found = readParameters(snapshot, snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? ''), gateway)
+export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): GatewayParameters {
+  const gatewayClass = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')
+  const found = readParameters(snapshot, options, gatewayClass, gateway)
   return isFault(found) ? {} : found
+}
+
+/** The entry that keeps the last good parameters of a class in the record of ports, for all replicas and across restarts. */
+export function lastGoodEntry(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gatewayClass: GatewayClass,
+): readonly (readonly [string, string])[] {
+  const { values, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const lines = [...values].map(([key, items]) => `${key} ${items.join()}\n`)
+  return isUsable ? [[lastGoodKey(gatewayClass), lines.sort().join('')]] : []
+}
+
+function lastGoodKey({ metadata }: GatewayClass): string {
+  return `class.${metadata?.name}`.slice(0, 253)
+}
+
+/** After a mistake, the valid entries apply over the last good ones. Source ranges that never applied deny. */
+function classEntries(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gatewayClass: GatewayClass = {},
+): Entries & { readonly isUsable: boolean } {
+  const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
+  const read = readConfigMap(snapshot, reference, reference?.namespace, path)
+  const isUntrusted = ({ values }: Pick<Entries, 'values'>): boolean =>
+    values.get('use-proxy-protocol')?.[0] === 'true' && !values.has('trusted-proxies')
+  const fault = read.fault ?? (isUntrusted(read) ? invalid(path, untrusted) : undefined)
+  const text = fault && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
+  if (text === undefined) return { ...read, fault, isUsable: fault === undefined }
+  const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
+  const values = new Map([...lastGood, ...read.values])
+  if (isUntrusted({ values })) values.delete('use-proxy-protocol')
+  return { values, fault, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
+}
+
+/** A new Gateway does not start with parameters that its class no longer states. */
+function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
+  const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
+  return gateway.spec?.listeners.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
 }
 
 function readConfigMap(
@@ -80,27 +130,35 @@ function readConfigMap(
   reference: GatewayReference | undefined,
   namespace: string | undefined,
   path: string,
-): ReadonlyMap<string, readonly string[]> | Fault {
-  if (reference === undefined) return new Map()
-  if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined)
-    return invalid(path, `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`)
+): Entries {
+  const values = new Map<string, readonly string[]>()
+  if (reference === undefined) return { values, fault: undefined }
+  if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined) {
+    const message = `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`
+    return { values, fault: invalid(path, message) }
+  }
   const label = `ConfigMap ${namespace}/${reference.name}`
   const configMap = configMaps.get(reference.name, namespace)
-  if (configMap === undefined) return { ...invalid(path, `${label} does not exist`), isMissing: true }
-  const values = new Map<string, readonly string[]>()
-  for (const [key, text] of Object.entries(configMap.data ?? {})) {
-    const items = String(text)
-      .split(/[\s,]+/)
-      .filter(Boolean)
+  if (configMap === undefined)
+    return { values, fault: { ...invalid(path, `${label} does not exist`), isMissing: true } }
+  const data = configMap.data ?? {}
+  let fault: Fault | undefined
+  for (const [key, text] of Object.entries(data)) {
+    const items = itemsOf(String(text))
     const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
     const [expected, holds] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
     if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : holds === undefined)
-      return invalid(path, `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}`)
-    if (holds !== undefined && (items.length === 0 || items.length > 256 || !holds(items)))
-      return invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
-    values.set(key, items)
+      fault ??= invalid(path, `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}`)
+    else if (holds !== undefined && (items.length === 0 || items.length > 256 || !holds(items)))
+      fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
+    else values.set(key, items)
   }
-  return values
+  // A misspelled key counts too.
+  return { values, fault, lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)) }
+}
+
+function itemsOf(text: string): readonly string[] {
+  return text.split(/[\s,]+/).filter(Boolean)
 }
 
 function invalid(path: string, message: string): Fault {

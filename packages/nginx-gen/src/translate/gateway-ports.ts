@@ -16,7 +16,7 @@ import { coversHost } from '../encoding/certificate.ts'
 import type { GatewayPort } from '../model/gateway.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
-import { type GatewayOptions, gatewayPortRange, sharesAddress } from '../options/gateway-options.ts'
+import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../options/gateway-options.ts'
 import { parametersOf } from './gateway-parameters.ts'
 
 /** The socket of a listener: a scheme on the address of the Ingresses, else a name of its own. */
@@ -56,15 +56,6 @@ export function listenersBySocket({
     isTrue(conditions, 'Accepted') ? listeners.filter((one) => isTrue(one.conditions, 'Accepted')) : [],
     ({ socket }) => socket,
   )
-}
-
-/** The ConfigMap in which the leader records the ports. */
-export function portsConfigMapOf(
-  snapshot: ClusterSnapshot,
-  { portsConfigMap = '' }: GatewayOptions,
-): ConfigMap | undefined {
-  const [namespace, name = ''] = portsConfigMap.split('/')
-  return snapshot.configMaps.get(name, namespace)
 }
 
 /** Socket → port of nginx. The keys of the ConfigMap are the ports, so no port can be given twice. */
@@ -133,7 +124,7 @@ export function gatewayPorts(
           isOptional: clientValidation.isOptional,
         },
         clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
-        parameters: parametersOf(snapshot, gateway.object),
+        parameters: parametersOf(snapshot, options, gateway.object),
       }
     })
 }

@@ -42,8 +42,9 @@ export function gatewayStreams(
       const targets = new Map(
         [...new Set(hosts.map(([, route]) => route))].map((route) => [route, route && targetsOf(route)]),
       )
+      const parameters = parametersOf(snapshot, options.gateway as GatewayOptions, gateway.object)
       return {
-        ...{ gateway: gateway.ref, port, protocol, localPort, parameters: parametersOf(snapshot, gateway.object) },
+        ...{ gateway: gateway.ref, port, protocol, localPort, parameters },
         hosts: hosts.map(([hostname, route]) => ({
           hostname,
           ...(route && { route: route.ref }),

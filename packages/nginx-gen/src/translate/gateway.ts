@@ -112,7 +112,7 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     retryCodes,
     servesStreams: true,
     checkParameters: (gatewayClass, gateway) => {
-      const found = readParameters(context.snapshot, gatewayClass, gateway)
+      const found = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
       if (isFault(found)) return found
       const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
       return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(found).some(Boolean)
