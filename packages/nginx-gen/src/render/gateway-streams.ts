@@ -12,7 +12,11 @@ export function renderGatewayStream(stream: GatewayStream, model: Model): readon
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
   const hosts = model.gateway?.denied === undefined ? stream.hosts : []
-  const choices = hosts.map(({ hostname, targets }) => ({ hostname, ...renderChoice(targets, options) }))
+  const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
+  const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
+    hostname,
+    ...renderChoice(targets, options),
+  }))
   const variable = `$gateway_${localPort}`
   const byName = block(
     'map',

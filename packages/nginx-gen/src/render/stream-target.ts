@@ -9,6 +9,10 @@ import type { BackendEndpoint } from '../model/backend.ts'
 import type { StreamBackend, StreamTarget } from '../model/stream.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 
+/** The target that closes a connection. nginx logs "no live upstreams" with this name. */
+const noEndpoints = 'no-endpoints'
+const closingUpstream = block('upstream', [noEndpoints], [directive('server', '0.0.0.1:1', 'down')])
+
 /** Resolves the name at each connection: in a constant `proxy_pass`, a name that does not exist would stop every reload. */
 export function renderNamedTarget(
   endpoint: BackendEndpoint,
@@ -18,7 +22,7 @@ export function renderNamedTarget(
   return renderPass(literal(addressOf(endpoint, namespace, options)), options)
 }
 
-/** Passes to the address or name in a value. An empty one closes the connection. */
+/** Passes to the address or name in a value. */
 export function renderPass(value: ReturnType<typeof literal>, options: ControllerOptions): readonly ConfigNode[] {
   return [
     ...(options.host?.hasResolver ? [renderDestinationResolver(options)] : []),
@@ -36,12 +40,13 @@ export function renderChoice(
 ): { readonly value: ReturnType<typeof literal>; readonly nodes: readonly ConfigNode[] } {
   const shares = targets.flatMap(({ weight, backend }) => {
     const addresses = backend === undefined ? [] : addressesOf(backend, options)
-    return (addresses.length === 0 ? [''] : addresses).map((address, _, all) => ({
+    return (addresses.length === 0 ? [noEndpoints] : addresses).map((address, _, all) => ({
       address,
       weight: weight / all.length,
     }))
   })
-  if (shares.length < 2) return { value: literal(shares[0]?.address ?? ''), nodes: [] }
+  const closing = shares.every(({ address }) => address !== noEndpoints) && shares.length > 0 ? [] : [closingUpstream]
+  if (shares.length < 2) return { value: literal(shares[0]?.address ?? noEndpoints), nodes: closing }
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
   // nginx takes hundredths of a percent, and no share of 0. The largest share gets the remainder.
   const [largest, ...others] = shares.toSorted((a, b) => b.weight - a.weight)
@@ -53,7 +58,10 @@ export function renderChoice(
   const key = interpolated('$remote_addr $remote_port $connection $msec')
   return {
     value: interpolated(variable),
-    nodes: [block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))])],
+    nodes: [
+      ...closing,
+      block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))]),
+    ],
   }
 }
 

@@ -6,6 +6,9 @@ import type { StreamBackend } from '../model/stream.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { endpointsOf, type SlicesOf } from './endpoints.ts'
 
+/** The number that a named target port last had. Without Pods, no EndpointSlice says it. */
+const lastNumbers = new WeakMap<ServicePort, number>()
+
 /** The backend of a Service port. */
 export function streamBackend(
   service: Service,
@@ -21,7 +24,8 @@ export function streamBackend(
   const listed = slicesOf(namespace, name)
     .flatMap(({ ports }) => ports ?? [])
     .find((one) => (one.name ?? '') === (port.name ?? ''))
-  const idle = listed?.port ?? port.targetPort ?? port.port
+  if (typeof listed?.port === 'number') lastNumbers.set(port, listed.port)
+  const idle = lastNumbers.get(port) ?? port.targetPort ?? port.port
   const ports =
     endpoints.length === 0 && isLookedUp && typeof idle === 'number' ? [idle] : endpoints.map((one) => one.port)
   return {
