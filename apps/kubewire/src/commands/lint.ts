@@ -1,7 +1,14 @@
 // `kubewire lint`: what in the objects will surprise somebody.
 
 import { lint, printFindings } from '@kubewire/analysis'
-import { isFindingsFormat, lintRules, printJson, unreadFindings, unreadPath } from '@kubewire/analysis/internal'
+import {
+  isAccessPolicy,
+  isFindingsFormat,
+  lintRules,
+  printJson,
+  unreadFindings,
+  unreadPath,
+} from '@kubewire/analysis/internal'
 import { type Command, defineCommand } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
@@ -36,7 +43,7 @@ export const command: Command = defineCommand({
     }
     const format = values.output
     if (!isFindingsFormat(format)) throw new UsageError('expected -o text, json, sarif, github or junit')
-    const input = await readInput(values, output).catch((error: unknown) => {
+    const input = await readInput(values, output, isAccessPolicy).catch((error: unknown) => {
       // The message itself is printed by `main`; a machine reads the report only.
       if (error instanceof InputError && format !== 'text')
         output.data(printFindings([unreadPath(error.message)], format, version))

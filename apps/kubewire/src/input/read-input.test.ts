@@ -53,6 +53,14 @@ test('an object without namespace lives in default; kinds that nobody uses are c
   expect(notes).toEqual(['ignored kinds: ServiceAccount 1\n'])
 })
 
+test('a kind that the command reads itself is not called ignored', async () => {
+  const filename = [join(folder, 'policy.yaml')]
+  await writeFile(filename[0], object('SecurityPolicy', 'staff').replace('v1', 'gateway.envoyproxy.io/v1alpha1'))
+  const values = { context: '', kubeconfig: '', namespace: '', selector: '', filename, recursive: false }
+  await readInput(values, output, ({ kind }) => kind === 'SecurityPolicy')
+  expect(notes).toEqual([])
+})
+
 test('a kind of another group is not taken for ours, and one misshapen object leaves the others alone', async () => {
   const knative = object('Service', 'fn').replace('v1', 'serving.knative.dev/v1')
   await writeFile(join(folder, 'c.yaml'), `${knative}---\n${object('Service', 'bad')}spec: {ports: http}\n`)

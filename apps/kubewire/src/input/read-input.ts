@@ -2,7 +2,7 @@
 
 import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
-import { groupBy, snapshotKinds } from '@kubewire/kube-model'
+import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import { type FileValues, isDirectory, loadFiles } from '@kubewire/testing/internal'
 import { UsageError } from '../exit-code.ts'
@@ -58,7 +58,11 @@ export function pathsOf({ filename, kustomize = [] }: FileValues): readonly stri
  * @throws UsageError when neither or both are named, InputError when a path cannot be read or nothing holds an object,
  * ClusterError when no API server answers
  */
-export async function readInput(values: InputValues, output: Output): Promise<Input> {
+export async function readInput(
+  values: InputValues,
+  output: Output,
+  isAlsoRead?: (object: KubeObject) => boolean,
+): Promise<Input> {
   const hasFiles = pathsOf(values).length > 0
   if (namesCluster(values)) {
     if (hasFiles) throw new UsageError('expected files or a cluster, found both')
@@ -75,7 +79,7 @@ export async function readInput(values: InputValues, output: Output): Promise<In
   const skipped = (input.skipped ?? []).filter(({ reason }) => reason !== 'invalid')
   noteLines(output, [
     ...describeSkipped(skipped, output.isVerbose ? Number.POSITIVE_INFINITY : 3),
-    ...otherKinds(input),
+    ...otherKinds(input.objects.filter((object) => !isReadKind(object) && !isAlsoRead?.(object))),
   ])
   output.progress?.(`analysing ${input.objects.length} objects`, input.objects.length > manyObjects)
   return selectInput(input, values)
@@ -92,11 +96,9 @@ export async function readFiles(values: FileValues, output: Output): Promise<Inp
 }
 
 // A kind that another group also has is named with its version, so that it is not taken for the one that is read.
-function otherKinds({ objects }: Input): readonly string[] {
-  const kinds = groupBy(
-    objects.filter((object) => !isReadKind(object)),
-    ({ apiVersion, kind = '' }) =>
-      Object.hasOwn({ ...snapshotKinds, ...gatewayKinds }, kind) ? `${kind} of ${apiVersion}` : kind,
+function otherKinds(objects: readonly KubeObject[]): readonly string[] {
+  const kinds = groupBy(objects, ({ apiVersion, kind = '' }) =>
+    Object.hasOwn({ ...snapshotKinds, ...gatewayKinds }, kind) ? `${kind} of ${apiVersion}` : kind,
   )
   return kinds.size === 0
     ? []

@@ -66,7 +66,7 @@ function targetsOf({ spec }: Policy): readonly Target[] {
 }
 
 /** Implementations name their kinds and fields differently, so this goes by the words in them. */
-function isAccessPolicy(object: Policy): boolean {
+export function isAccessPolicy(object: Policy): boolean {
   if (isReadKind(object) || targetsOf(object).length === 0) return false
   const fields = JSON.stringify(object.spec).match(/"[^"]+":/g) ?? []
   const isOnlyCors = Object.keys(object.spec ?? {}).every((field) => /^(?:target|cors$)/.test(field))
