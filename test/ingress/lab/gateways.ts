@@ -1,14 +1,18 @@
 // Gateways that have their own Service: stream routes, parameters, failover and status.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer as createHttpServer, request } from 'node:http'
+import http2 from 'node:http2'
 import { connect, createServer } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
+import { tlsSecret } from '../sites.ts'
 import { settle } from './isolation.ts'
 import { ask, get, type Lab, until } from './lab.ts'
-import { addresses, configMap, gateway, gatewayApi, route, service, times } from './objects.ts'
+import { addresses, configMap, gateway, gatewayApi, ingress, route, service, times } from './objects.ts'
 
 /** `received` has the first bytes of each connection to a backend on port 5432. */
 const received = []
@@ -26,7 +30,7 @@ function startBackends() {
   hasBackends = true
 }
 
-function streamService(name: string, endpoints: readonly string[], namespace = 'victim') {
+export function streamService(name: string, endpoints: readonly string[], namespace = 'victim') {
   const [one, slice] = service(namespace, name, endpoints, 5432)
   const ports = (port) => ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, ...port }))
   return [
@@ -35,7 +39,7 @@ function streamService(name: string, endpoints: readonly string[], namespace = '
   ]
 }
 
-function streamRoute(kind: string, name: string, sectionName: string, backends, spec = {}) {
+export function streamRoute(kind: string, name: string, sectionName: string, backends, spec = {}) {
   const rules = [{ backendRefs: backends.map((one) => ({ port: 80, ...one })) }]
   const parentRefs = [{ name: 'streams', sectionName }]
   return { apiVersion: gatewayApi, kind, metadata: { namespace: 'victim', name }, spec: { parentRefs, rules, ...spec } }
@@ -44,7 +48,7 @@ function streamRoute(kind: string, name: string, sectionName: string, backends, 
 const serviceOf = (lab: Lab, name: string) =>
   lab.api.list('Service').find(({ metadata }) => metadata.ownerReferences?.[0].name === name)
 
-async function podPort(lab: Lab, name: string, portName: string): Promise<number> {
+export async function podPort(lab: Lab, name: string, portName: string): Promise<number> {
   const find = () => serviceOf(lab, name)?.spec.ports.find((one) => one.name === portName)?.targetPort
   await until(() => find() !== undefined)
   return find()
@@ -67,7 +71,7 @@ function exchange(socket): Promise<string> {
 
 const open = (port: number) => connect(port, '127.0.0.1').on('error', () => {})
 
-function tcp(port: number): Promise<string> {
+export function tcp(port: number): Promise<string> {
   const socket = open(port)
   return exchange(socket).finally(() => socket.destroy())
 }
@@ -87,7 +91,7 @@ async function tls(port: number, servername: string): Promise<string> {
   return received.find(([, data]) => data.includes(servername))?.[0] ?? 'closed'
 }
 
-const reloads = async (lab: Lab) => JSON.parse((await lab.health('/syncz')).slice(4)).reloads
+export const reloads = async (lab: Lab) => JSON.parse((await lab.health('/syncz')).slice(4)).reloads
 
 const streams = gateway('victim', 'streams', [
   { name: 'db', protocol: 'TCP', port: 5432 },
@@ -148,6 +152,31 @@ export const gatewayScenarios = {
     await until(() => tcp(ports[0]), 'tenant')
     await until(() => get('new.victim.test'), '200 victim')
     assert.deepEqual([await Promise.all(sessions.map(exchange)), await reloads(lab)], [['victim', 'tenant'], before])
+    for (const session of sessions) session.destroy()
+  },
+
+  'a Service with a named target port loses its last Pod without a reload': async (lab: Lab) => {
+    const [one, slice] = streamService('named', [addresses.victim])
+    const ports = one.spec.ports.map((port) => ({ ...port, targetPort: 'db' }))
+    const [named, placeholder] = [
+      { ...one, spec: { ...one.spec, ports } },
+      { ...slice, ports: [], endpoints: [] },
+    ]
+    await settle(lab, named, placeholder, streamRoute('TCPRoute', 'db', 'db', [{ name: 'named' }]))
+    const port = await podPort(lab, 'streams', 'tcp-5432')
+    assert.equal(await tcp(port), 'closed')
+    await until(() => /no live upstreams.*no-endpoints/.test(lab.controller.output()))
+    await settle(lab, slice)
+    const before = await reloads(lab)
+    for (const [object, wanted] of [
+      [placeholder, 'closed'],
+      [slice, 'victim'],
+    ]) {
+      lab.apply(object)
+      await until(() => tcp(port), wanted)
+    }
+    assert.equal(await reloads(lab), before)
+    assert.doesNotMatch(lab.controller.output(), /no host in upstream/)
   },
 
   'a stream route needs a ReferenceGrant for another namespace': async (lab: Lab) => {
@@ -199,6 +228,80 @@ export const gatewayScenarios = {
     assert.equal(lab.seen.victim.at(-1).headers['x-real-ip'], '127.0.0.1')
   },
 
+  'a mistake in the parameters of the class stops no running Gateway, and starts no new one': async (lab: Lab) => {
+    const status = (name) => JSON.stringify(lab.api.get('Gateway', name, 'victim').status ?? {})
+    const late = gateway('victim', 'late')
+    const port = await podPort(lab, 'own', 'http-80')
+    const serves = () => ask({ port, headers: { host: 'own.victim.test' } })
+    lab.apply(configMap('ingress', 'parameters', { 'service-typ': 'LoadBalancer' }), {
+      ...late,
+      spec: { ...late.spec, gatewayClassName: 'public' },
+    })
+    await until(() => /LastGoodParameters.*ConfigMap ingress.parameters: service-typ/.test(status('own')))
+    await until(() => /is not accepted: ConfigMap ingress.parameters: service-typ/.test(status('late')))
+    await lab.controller.stop()
+    lab.controller = lab.start()
+    await until(serves, '200 victim')
+    await settle(lab)
+    const { type, loadBalancerSourceRanges } = serviceOf(lab, 'own').spec
+    assert.deepEqual(
+      [type, loadBalancerSourceRanges, serviceOf(lab, 'late')],
+      ['LoadBalancer', ['10.0.0.0/8'], undefined],
+    )
+    lab.apply(configMap('ingress', 'parameters', { 'load-balancer-source-ranges': '10.0.0.0/88' }))
+    await until(() => condition(lab, 'Gateway', 'own', 'Accepted'), 'False InvalidParameters')
+    await until(serves, 'ECONNREFUSED')
+  },
+
+  'with one of four endpoints refusing or silent, no request fails and few are delayed': async (lab: Lab) => {
+    const [third, refusing, silent] = ['198.51.100.11', '198.51.100.12', '198.51.100.13']
+    for (const address of [third, refusing, silent]) execFileSync('ip', ['address', 'add', address, 'dev', 'lo'])
+    execFileSync('iptables', ['-A', 'INPUT', '-d', silent, '-p', 'tcp', '-j', 'DROP'])
+    createHttpServer((_, response) => response.end('third')).listen(8080, third)
+    lab.configure({ 'proxy-connect-timeout': '1', 'worker-processes': '2' })
+    const cases = [refusing, silent].flatMap((bad) =>
+      [undefined, { request: '0s' }, { request: '4s' }, { backendRequest: '2s' }].map((timeouts) => ({
+        bad,
+        timeouts,
+      })),
+    )
+    await settle(
+      lab,
+      ingress('victim', 'four', {}, { service: 'four-0' }),
+      ...cases.flatMap(({ bad, timeouts }, at) => [
+        ...service('victim', `four-${at}`, [addresses.victim, addresses.tenant, third, bad]),
+        route('victim', `four-${at}`, { rules: [{ timeouts, backendRefs: [{ name: `four-${at}`, port: 80 }] }] }),
+      ]),
+    )
+    /** The requests that met the bad endpoint, by the access log: it lists each try. */
+    const delayed = async (host: string, phase: string, count: number) => {
+      const client = async (method: string) => {
+        for (let sent = 0; sent < count / 4; sent++)
+          assert.match(
+            await ask(
+              { port: 80, method, path: `/${host}/${phase}`, headers: { host } },
+              method === 'POST' ? 'cup' : undefined,
+            ),
+            /^200/,
+            host,
+          )
+      }
+      await Promise.all(['GET', 'GET', 'POST', 'POST'].map(client))
+      const lines = () =>
+        lab.controller
+          .output()
+          .split('\n')
+          .filter((line) => line.includes(`/${host}/${phase} HTTP/1.1" 200`))
+      await until(() => lines().length, count)
+      return lines().filter((line) => /198\.51\.100\.1[23]/.test(line)).length
+    }
+    const first = await Promise.all(cases.map((_, at) => delayed(`four-${at}.victim.test`, 'first', 16)))
+    assert.ok(Math.min(...first) > 0, `the bad endpoint got ${first} requests`)
+    for (const at of cases.keys()) assert.ok((await delayed(`four-${at}.victim.test`, 'later', 100)) <= 2, `case ${at}`)
+    assert.ok((await delayed('four.victim.test', 'ingress', 40)) >= 5, 'an Ingress keeps trying the endpoint')
+    lab.configure({})
+  },
+
   'a route with timeouts fails over, and avoids the endpoint that failed': async (lab: Lab) => {
     const rule = (name, timeouts) => ({ timeouts, backendRefs: [{ name, port: 80 }] })
     let slowRequests = 0
@@ -211,7 +314,7 @@ export const gatewayScenarios = {
       route('victim', 'slow', { rules: [rule('slow', { backendRequest: '200ms' })] }),
     )
     for (let count = 0; count < 20; count++) assert.equal(await get('long.victim.test'), '200 victim')
-    assert.equal(lab.controller.output().match(/\[(?:error|crit)\].*198\.51\.100\.1/g).length, 1)
+    assert.equal(lab.controller.output().match(/\[(?:error|crit)\].*198\.51\.100\.1:/g).length, 1)
     assert.deepEqual([await get('slow.victim.test'), slowRequests], ['504', 1])
   },
 
@@ -234,6 +337,120 @@ export const gatewayScenarios = {
     const paths = { '/healthz': '200', '/healthz/ready': '200 victim', '/healthzone': '200 victim' }
     for (const [path, wanted] of Object.entries(paths)) assert.equal(await get('any.example', path), wanted)
     lab.remove(hostless)
+  },
+
+  'routes take underscores and large cookies, but no other spelling of a header that nginx sets': async (lab: Lab) => {
+    createHttpServer(({ headers }, response) => {
+      lab.seen.tenant.push({ headers })
+      response.setHeader('x-user', 'ann').setHeader('x_team', 'tea').end()
+    }).listen(8083, addresses.tenant)
+    const auth = { 'auth-url': `http://${addresses.tenant}:8083/`, 'auth-response-headers': 'X-User, X_Team' }
+    const filters = [
+      { type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'auth' } },
+      {
+        type: 'RequestHeaderModifier',
+        requestHeaderModifier: { remove: ['X-Admin'], add: [{ name: 'x_tenant', value: 'b' }] },
+      },
+    ]
+    const rules = [
+      { matches: [{ headers: [{ name: 'x_tenant', value: 'a' }] }], filters, backendRefs: [{ name: 'web', port: 80 }] },
+    ]
+    const parentRefs = [{ namespace: 'ingress', name: 'edge' }, { name: 'names' }]
+    lab.apply(
+      gateway('victim', 'names'),
+      configMap('victim', 'auth', auth),
+      route('victim', 'names', { parentRefs, rules }),
+    )
+    const own = await podPort(lab, 'names', 'http-80')
+    const forged = [
+      'X_Forwarded_For',
+      'x-forwarded_host',
+      'X_Forwarded_User',
+      'X_Real_IP',
+      'X_User',
+      'X-Team',
+      'X_Admin',
+      'X_Original_URL',
+      'Edge_Token',
+    ]
+    const headers = {
+      ...Object.fromEntries(forged.map((name) => [name, 'forged'])),
+      'edge-token': 'real',
+      x_tenant: 'a',
+    }
+    const cookie = 'a'.repeat(9000)
+    // Each of these has a server block for the Ingress `block`; with the last, every Ingress has one.
+    for (const settings of [{}, { 'use-forwarded-headers': 'true' }, { 'ssl-reject-handshake': 'true' }]) {
+      lab.configure(settings)
+      await settle(lab, ingress('victim', 'block', { 'ssl-ciphers': 'HIGH' }))
+      for (const port of [80, own]) {
+        assert.equal(await ask({ port, headers: { host: 'names.victim.test', ...headers, cookie } }), '200 victim')
+        const [backend, asked] = [lab.seen.victim.at(-1).headers, lab.seen.tenant.at(-1).headers]
+        assert.deepEqual(
+          [backend.x_tenant, backend['x-user'], backend.x_team, backend.cookie],
+          ['a,b', 'ann', 'tea', cookie],
+        )
+        assert.doesNotMatch(JSON.stringify([backend, asked]), /forged/)
+      }
+      for (const host of ['shop.victim.test', 'block.victim.test']) {
+        // Host comes last, so the default server reads the others.
+        assert.equal(await ask({ port: 80, headers: { ...headers, host } }), '200 victim')
+        assert.deepEqual(
+          Object.keys(lab.seen.victim.at(-1).headers).filter((name) => name.includes('_')),
+          [],
+        )
+        assert.equal(await ask({ port: 80, headers: { cookie, host } }), '400')
+        assert.equal(await get(host, `/${cookie}`), '414')
+        assert.equal(await get(host, '/', { cookie: cookie.slice(1000) }), '200 victim')
+      }
+    }
+    lab.configure({ 'enable-underscores-in-headers': 'true' })
+    await settle(lab)
+    await get('shop.victim.test', '/', headers)
+    assert.equal(lab.seen.victim.at(-1).headers.x_user, 'forged')
+    assert.equal(await get('names.victim.test', '/', headers), '200 victim')
+    assert.doesNotMatch(JSON.stringify(lab.seen.victim.at(-1).headers), /forged/)
+  },
+
+  'a quiet gRPC stream outlasts client-body-timeout': async (lab: Lab) => {
+    http2
+      .createServer()
+      .on('stream', (stream) => stream.on('error', () => {}).respond() ?? stream.pipe(stream))
+      .listen(8084, addresses.victim)
+    const words = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=grpc -keyout -'.split(' ')
+    const [key, cert] = String(execFileSync('openssl', words, { stdio: 'pipe' })).split(/(?=-----BEGIN CERT)/)
+    const secret = tlsSecret('grpc', { cert, key })
+    const [one, slice] = service('victim', 'grpc', [addresses.victim], 8084)
+    const to = (name, rule) =>
+      route('victim', name, {
+        parentRefs: [{ name: 'grpc' }],
+        rules: [{ ...rule, backendRefs: [{ name: 'grpc', port: 80 }] }],
+      })
+    lab.configure({ 'client-body-timeout': '1' })
+    lab.apply(
+      { ...secret, metadata: { namespace: 'victim', name: 'grpc' } },
+      gateway('victim', 'grpc', [{ protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'grpc' }] } }]),
+      { ...one, spec: { ...one.spec, ports: [{ ...one.spec.ports[0], appProtocol: 'kubernetes.io/h2c' }] } },
+      slice,
+      { ...to('calls', {}), kind: 'GRPCRoute' },
+      to('endless', { timeouts: { request: '0s' } }),
+    )
+    const port = await podPort(lab, 'grpc', 'https-443')
+    await settle(lab)
+    const talk = async (name: string) => {
+      const host = `${name}.victim.test`
+      const session = http2.connect(`https://127.0.0.1:${port}`, { servername: host, rejectUnauthorized: false })
+      const stream = session
+        .request({ ':method': 'POST', ':path': '/tea.Pot/Pour', ':authority': host })
+        .on('error', () => {})
+      const first = await exchange(stream)
+      await sleep(2500)
+      return [first, stream.closed ? 'closed' : await exchange(stream), session.destroy()].slice(0, 2)
+    }
+    assert.deepEqual(
+      await Promise.all(['calls', 'endless'].map(talk)),
+      times(2, () => ['hello', 'hello']),
+    )
   },
 
   'a Gateway is not Programmed without endpoints or without its class': async (lab: Lab) => {

@@ -81,7 +81,7 @@ export function luaRewrite(): ConfigNode {
 }
 
 /** For the server of all hosts that are data: finds the route and enters its class. */
-export function luaRoute(entry: 'route' | 'route_shared' | 'route_gateway' = 'route'): ConfigNode {
+export function luaRoute(entry: 'route' | 'route_gateway' = 'route'): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.${entry}()`)
 }
 

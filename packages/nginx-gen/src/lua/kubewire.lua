@@ -13,6 +13,7 @@ local external_auth = require("kubewire.external_auth")
 local gateway_action = require("kubewire.gateway_action")
 local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
+local request_headers = require("kubewire.request_headers")
 local route = require("kubewire.route")
 local route_tables = require("kubewire.route_tables")
 local routes = require("kubewire.routes")
@@ -63,12 +64,12 @@ function _M.rewrite()
 end
 
 local function draining(router)
-  return function()
+  return function(...)
     backends.version()
     if drain.must_restart() then
       return ngx.exec("@drain")
     end
-    return router()
+    return router(...)
   end
 end
 
@@ -78,6 +79,9 @@ _M.route = draining(route.route)
 -- The same with Gateway API: on the address of the Ingresses, and on the ports of Gateways that have a Service.
 _M.route_shared = draining(route.route_shared)
 _M.route_gateway = draining(route.route_gateway)
+
+-- server_rewrite of an Ingress host with a server block, on an address that Gateways share.
+_M.restore_defaults = request_headers.restore_defaults
 
 -- The phases of a Gateway API rule that has filters or timeouts.
 _M.gateway = gateway_action

@@ -27,6 +27,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/metrics.lua',
   'kubewire/ocsp.lua',
   'kubewire/redirect.lua',
+  'kubewire/request_headers.lua',
   'kubewire/ring.lua',
   'kubewire/round_robin.lua',
   'kubewire/route.lua',

@@ -8,6 +8,7 @@ import { luaRoute } from '../lua/directives.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { renderTree } from '../render/render.ts'
 import { isGatewayClass } from './gateway-class.ts'
+import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderSharedServers } from './gateway-servers.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
 import { areRedirectsServers, type HostPlan, planHosts, whyNoRouter } from './plan-hosts.ts'
@@ -57,9 +58,12 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefi
   )
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const { gateway } = model
-    const { server, http } = routerServer(router, classes, matchesEverySni, luaRoute(gateway && 'route_shared'))
+    const shared = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
+    const parts = { ...router, head: [...router.head, ...shared.head] }
+    const { server, http } = routerServer(parts, classes, matchesEverySni, shared.router)
+    const tree = renderTree(render, { server, http }, rest)
     const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewayClass), render)
-    return withRouterHttp(renderTree(render, { server, http }, rest), more)
+    return withRouterHttp(gateway ? withDefaultsRestored(tree, model) : tree, more)
   }
   return { ...routesOf(routed, asRoutes, routing), treeWith }
 }
@@ -73,7 +77,10 @@ function withOnlyGateways(routing: Routing): Form | undefined {
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   const treeWith = (all: readonly SettingsClass[]): ConfigTree =>
     withRouterHttp(
-      renderTree(render, { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http) }),
+      withDefaultsRestored(
+        renderTree(render, { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http) }),
+        render.model,
+      ),
       [...renderSharedServers(gateway, all, render), ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render)],
     )
   return { ...routesOf(unmatched, [], routing), treeWith }

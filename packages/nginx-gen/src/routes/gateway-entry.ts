@@ -49,6 +49,8 @@ export interface TargetEntry extends RouteEntry {
   readonly weight: number
   readonly backend?: string | undefined
   readonly action?: ActionEntry | undefined
+  /** The `sharedKey` of the request headers that nginx sets. */
+  readonly reserved?: string
 }
 
 /** What lua/kubewire/gateway_action.lua does to a request. Absent where there is nothing to do. */

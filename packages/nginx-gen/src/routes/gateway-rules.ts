@@ -24,6 +24,7 @@ import {
   sharedKey,
   type ValueEntry,
 } from './gateway-entry.ts'
+import { printReserved } from './gateway-headers.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** A rendered route. It does not depend on the hostname or the listener. */
@@ -52,10 +53,16 @@ export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarg
 export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext): RenderedRoute {
   const shared = new Map<string, string>()
   const classes = new Set<SettingsClass>()
+  const keys = new Map<string, string>()
+  const store = (text: string): string => {
+    const key = keys.get(text) ?? sharedKey(text)
+    keys.set(text, key)
+    shared.set(key, text)
+    return key
+  }
   const matches = rules.flatMap((rule) => {
     const ofTargets = actionsOf(ref, rule, context)
     for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
-    const keys = new Map<string, string>()
     return rule.matches.map((match) => {
       const conditions = conditionsOf(match)
       const targets = rule.targets.map((target, at) => {
@@ -67,15 +74,16 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
           2,
         )
         const backend = target.backend && gatewayBackendName(target.backend)
-        return { ...route, set, weight: target.weight, backend, action: key }
+        const reserved = store(printReserved(settingsClass, context.headers, action))
+        return { ...route, set, weight: target.weight, backend, action: key, reserved }
       })
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
-      const text = JSON.stringify(stored)
-      const key = keys.get(text) ?? sharedKey(text)
-      keys.set(text, key)
-      shared.set(key, text)
       const path = conditions.prefix ? undefined : match.path || '/'
-      return { ...conditions, match, text: JSON.stringify({ ...conditions, path, targets: key }) }
+      return {
+        ...conditions,
+        match,
+        text: JSON.stringify({ ...conditions, path, targets: store(JSON.stringify(stored)) }),
+      }
     })
   })
   return { matches, shared, classes }

@@ -14,6 +14,7 @@ import { backlogOf, listenAddresses, listenArgument } from '../render/listeners.
 import type { RenderModel } from '../render/render-model.ts'
 import { defaultServer } from '../render/render-model.ts'
 import { quoteRegex } from './gateway-action.ts'
+import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
 import { routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -35,6 +36,7 @@ export function renderGatewayHttp(
     const head = [
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
+      ...renderAdmitted(admittedHeaders(render.model)),
       ...renderClients(group[0]?.parameters ?? {}, render.model),
       lua(
         'ssl_certificate_by_lua_block',
@@ -74,10 +76,11 @@ export function renderSharedServers(
       return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
     }
     if (names.length === 0) return []
+    const { head: admitted, router } = renderSharedRouter(render.model)
     return gatewayServer(
-      [directive('server_name', ...names.map(regex)), ...head.filter(isKept)],
+      [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...admitted],
       classes,
-      luaRoute('route_shared'),
+      router,
       render,
     )
   })
@@ -114,16 +117,13 @@ function gatewayServer(
   ).server
 }
 
-/** Whose address a request has, and how large its headers may be. */
+/** Whose address a request has. */
 function renderClients(
   { trustedProxies, usesProxyProtocol }: GatewayParameters,
   { settings }: Model,
 ): readonly ConfigNode[] {
   const isProxied = usesProxyProtocol ?? settings['use-proxy-protocol']
-  const hasDefaultBuffers =
-    settings['large-client-header-buffers'] === '4 8k' && !settings['server-snippet'].includes('large_client')
   return [
-    ...(hasDefaultBuffers ? [directive('large_client_header_buffers', 4, '32k')] : []),
     ...(trustedProxies ?? []).map((range) => directive('set_real_ip_from', literal(range))),
     ...(trustedProxies === undefined
       ? []

@@ -5,6 +5,7 @@ local backends = require("kubewire.backends")
 local gateway_action = require("kubewire.gateway_action")
 local gateway_match = require("kubewire.gateway_match")
 local hostnames = require("kubewire.hostnames")
+local request_headers = require("kubewire.request_headers")
 local routes = require("kubewire.routes")
 local template = require("kubewire.template")
 local find_route = require("kubewire.match").find
@@ -91,15 +92,15 @@ local function is_misdirected(var, socket, site, version)
   return name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
 end
 
--- `restart` routes the request again; `unmatched` takes it if no rule does.
-local function route_site(var, socket, site, version, restart, unmatched)
+-- `restart` routes the request again; `unmatched` takes it if no rule does. Both get the remaining arguments.
+local function route_site(var, socket, site, version, restart, unmatched, ...)
   if socket ~= "http" and site.listener and is_misdirected(var, socket, site, version) then
     return ngx.exit(421)
   end
   local uri = var.uri
   local match, hostname = gateway_match.find(site, uri)
   if not match then
-    return unmatched()
+    return unmatched(...)
   end
   local rule = routes.get(match.targets, version)
   local target = rule and gateway_match.draw(rule)
@@ -107,10 +108,11 @@ local function route_site(var, socket, site, version, restart, unmatched)
   local is_whole = target and (action or not target.action)
   -- Another worker may have replaced the route and removed its parts since the version was read.
   if not (is_whole and (not target.backend or backends.get(target.backend))) and routes.latest_version() ~= version then
-    return restart()
+    return restart(...)
   elseif not is_whole then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
+  request_headers.drop_aliases(target.reserved and routes.get(target.reserved, version))
   var.location_path = match.path or match.prefix
   -- The key of the authentication cache has this name, so it must tell hosts apart.
   var.route_host = byte(hostname) == 42 and var.host or hostname
@@ -138,16 +140,23 @@ local function is_caught(uri, version)
   end
 end
 
+local function route_ingress(drops_underscores, limits_size)
+  if drops_underscores or limits_size then
+    request_headers.restore_defaults(drops_underscores, limits_size)
+  end
+  return _M.route()
+end
+
 -- rewrite of the same server with Gateway API. Ingresses keep their hosts; those without a host come before routes
--- without one.
-function _M.route_shared()
+-- without one. The arguments are those of `restore_defaults`.
+function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
   local site = version and gateway_match.site(socket, var.host, version)
   if not site or site.is_ingress or not site.is_named and (not site[1] or is_caught(var.uri, version)) then
-    return _M.route()
+    return route_ingress(...)
   end
-  return route_site(var, socket, site, version, _M.route_shared, site.is_named and not_found or _M.route)
+  return route_site(var, socket, site, version, _M.route_shared, site.is_named and not_found or route_ingress, ...)
 end
 
 -- rewrite on the ports of Gateways that have a Service.

@@ -1,0 +1,51 @@
+-- Routes take request headers that nginx would drop or reject. routes/gateway-headers.ts says where nginx admits them.
+
+local find = string.find
+
+local _M = {}
+
+-- One buffer of large_client_header_buffers by default, and all four.
+local line_bytes, head_bytes = 8192, 4 * 8192
+
+-- Gives a request for an Ingress what the defaults would have done. The limits of HTTP/2 apply before decompression.
+function _M.restore_defaults(drops_underscores, limits_size)
+  if ngx.is_subrequest then
+    return
+  end
+  local total, longest = 0, 0
+  for name, value in pairs(ngx.req.get_headers(0)) do
+    if drops_underscores and find(name, "_", 1, true) then
+      ngx.req.clear_header(name)
+    end
+    if type(value) == "string" then
+      total, longest = total + #name + #value + 4, math.max(longest, #name + #value + 4)
+    else
+      for i = 1, #value do
+        total, longest = total + #name + #value[i] + 4, math.max(longest, #name + #value[i] + 4)
+      end
+    end
+  end
+  if not limits_size or ngx.req.http_version() == 2 then
+    return
+  elseif #ngx.var.request + 2 > line_bytes then
+    return ngx.exit(414)
+  elseif longest > line_bytes or total > head_bytes + 1024 then
+    return ngx.exit(ngx.HTTP_BAD_REQUEST)
+  end
+end
+
+-- To CGI programs and to nginx's variables, X_User is X-User. Drops the other spellings of the headers that nginx sets,
+-- or that a proxy in front of it may have set. `reserved` maps the spelling with dashes to the one that nginx sets.
+function _M.drop_aliases(reserved)
+  local headers = ngx.req.get_headers(0)
+  for name in pairs(headers) do
+    local dashed = find(name, "_", 1, true) and name:gsub("_", "-") or name
+    local own = reserved and reserved[dashed]
+    local is_suspect = dashed ~= name and (not reserved or rawget(headers, dashed) or find(dashed, "^x%-forwarded%-"))
+    if (own or is_suspect) and own ~= name then
+      ngx.req.clear_header(name)
+    end
+  end
+end
+
+return _M
