@@ -2,8 +2,17 @@ import { boundary } from './boundary.ts'
 import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { isolationScenarios } from './isolation.ts'
+import { postgres } from './postgres.ts'
 import { swapScenarios } from './swap.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Everything that can run in a lab, by name. */
-export const scenarios = { ...isolationScenarios, ...swapScenarios, ...gatewayScenarios, boundary, growth, upgrade }
+export const scenarios = {
+  ...isolationScenarios,
+  ...swapScenarios,
+  ...gatewayScenarios,
+  boundary,
+  growth,
+  postgres,
+  upgrade,
+}
