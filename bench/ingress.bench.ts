@@ -2,7 +2,7 @@
 // `kernel`, the daemon with its nginx in a namespace of its own (root). `pnpm bench:ingress [kernel [log]] [hosts]`; and, as root,
 // hosts as data beside hosts as servers: `pnpm bench:ingress data|static|requests [hosts]`. Read the ratios.
 // `peer [hosts]` compares with Traefik; `start [certificates]` measures starts with invalid Ingresses and many certificates.
-// `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses.
+// `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses, and a TCPRoute with Traefik; `gateway tcp` only the latter.
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 
 import { measureKernel } from './ingress/kernel.ts'
@@ -14,7 +14,9 @@ const words = process.argv.slice(2).filter((word) => word !== '--')
 const hosts = Number(words.find((word) => /^[0-9]+$/.test(word)) ?? 5000)
 
 if (words.includes('peer')) console.table(await measureInNamespace('peer', hosts))
-else if (words.includes('gateway')) console.table(await measureInNamespace('gateway', hosts))
+else if (words.includes('tcp')) console.table(await measureInNamespace('tcp', hosts))
+else if (words.includes('gateway'))
+  console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('start')) console.table(await measureInNamespace('start', hosts))
 else if (words.includes('requests')) console.table(await measureRequests(hosts))

@@ -3,9 +3,9 @@
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns } from '../../test/harness/netns.ts'
 
-/** `peer` and `gateway` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
+/** `peer`, `gateway` and `tcp` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
 export async function measureInNamespace(
-  what: 'peer' | 'start' | 'gateway' | 'changes',
+  what: 'peer' | 'start' | 'gateway' | 'tcp' | 'changes',
   hosts: number,
 ): Promise<unknown> {
   const netns = await createNetns('peer')
