@@ -412,7 +412,7 @@ export const gatewayScenarios = {
     assert.doesNotMatch(JSON.stringify(lab.seen.victim.at(-1).headers), /forged/)
   },
 
-  'a quiet gRPC stream outlasts client-body-timeout': async (lab: Lab) => {
+  'a quiet gRPC stream outlasts client-body-timeout and passes a mirror': async (lab: Lab) => {
     http2
       .createServer()
       .on('stream', (stream) => stream.on('error', () => {}).respond() ?? stream.pipe(stream))
@@ -434,6 +434,7 @@ export const gatewayScenarios = {
       slice,
       { ...to('calls', {}), kind: 'GRPCRoute' },
       to('endless', { timeouts: { request: '0s' } }),
+      to('mirrored', { filters: [{ type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }] }),
     )
     const port = await podPort(lab, 'grpc', 'https-443')
     await settle(lab)
@@ -441,16 +442,30 @@ export const gatewayScenarios = {
       const host = `${name}.victim.test`
       const session = http2.connect(`https://127.0.0.1:${port}`, { servername: host, rejectUnauthorized: false })
       const stream = session
-        .request({ ':method': 'POST', ':path': '/tea.Pot/Pour', ':authority': host })
+        .request({ ':method': 'POST', ':path': '/tea.Pot/Pour', ':authority': host, 'content-type': 'application/grpc' })
         .on('error', () => {})
       const first = await exchange(stream)
       await sleep(2500)
       return [first, stream.closed ? 'closed' : await exchange(stream), session.destroy()].slice(0, 2)
     }
     assert.deepEqual(
-      await Promise.all(['calls', 'endless'].map(talk)),
-      times(2, () => ['hello', 'hello']),
+      await Promise.all(['calls', 'endless', 'mirrored'].map(talk)),
+      times(3, () => ['hello', 'hello']),
     )
+  },
+
+  'a WebSocket reaches an h2c Service over HTTP/1.1': async (lab: Lab) => {
+    const [one, slice] = service('victim', 'both', [addresses.victim])
+    await settle(
+      lab,
+      { ...one, spec: { ...one.spec, ports: [{ ...one.spec.ports[0], appProtocol: 'kubernetes.io/h2c' }] } },
+      slice,
+      route('victim', 'both', { rules: [{ backendRefs: [{ name: 'both', port: 80 }] }] }),
+    )
+    const headers = { host: 'both.victim.test', connection: 'Upgrade', upgrade: 'WebSocket' }
+    const sent = request('http://127.0.0.1/', { headers }).end()
+    const [response] = await Promise.race([once(sent, 'upgrade'), once(sent, 'response')])
+    assert.equal(response.destroy().statusCode, 101)
   },
 
   'a Gateway is not Programmed without endpoints or without its class': async (lab: Lab) => {

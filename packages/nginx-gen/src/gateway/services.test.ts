@@ -39,6 +39,11 @@ describe('a Gateway with its own Service', () => {
     expect(slice).toMatchObject({ endpoints: [{ addresses: ['10.0.0.1'] }], ports: [{ port: 20000 }] })
   })
 
+  it('is dual-stack with an address of each family', () => {
+    const addresses = [{ value: '192.0.2.7' }, { value: '2001:db8::7' }]
+    expect(settle(gateway('shop/edge', [{}], { addresses }))[2].spec.ipFamilyPolicy).toBe('PreferDualStack')
+  })
+
   it('does not get a port that was just freed', () => {
     const record = settle(gateway('shop/old')).filter(({ kind }) => kind === 'ConfigMap')
     expect(modelOf(settle(...settle(...record), gateway('shop/new'))).gateway?.ports).toMatchObject([

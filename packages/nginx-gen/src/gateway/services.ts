@@ -182,10 +182,11 @@ function serviceOf(
   { controllerName, ...options }: GatewayOptions,
 ): Service {
   const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
+  const families = new Set(spec?.addresses?.flatMap(({ value }) => (value ? value.includes(':') : [])))
   // Local keeps the client's address, which source ranges and rate limits need.
   const {
     externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
-    ipFamilyPolicy,
+    ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined,
     ipFamilies,
     sourceRanges,
   } = parameters

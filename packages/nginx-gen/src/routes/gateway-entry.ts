@@ -51,6 +51,9 @@ export interface TargetEntry extends RouteEntry {
   readonly action?: ActionEntry | undefined
   /** The `sharedKey` of the request headers that nginx sets. */
   readonly reserved?: string
+  /** For an h2c backend: nginx can upgrade only HTTP/1.1, and a mirror would wait for the end of a gRPC stream. */
+  readonly websocket?: RouteEntry
+  readonly grpc?: RouteEntry
 }
 
 /** What lua/kubewire/gateway_action.lua does to a request. Absent where there is nothing to do. */

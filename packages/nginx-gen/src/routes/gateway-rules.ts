@@ -15,7 +15,7 @@ import { caBundleFile, extensionKey, type GatewayModel, gatewayBackendName, whol
 import type { FeatureValues, Route } from '../model/location.ts'
 import type { RequestHeader } from '../render/request-headers.ts'
 import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
-import { commonTransports, mirrorSlots, type SplitTarget } from './gateway-class.ts'
+import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
 import {
   type ActionEntry,
   type MatchEntry,
@@ -25,6 +25,7 @@ import {
   type ValueEntry,
 } from './gateway-entry.ts'
 import { printReserved } from './gateway-headers.ts'
+import type { RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** A rendered route. It does not depend on the hostname or the listener. */
@@ -67,15 +68,22 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
       const conditions = conditionsOf(match)
       const targets = rule.targets.map((target, at) => {
         const { action, key } = ofTargets[at] as StoredAction
-        const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context)
-        classes.add(settingsClass)
-        const set = route.set.toSpliced(
-          route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
-          2,
-        )
-        const backend = target.backend && gatewayBackendName(target.backend)
-        const reserved = store(printReserved(settingsClass, context.headers, action))
-        return { ...route, set, weight: target.weight, backend, action: key, reserved }
+        const entryFor = (change: Partial<Transport>): RouteEntry & { readonly reserved: string } => {
+          const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context, change)
+          classes.add(settingsClass)
+          const set = route.set.toSpliced(
+            route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
+            2,
+          )
+          return { ...route, set, reserved: store(printReserved(settingsClass, context.headers, action)) }
+        }
+        const { backend, weight } = target
+        return {
+          ...entryFor({}),
+          ...{ weight, backend: backend && gatewayBackendName(backend), action: key },
+          ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
+          ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
+        }
       })
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
       const path = conditions.prefix ? undefined : match.path || '/'
@@ -144,6 +152,7 @@ function splitTarget(
   { backend, filters }: RuleTarget,
   action: ActionEntry | undefined,
   { gateway, clientPairFile, split }: RulesContext,
+  change: Partial<Transport>,
 ): ReturnType<SplitTarget> {
   const features = featuresOf(gateway, extensionKey(ref.namespace, filters.extensions))
   const tls = backend?.tls
@@ -157,6 +166,7 @@ function splitTarget(
       caFile: tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name,
       pairFile: clientPairFile,
     },
+    ...change,
   })
 }
 

@@ -119,6 +119,11 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   if action then
     gateway_action.hand_over(action, match.prefix, site.port)
   end
+  if target.websocket and (var.http_upgrade or ""):lower() == "websocket" then
+    target = target.websocket
+  elseif target.grpc and (var.content_type or ""):find("^application/grpc%f[^%w-]") then
+    target = target.grpc
+  end
   return enter(var, target, uri)
 end
 
