@@ -6,14 +6,13 @@ import { join } from 'node:path'
 import { gatewayGroup } from '@kubewire/kube-model/gateway'
 import { gateway, gatewayObject } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
-import { mustRun, startProgram } from '../../test/harness/process.ts'
+import { mustRun, runProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf } from '../../test/ingress/sites.ts'
 import {
   cpuMs,
   cpuPerRequest,
   ingressTsCommand,
   median,
-  msUntilServed,
   startBackend,
   sumOverTree,
   traefikCommand,
@@ -63,7 +62,10 @@ async function start({ controllerName, port, command }: (typeof sides)[number]) 
   const [program, ...args] = command(api.url)
   const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
   const stop = (): Promise<void> => running.stop('SIGTERM').then(() => api.close())
-  return { port, pid: running.pid, stop, connections: [] as number[], gigabytes: [] as number[] }
+  const isServed = async (): Promise<boolean> =>
+    (await runProgram({ program: 'curl', args: ['-fsm1', `127.0.0.1:${port}`] })).exitCode === 0
+  const served = (): Promise<void> => running.waitUntil(isServed, 60_000)
+  return { port, pid: running.pid, served, stop, connections: [] as number[], gigabytes: [] as number[] }
 }
 
 async function cpuPerGigabyte(pid: number, port: number): Promise<number> {
@@ -79,7 +81,7 @@ async function cpuPerGigabyte(pid: number, port: number): Promise<number> {
 const backend = startBackend(dir)
 const running = await Promise.all(sides.map(start))
 try {
-  for (const { port } of running) await msUntilServed('any', 50, port)
+  for (const { served } of running) await served()
   for (let round = 0; round < 7; round++)
     for (const { pid, port, connections, gigabytes } of running) {
       // Each request is a connection of its own.
