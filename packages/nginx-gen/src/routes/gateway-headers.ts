@@ -12,12 +12,15 @@ import type { SettingsClass } from './settings-class.ts'
 /** What nginx admits beyond the ConfigMap. */
 type Admitted = readonly [underscores: boolean, longLines: boolean]
 
-/** What a Gateway's own ports admit. A snippet that could use a header before the router has run keeps the defaults. */
+/** What a Gateway's own ports admit. A snippet that reads a header before the router, or changes one, keeps the defaults. */
 export function admittedHeaders({ settings }: Model): Admitted {
   const snippet = settings['server-snippet']
+  const isUnguarded =
+    /\$http_|location|_lua|underscores_in|error_page/.test(snippet) ||
+    /input_headers|req\.\w+_header/.test([settings['http-snippet'], snippet, settings['location-snippet']].join())
   return [
-    !settings['enable-underscores-in-headers'] && !/\$http_|location|_lua|underscores_in|error_page/.test(snippet),
-    settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('large_client'),
+    !settings['enable-underscores-in-headers'] && !isUnguarded,
+    settings['large-client-header-buffers'] === '4 8k' && !snippet.includes('client_header_buffer'),
   ]
 }
 
@@ -27,7 +30,10 @@ function admittedOnShared(model: Model): Admitted {
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
   const isOpen = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
   const [underscores, longLines] = admittedHeaders(model)
-  return [isOpen && underscores && settings['ignore-invalid-headers'], isOpen && longLines]
+  return [
+    isOpen && underscores && settings['ignore-invalid-headers'],
+    isOpen && longLines && settings['client-header-buffer-size'] === '1k',
+  ]
 }
 
 /** The directives of a server that admits them. */
@@ -55,7 +61,7 @@ export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
     const own = node.children.map((one) => (one.kind === 'raw' ? one.text : 'name' in one ? one.name : '')).join(' ')
     if (node.name !== 'server' || !/\bserver_name\b/.test(own) || own.includes('server_rewrite_by_lua')) return node
-    const args = [underscores && !/underscores_in|ignore_invalid/.test(own), longLines && !own.includes('large_client')]
+    const args = [underscores && !/underscores_in|ignore_invalid/.test(own), longLines && !/header_buffer/.test(own)]
     const hook = lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${args})`)
     return args.includes(true) ? { ...node, children: [...node.children, hook] } : node
   }
