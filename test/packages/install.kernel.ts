@@ -66,7 +66,7 @@ describe('the packed libraries', () => {
   beforeAll(() => run(root, 'npm', 'run', 'pack', '--', packed), timeoutMs)
 
   it.each([
-    ['npm', ['npm']],
+    ['npm', ['npm', '--prefer-offline', '--no-audit', '--no-fund']],
     ['pnpm', ['npx', '--yes', 'pnpm@10.34.8']],
     ['yarn', ['npx', '--yes', 'yarn@1.22.22']],
   ])('install with %s, which asks no registry for them', { timeout: timeoutMs }, async (name, manager) => {

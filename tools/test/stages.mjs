@@ -36,6 +36,9 @@ const longest = [
   'test/',
 ]
 
+/** Unit tests here may share their modules, as in `pnpm test:quick`. */
+const sharing = ['packages/', 'apps/']
+
 /** A unit test with one of these changes or inspects the state of its process. */
 const processState = /\bvi\.|\bprocess\.|\bglobalThis\b|\bexpect\.extend\b|\/vitest(?:\.ts)?'/
 
@@ -48,7 +51,7 @@ const processState = /\bvi\.|\bprocess\.|\bglobalThis\b|\bexpect\.extend\b|\/vit
  */
 export function planStages({ unit, kernel }, read, cores) {
   const under = (prefixes, file) => prefixes.some((prefix) => file.startsWith(prefix))
-  const stageOfUnit = (file) => (file.startsWith('packages/') && !processState.test(read(file)) ? 'libraries' : 'unit')
+  const stageOfUnit = (file) => (under(sharing, file) && !processState.test(read(file)) ? 'libraries' : 'unit')
   const stageOfKernel = (file) => {
     if (under(alone, file)) return 'alone'
     if (file.startsWith('test/packages/')) return 'packages'
@@ -60,7 +63,7 @@ export function planStages({ unit, kernel }, read, cores) {
     project,
     after,
     maxWorkers,
-    // Pure libraries keep their modules from file to file: importing them takes longer than testing them.
+    // These keep their modules from file to file: importing them takes longer than testing them.
     isolate: name !== 'libraries',
     include: (project === 'unit' ? unit : kernel)
       .filter((file) => (project === 'unit' ? stageOfUnit : stageOfKernel)(file) === name)

@@ -3,7 +3,7 @@ import { runInOrder } from './run-in-order.mjs'
 import { planStages } from './stages.mjs'
 
 it('puts every file into one stage, and an unknown kernel test among those that run one at a time', () => {
-  const unit = ['packages/a/src/pure.test.ts', 'packages/a/src/clock.test.ts', 'apps/a/src/a.test.ts']
+  const unit = ['packages/a/src/pure.test.ts', 'packages/a/src/clock.test.ts', 'test/a.test.ts']
   const kernel = ['new', 'ingress/a', 'proxy/trouble', 'ingress/reload', 'packages/a'].map(
     (name) => `test/${name}.kernel.ts`,
   )
