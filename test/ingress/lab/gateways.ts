@@ -379,17 +379,23 @@ export const gatewayScenarios = {
       x_tenant: 'a',
     }
     const cookie = 'a'.repeat(9000)
+    // Fields of the table's entries have these names.
+    const plain = { version: 'two', names: 'three' }
     // Each of these has a server block for the Ingress `block`; with the last, every Ingress has one.
     for (const settings of [{}, { 'use-forwarded-headers': 'true' }, { 'ssl-reject-handshake': 'true' }]) {
       lab.configure(settings)
       await settle(lab, ingress('victim', 'block', { 'ssl-ciphers': 'HIGH' }))
       for (const port of [80, own]) {
-        assert.equal(await ask({ port, headers: { host: 'names.victim.test', ...headers, cookie } }), '200 victim')
+        assert.equal(
+          await ask({ port, headers: { host: 'names.victim.test', ...headers, ...plain, cookie } }),
+          '200 victim',
+        )
         const [backend, asked] = [lab.seen.victim.at(-1).headers, lab.seen.tenant.at(-1).headers]
         assert.deepEqual(
           [backend.x_tenant, backend['x-user'], backend.x_team, backend.cookie],
           ['a,b', 'ann', 'tea', cookie],
         )
+        assert.deepEqual([backend.version, backend.names], ['two', 'three'])
         assert.doesNotMatch(JSON.stringify([backend, asked]), /forged/)
       }
       for (const host of ['shop.victim.test', 'block.victim.test']) {
@@ -434,7 +440,9 @@ export const gatewayScenarios = {
       slice,
       { ...to('calls', {}), kind: 'GRPCRoute' },
       to('endless', { timeouts: { request: '0s' } }),
-      to('mirrored', { filters: [{ type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }] }),
+      to('mirrored', {
+        filters: [{ type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }],
+      }),
     )
     const port = await podPort(lab, 'grpc', 'https-443')
     await settle(lab)
@@ -442,7 +450,12 @@ export const gatewayScenarios = {
       const host = `${name}.victim.test`
       const session = http2.connect(`https://127.0.0.1:${port}`, { servername: host, rejectUnauthorized: false })
       const stream = session
-        .request({ ':method': 'POST', ':path': '/tea.Pot/Pour', ':authority': host, 'content-type': 'application/grpc' })
+        .request({
+          ':method': 'POST',
+          ':path': '/tea.Pot/Pour',
+          ':authority': host,
+          'content-type': 'application/grpc',
+        })
         .on('error', () => {})
       const first = await exchange(stream)
       await sleep(2500)

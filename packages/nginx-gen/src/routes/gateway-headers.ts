@@ -87,5 +87,6 @@ export function printReserved(
   const changed = [...managed, ...(action?.request ?? [])].map(({ name }) => name)
   const names = ['Content-Length', 'Transfer-Encoding', ...changed, ...namesSetBy(settingsClass)]
   const entries = names.map((name) => name.toLowerCase()).map((name) => [name.replaceAll('_', '-'), name])
-  return JSON.stringify(Object.fromEntries(entries.sort()))
+  // Nested, because Lua adds fields such as `version` to an entry of the table.
+  return JSON.stringify({ names: Object.fromEntries(entries.sort()) })
 }

@@ -35,12 +35,12 @@ function _M.restore_defaults(drops_underscores, limits_size)
 end
 
 -- To CGI programs and to nginx's variables, X_User is X-User. Drops the other spellings of the headers that nginx sets,
--- or that a proxy in front of it may have set. `reserved` maps the spelling with dashes to the one that nginx sets.
+-- or that a proxy in front of it may have set. `reserved.names` maps the spelling with dashes to nginx's.
 function _M.drop_aliases(reserved)
   local headers = ngx.req.get_headers(0)
   for name in pairs(headers) do
     local dashed = find(name, "_", 1, true) and name:gsub("_", "-") or name
-    local own = reserved and reserved[dashed]
+    local own = reserved and reserved.names[dashed]
     local is_suspect = dashed ~= name and (not reserved or rawget(headers, dashed) or find(dashed, "^x%-forwarded%-"))
     if (own or is_suspect) and own ~= name then
       ngx.req.clear_header(name)
