@@ -3,9 +3,9 @@
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
+import { callEndpoint } from '../reach/endpoint-hop.ts'
 import { decidingHop, shared } from '../reach/hop.ts'
 import { peerAt, sceneOf, servicesAt } from '../reach/scene.ts'
-import { callEndpoint } from '../reach/service-hop.ts'
 
 /** One step if a policy denies the packet or may do so, else none. */
 export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {

@@ -19,6 +19,7 @@ import { type Source, toInput } from '../../input/to-input.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
 import type { Peer } from '../../policy/network-policy.ts'
 import { resolveName } from './dns-hop.ts'
+import { callEndpoint } from './endpoint-hop.ts'
 import type { WebRequest } from './entrance.ts'
 import { andThen, type Diagnosis, decidingHop, either, fails, type Hop, shared, unknown, verdictOf } from './hop.ts'
 import { policyHop } from './policy-hop.ts'
@@ -33,7 +34,7 @@ import {
   sceneOf,
   servicesAt,
 } from './scene.ts'
-import { callEndpoint, callService } from './service-hop.ts'
+import { callService } from './service-hop.ts'
 import { enter, entrancesFor, follow, throughBest, unclaimedHost } from './web-hops.ts'
 
 /**

@@ -1,0 +1,177 @@
+// What stops a connection at a Gateway before any rule: listeners, attachment, reported status and vendor policies.
+
+import { type KubeObject, type ObjectRef, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import {
+  type Condition,
+  type GatewayRoute,
+  type GatewaySnapshot,
+  parentKey,
+  type ResolvedGateway,
+  type ResolvedListener,
+  type ResolvedRoute,
+} from '@kubewire/kube-model/gateway'
+import type { Model } from '@kubewire/nginx-gen'
+import { howToKnow } from '../../input/knows.ts'
+import { isSpecReason, vendorCertificate } from '../../input/spec-gateways.ts'
+import { isVendorNetworking, vendorAnnotations } from '../../input/vendor-objects.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import { missing, type Scene } from './scene.ts'
+
+/** A Gateway, as one connection meets it. */
+export interface Parent {
+  readonly gateway: ResolvedGateway
+  /** Those that name it and claim the host, attached or not. */
+  readonly routes: readonly ResolvedRoute[]
+  /** Set if ingress-ts serves it. */
+  readonly model: Model | undefined
+  readonly isAssumed: boolean
+}
+
+/** The route as it is written, with its vendor filters and status. */
+export function originalOf({ snapshot }: Scene, { kind, name, namespace }: ObjectRef): GatewayRoute | undefined {
+  return (snapshot as GatewaySnapshot)[kind === 'HTTPRoute' ? 'httpRoutes' : 'grpcRoutes']?.get(name, namespace)
+}
+
+/** A hop if the listener carries no traffic. */
+export function listenerHops(scene: Scene, { gateway, model }: Parent, listener: ResolvedListener): readonly Hop[] {
+  const { fault, ref, object } = listener
+  if (fault !== undefined && (model !== undefined || isSpecReason(fault.reason))) {
+    const isOpen = fault.reason === 'RefNotPermitted' && !scene.knows('ReferenceGrant')
+    return [
+      (isOpen ? unknown : fails)('route', {
+        what: `listener ${object.name} is invalid: ${fault.message}`,
+        object: ref,
+        field: fault.path ?? '',
+        fix: 'correct the listener',
+      }),
+    ]
+  }
+  const secrets = (object.tls?.certificateRefs ?? []).map(({ name, namespace = ref.namespace ?? '' }) => ({
+    kind: 'Secret',
+    namespace,
+    name,
+  }))
+  const [absent] = secrets.filter(
+    ({ name, namespace }) => name !== vendorCertificate && !scene.snapshot.secrets.get(name, namespace),
+  )
+  // In files, cert-manager or a secret store may still create it.
+  if (absent !== undefined && scene.input.isCluster && scene.knows('Secret', absent.namespace))
+    return [missing(scene, 'route', absent, { object: ref, field: 'spec.listeners', fix: 'create the TLS Secret' })]
+  const className = gateway.object.spec?.gatewayClassName ?? ''
+  if (
+    scene.input.isCluster &&
+    scene.knows('GatewayClass') &&
+    !(scene.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
+  )
+    return [
+      missing(
+        scene,
+        'route',
+        { kind: 'GatewayClass', name: className },
+        { object: gateway.ref, field: 'spec.gatewayClassName', fix: 'use a class that exists' },
+      ),
+    ]
+  const { status } = gateway.object as {
+    readonly status?: {
+      readonly listeners?: readonly { readonly name: string; readonly conditions?: readonly Condition[] }[]
+    }
+  }
+  const reported = status?.listeners
+    ?.find(({ name }) => name === object.name)
+    ?.conditions?.find((one) => one.type === 'Programmed' && one.status === 'False')
+  return reported
+    ? [
+        fails('route', {
+          what: `the controller has not programmed listener ${object.name}: ${reported.message}`,
+          object: ref,
+          field: 'status.listeners',
+          fix: "see the controller's logs",
+        }),
+      ]
+    : []
+}
+
+/** The hop for a route that the Gateway does not accept. */
+export function notAttached(scene: Scene, { gateway, model }: Parent, route: ResolvedRoute): Hop | undefined {
+  const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
+  const accepted = route.parents
+    .filter(({ parentRef }) => keys.includes(parentKey(route.ref, parentRef)))
+    .flatMap(({ conditions }) => conditions.filter(({ type }) => type === 'Accepted'))
+  const fault = accepted.find(({ status }) => status === 'False')
+  if (fault === undefined) return undefined
+  const trouble = {
+    what: `${printRef(route.ref)} is not accepted: ${fault.message}`,
+    object: route.ref,
+    field: fault.path ?? '',
+    fix: "make the route's parentRefs and hostnames fit the listener and its allowedRoutes",
+  }
+  const bySelector =
+    fault.reason === 'NotAllowedByListeners' &&
+    gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
+  if (bySelector && scene.policies.facts.namespaceLabels(route.ref.namespace ?? '') === undefined)
+    return unknown('route', {
+      ...trouble,
+      what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
+      fix: howToKnow(scene.input, 'Namespace'),
+    })
+  return (model !== undefined || isSpecReason(fault.reason) ? fails : unknown)('route', trouble)
+}
+
+/** What the controller itself has written about the route. */
+export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
+  const { status } = (route ?? {}) as {
+    readonly status?: {
+      readonly parents?: readonly {
+        readonly parentRef?: { readonly name?: string }
+        readonly conditions?: readonly Condition[]
+      }[]
+    }
+  }
+  const accepted = (status?.parents ?? [])
+    .filter(({ parentRef }) => parentRef?.name === gateway.name)
+    .flatMap(({ conditions = [] }) => conditions.filter(({ type }) => type === 'Accepted'))
+  const [first] = accepted
+  if (route === undefined || first === undefined || accepted.some((one) => one.status !== 'False')) return []
+  return [
+    fails('route', {
+      what: `the controller has not accepted the route: ${first.message}`,
+      object: refOf(route),
+      field: 'status.parents',
+      fix: 'correct what the message names',
+    }),
+  ]
+}
+
+/** Policies that attach to these objects. Those that may deny make the verdict unknown; others are noted. */
+export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): readonly Hop[] {
+  const annotations = targets.flatMap((ref) =>
+    vendorAnnotations(
+      (ref.kind === 'Gateway'
+        ? (scene.snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace)
+        : originalOf(scene, ref)) ?? {},
+    ),
+  )
+  if (annotations.length > 0) scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
+  return scene.input.objects
+    .filter(isVendorNetworking)
+    .map(withDefaultNamespace)
+    .flatMap(
+      (
+        policy: KubeObject & { readonly spec?: { readonly targetRef?: ObjectRef; readonly targetRefs?: ObjectRef[] } },
+      ) => {
+        const references = [policy.spec?.targetRef ?? [], policy.spec?.targetRefs ?? []].flat()
+        const isAttached = references.some((one) =>
+          targets.some(
+            ({ kind, name, namespace }) =>
+              one?.kind === kind && one.name === name && policy.metadata?.namespace === namespace,
+          ),
+        )
+        if (!isAttached) return []
+        const what = `not evaluated: ${printRef(refOf(policy))}`
+        if (/Security|Auth|Access/.test(policy.kind ?? ''))
+          return [unknown('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]
+        scene.notes.add(what)
+        return []
+      },
+    )
+}

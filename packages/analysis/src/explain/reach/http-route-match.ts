@@ -1,0 +1,72 @@
+// Which rule of the HTTPRoutes and GRPCRoutes of a listener matches a request.
+
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import {
+  compareMatches,
+  coveringHostnames,
+  type ResolvedListener,
+  type ResolvedMatch,
+  type ResolvedRoute,
+  type ResolvedRule,
+} from '@kubewire/kube-model/gateway'
+import type { Model } from '@kubewire/nginx-gen'
+import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import type { WebRequest } from './entrance.ts'
+
+/** The rule that gets the request. */
+export function chooseRule(
+  listeners: readonly ResolvedListener[],
+  request: WebRequest,
+  model: Model | undefined,
+  gateway: ObjectRef,
+): { readonly route: ResolvedRoute; readonly rule: ResolvedRule; readonly isRegex: boolean } | undefined {
+  const routes = listeners.flatMap((listener) => listener.routes)
+  if (model !== undefined) {
+    const traced = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
+    const [first] = traced?.rules ?? []
+    const route = routes.find(({ ref }) => first !== undefined && printRef(ref) === printRef(first.route))
+    return route && first && { route, rule: first.rule, isRegex: traced?.isUncertain === true }
+  }
+  for (const name of coveringHostnames(request.host)) {
+    const [best] = routes
+      .filter(({ hostnames }) => hostnames.includes(name))
+      .flatMap((route) =>
+        route.rules.flatMap((rule) =>
+          rule.matches.filter((match) => mayMatch(match, request)).map((match) => ({ route, rule, match })),
+        ),
+      )
+      .sort((a, b) => compareMatches(a.match, b.match))
+    if (best === undefined) continue
+    const { pathType, headers, queryParams } = best.match
+    return {
+      ...best,
+      isRegex: [pathType, ...[...headers, ...queryParams].map(({ type }) => type)].includes('RegularExpression'),
+    }
+  }
+  return undefined
+}
+
+/** A regular expression is never run: it may match unless its literal start rules that out. */
+function mayMatch(
+  { pathType, path, pathSuffix = '', method, headers, queryParams }: ResolvedMatch,
+  request: WebRequest,
+): boolean {
+  const [asked = '/', query = ''] = request.path.split('?')
+  const sent = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
+  const holds = ({ type, value }: ResolvedMatch['headers'][number], found: string | null | undefined): boolean =>
+    found != null && (type === 'RegularExpression' || found === value)
+  const start = path.includes('|') ? '' : (/^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? '')
+  const fits =
+    pathType === 'Exact'
+      ? asked === path
+      : pathType === 'PathPrefix'
+        ? `${asked}/`.startsWith(`${path}/`)
+        : asked.startsWith(start)
+  return (
+    fits &&
+    asked.endsWith(pathSuffix) &&
+    (method === undefined || method === (request.method ?? 'GET')) &&
+    headers.every((one) => holds(one, sent.get(one.name))) &&
+    queryParams.every((one) => holds(one, new URLSearchParams(query).get(one.name)))
+  )
+}

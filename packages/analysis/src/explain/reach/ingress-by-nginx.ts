@@ -1,0 +1,169 @@
+// A request to an Ingress of ingress-nginx or ingress-ts, through the nginx simulation.
+
+import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { servingBackends, type Trace } from '@kubewire/nginx-gen'
+import type { Controller } from '../../input/find-controller.ts'
+import type { Peer } from '../../policy/network-policy.ts'
+import { explainAnswer } from '../ask-request.ts'
+import { simulateIngress } from '../simulate-ingress.ts'
+import type { RouteResult, WebRequest } from './entrance.ts'
+import { fails, type Hop, passes, shared, unknown } from './hop.ts'
+import { hostRank, nginx, noPath, rulesIn, toBackend } from './ingress-rules.ts'
+import { missing, type Scene } from './scene.ts'
+
+/** Simulates the request. */
+export function throughNginx(
+  scene: Scene,
+  { translation }: Controller,
+  ingresses: readonly Ingress[],
+  first: Ingress,
+  from: Peer,
+  request: WebRequest,
+): RouteResult {
+  const { value: model, problems, refused } = translation
+  // The controller's Service maps its ports to nginx's.
+  const { port: _, ...asked } = { ...request, clientAddress: request.clientIp?.text ?? '192.0.2.99' }
+  const trace = simulateIngress(model, asked)
+  const { outcome, variables } = trace
+  const steps = explainAnswer(asked, trace, model).steps ?? []
+  const ingress = scene.snapshot.ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])
+  const errorOf = (ref: ObjectRef): (typeof problems)[number] | undefined =>
+    problems.find(({ object, severity }) => severity === 'error' && printRef(object) === printRef(ref))
+  const rejected = refused.find((ref) => ingresses.some((one) => printRef(refOf(one)) === printRef(ref)))
+  const rules = rulesIn(ingresses)
+  if (outcome.kind === 'answer' && outcome.location !== undefined)
+    return {
+      hops: [passes('route', `answers ${outcome.status} to ${outcome.location}`, [refOf(ingress ?? first)], steps)],
+      location: outcome.location,
+    }
+  const serving = servingBackends(model, variables['proxy_upstream_name'], asked)
+  const rule =
+    rules.find(
+      (one) =>
+        one.ingress === ingress &&
+        one.path === variables['location_path'] &&
+        hostRank(one.host, request.host) !== undefined,
+    ) ??
+    rules.find((one) => one.ingress === ingress && one.path === variables['location_path']) ??
+    rules.find((one) => one.ingress === ingress && one.pathType === 'default')
+  if (ingress === undefined || rule === undefined) {
+    if (rejected === undefined) return { hops: [{ ...noPath(first, rules, request), steps }] }
+    const { path = '', message = '' } = errorOf(rejected) ?? {}
+    // Whether snippets and risky annotations are allowed depends on settings that the input may lack.
+    const isOpen =
+      /snippet|risk/.test(`${path} ${message}`) && !scene.knows('ConfigMap') && model.options.configMap === undefined
+    return {
+      hops: [
+        (isOpen ? unknown : fails)('route', {
+          what: `the controller rejects ${printRef(rejected)}${isOpen ? ' under its default settings' : ''}`,
+          object: rejected,
+          field: path,
+          message,
+          fix: isOpen ? "add the controller's ConfigMap to the input" : 'correct the field',
+          steps,
+        }),
+      ],
+    }
+  }
+  const object = refOf(ingress)
+  const access = accessHop(scene, ingress, trace, request, errorOf(object))
+  if (access?.verdict === 'fails') return { hops: [{ ...access, steps }] }
+  const secret = ingress.spec?.tls?.find(({ hosts }) =>
+    hosts?.some((one) => hostRank(one, request.host) !== undefined),
+  )?.secretName
+  if (
+    request.scheme === 'https' &&
+    secret &&
+    scene.knows('Secret', object.namespace) &&
+    !scene.snapshot.secrets.get(secret, object.namespace)
+  )
+    scene.notes.add(
+      `Secret ${object.namespace}/${secret} does not exist, so clients get the default certificate and must skip verification`,
+    )
+  const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
+  const matched = passes(
+    'route',
+    `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name}${rewritten}`,
+    [object],
+    steps,
+  )
+  const branches = (serving.length > 0 ? serving : [undefined]).map((share) => {
+    const { service, port, canary } = share?.backend ?? {}
+    const own = (canary && rules.find(({ backend }) => backend?.service?.name === service?.name)) || rule
+    // ingress-nginx also accepts the targetPort.
+    const ports =
+      service === undefined ? [] : (scene.snapshot.services.get(service.name, service.namespace)?.spec?.ports ?? [])
+    const byTarget =
+      ports.find((one) => String(one.port) === port || one.name === port) ??
+      ports.find((one) => String(one.targetPort) === port)
+    return toBackend(scene, from, own, byTarget?.port)
+  })
+  return { hops: [matched, ...(access ? [access] : []), ...shared(branches, 'backends')] }
+}
+
+/** What nginx decides before it proxies. */
+function accessHop(
+  scene: Scene,
+  ingress: Ingress,
+  { outcome }: Trace,
+  request: WebRequest,
+  error: { path: string; message: string } | undefined,
+): Hop | undefined {
+  const object = refOf(ingress)
+  const annotations = ingress.metadata?.annotations ?? {}
+  const has = (...names: string[]): string | undefined =>
+    names.map((name) => nginx + name).find((key) => key in annotations)
+  const fieldOf = (key: string): string => `metadata.annotations["${key}"]`
+  const status = outcome.kind === 'answer' ? outcome.status : undefined
+  const ranges = has('allowlist-source-range', 'whitelist-source-range', 'denylist-source-range')
+  if (ranges !== undefined && request.clientIp === undefined)
+    return unknown('route', {
+      what: `access depends on the client's address (${annotations[ranges]}), which is not known`,
+      object,
+      field: fieldOf(ranges),
+      fix: 'pass it with --from ADDRESS',
+    })
+  if (status === 403)
+    return fails('route', {
+      what: `the controller answers 403 to ${request.clientIp?.text ?? 'this client'}`,
+      object,
+      field: ranges ? fieldOf(ranges) : '',
+      fix: "allow the client's range",
+    })
+  const basic = has('auth-secret')
+  const [name = '', namespace = object.namespace ?? ''] = (annotations[basic ?? ''] ?? '').split('/').reverse()
+  if (basic !== undefined && scene.snapshot.secrets.get(name, namespace) === undefined)
+    return missing(
+      scene,
+      'route',
+      { kind: 'Secret', namespace, name },
+      { object, field: fieldOf(basic), fix: 'create the Secret' },
+    )
+  const credentials = has('auth-url', 'auth-tls-secret') ?? basic
+  if (
+    status === 503 &&
+    error !== undefined &&
+    credentials === undefined &&
+    !/Service|port|endpoint/i.test(error.message)
+  )
+    return fails('route', {
+      what: 'the controller denies the location with 503',
+      object,
+      field: error.path,
+      message: error.message,
+      fix: 'correct the field',
+    })
+  if (credentials !== undefined)
+    return unknown('route', {
+      what: "the client's credentials decide",
+      object,
+      field: fieldOf(credentials),
+      fix: 'try the request with credentials',
+    })
+  if (outcome.kind === 'proxy' || status === 503) return undefined
+  return fails('route', {
+    what: status ? `the controller itself answers ${status}` : 'the controller does not proxy the request',
+    object,
+    fix: 'see the steps of this hop with -v',
+  })
+}

@@ -1,0 +1,88 @@
+import {
+  contains,
+  type EndpointSlice,
+  type Ip,
+  joinHostPort,
+  parseIp,
+  type Service,
+  type ServicePort,
+} from '@kubewire/kube-model'
+import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import type { KnownPod } from '../../input/pod-index.ts'
+import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
+import type { Peer } from '../../policy/network-policy.ts'
+import type { Hop } from './hop.ts'
+import { peerAt, type Scene } from './scene.ts'
+
+/** A connection to a Service. */
+export interface ServiceCall {
+  readonly from: Peer
+  readonly service: Service
+  /** The Service's port, also where the client uses its node port. */
+  readonly port: number
+  readonly protocol: string
+  /** `endpoints` is a proxy that connects to them itself. */
+  readonly via: 'clusterIP' | 'loadBalancer' | 'nodePort' | 'endpoints'
+  /** The address, if the client uses a certain one. */
+  readonly ip?: Ip | undefined
+  /** What the Pod does with the connection, if it is not the end. */
+  readonly onward?: ((pod: KnownPod) => readonly Hop[] | undefined) | undefined
+}
+
+/** A ready endpoint. */
+export interface Backend {
+  readonly peer: Peer
+  readonly ip: Ip
+  readonly port: number
+  readonly nodeName: string | undefined
+}
+
+/** Where RBAC hides the slices, they follow from the Pods. */
+export function slicesFor(scene: Scene, service: Service): readonly EndpointSlice[] {
+  const { namespace } = service.metadata ?? {}
+  if (!scene.input.isCluster || scene.knows('EndpointSlice', namespace)) return slicesOf(scene.snapshot, service)
+  const pods = [...scene.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
+  return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
+}
+
+/** The endpoints that get connections to a Service port. */
+export function endpointsOf(
+  scene: Scene,
+  slices: readonly EndpointSlice[],
+  { name = '', protocol = 'TCP' }: ServicePort,
+): readonly Backend[] {
+  const usable = new Set(usableEndpoints(slices))
+  return slices.flatMap(({ ports = [], endpoints = [], metadata }) => {
+    const port = ports.find((one) => (one.name ?? '') === name && (one.protocol ?? 'TCP') === protocol)?.port
+    return endpoints
+      .filter((one) => usable.has(one))
+      .flatMap(({ addresses = [], targetRef, nodeName }) => {
+        const ip = parseIp(addresses[0] ?? '')
+        if (ip === undefined || port === undefined) return []
+        const isPod = targetRef?.kind === 'Pod'
+        const pod = isPod
+          ? scene.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
+          : undefined
+        const found = pod === undefined ? peerAt(scene, ip) : ({ kind: 'pod', pod, ip } as const)
+        const isOutside =
+          found.kind === 'address' &&
+          !isPod &&
+          !scene.policies.facts.podNetworks.some((network) => contains(network, ip))
+        const peer: Peer =
+          found.kind === 'pod' || isOutside
+            ? found
+            : { kind: 'unseen', name: isPod ? `Pod ${targetRef.name}` : `the endpoint ${ip.text}`, ip }
+        return [{ peer, ip, port, nodeName }]
+      })
+  })
+}
+
+/** The count and the first few. */
+export function printBackends(backends: readonly Backend[]): string {
+  const shown = backends
+    .slice(0, 3)
+    .map(({ peer, ip, port }) =>
+      peer.kind === 'pod' && peer.pod.isAddressAssumed ? `${peer.pod.name}:${port}` : joinHostPort(ip.text, port),
+    )
+  return `${backends.length} ready ${backends.length === 1 ? 'endpoint' : 'endpoints'} (${shown.join(', ')}${backends.length > 3 ? ', …' : ''})`
+}
