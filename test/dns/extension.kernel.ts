@@ -13,6 +13,11 @@ const dir = mkdtempSync(join(tmpdir(), 'kwtest-extension-'))
 afterAll(() => rmSync(dir, { recursive: true }))
 writeFileSync(join(dir, 'extension.mjs'), /```js\n(.*?)```/s.exec(guide)[1])
 writeFileSync(join(dir, 'Corefile'), /```text\n(\.:53.*?)```/s.exec(guide)[1])
+const plugin = (body) => `export default ({ definePlugin }) =>\n  definePlugin({ name: 'sinkhole', ${body} })`
+writeFileSync(join(dir, 'throws.mjs'), plugin("create: () => ({ handle() { throw new Error('no list') } })"))
+writeFileSync(join(dir, 'syntax.mjs'), plugin('create: () => ]'))
+writeFileSync(join(dir, 'flat.mjs'), plugin('handle() {}'))
+writeFileSync(join(dir, 'named.mjs'), 'export const sinkhole = {}')
 const shop = join(root, 'examples/shop')
 
 it.each([
@@ -23,7 +28,11 @@ it.each([
   ],
   ['render -f SHOP --extension extension.mjs', 0, 'tea.shop.svc.cluster.local.'],
   ['diff SHOP SHOP --extension extension.mjs', 0, ''],
-  ['explain www.ads.example -f SHOP', 'failure', "Unknown directive 'sinkhole'"],
+  ['explain www.ads.example -f SHOP', 'failure', "Unknown directive 'sinkhole'; if it is a plugin of your own"],
+  ['explain www.ads.example -f SHOP --extension throws.mjs', 0, 'exception: plugin/sinkhole: no list'],
+  ['render -f SHOP --extension syntax.mjs', 'failure', "syntax.mjs: line 2: syntax error: Unexpected token ']'"],
+  ['render -f SHOP --extension flat.mjs', 'failure', 'flat.mjs: line 2: expected a create function'],
+  ['render -f SHOP --extension named.mjs', 'failure', 'found no default export; write: export default'],
   ['render -f SHOP --extension absent.mjs', 'failure', 'failed to load the extension absent.mjs'],
 ])('kubewire dns %s', async (line, status, text) => {
   const words = line.split(' ').map((word) => (word === 'SHOP' ? shop : word))

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, realpathSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { describeImportError } from '@kubewire/daemon-kit'
 import { createPlugins, type PluginDefinition } from '@kubewire/dns-core'
 
 /** One version of the file. */
@@ -28,7 +29,7 @@ export async function loadExtension(file: string): Promise<Extension> {
     const module = (await import(url.href)) as { readonly default?: unknown }
     return { plugins: createPlugins(module.default), hash }
   } catch (cause) {
-    throw new Error(`failed to load the extension ${file}: ${cause instanceof Error ? cause.message : cause}`, {
+    throw new Error(`failed to load the extension ${file}: ${await describeImportError(file, cause)}`, {
       cause,
     })
   }

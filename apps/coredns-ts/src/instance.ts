@@ -58,7 +58,9 @@ export async function startInstance(corefile: CorefileText, options: InstanceOpt
   const extension = await loadExtension(options.extension)
   const { value: plans, problems } = planCorefile(corefile, defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
-  if (errors.length > 0) throw new Error(errors.map(printCorefileProblem).join('\n'))
+  const mayBeOwn = options.extension === '' && errors.some(({ message }) => /Unknown directive '[^']*'$/.test(message))
+  const hint = mayBeOwn ? ['If it is a plugin of your own, load its file with -extension.'] : []
+  if (errors.length > 0) throw new Error([...errors.map(printCorefileProblem), ...hint].join('\n'))
   const upstreams = createUpstreamClient(options, metrics)
   for (const config of forwardConfigs(plans)) upstreams.loadTls(config)
   const clusters = await connectClusters(plans, metrics)

@@ -3,6 +3,7 @@
 import { pathToFileURL } from 'node:url'
 import { type Corefile, InputError } from '@kubewire/analysis'
 import { type ClusterDns, corefileOf, startClusterDns } from '@kubewire/analysis/internal'
+import { describeImportError } from '@kubewire/daemon-kit'
 import { createPlugins } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
@@ -53,7 +54,7 @@ export async function readPlugins({ extension }: Pick<DnsValues, 'extension'>): 
     const module = (await import(pathToFileURL(extension).href)) as { readonly default?: unknown }
     return createPlugins(module.default)
   } catch (cause) {
-    throw new InputError(`failed to load the extension ${extension}: ${cause instanceof Error ? cause.message : cause}`)
+    throw new InputError(`failed to load the extension ${extension}: ${await describeImportError(extension, cause)}`)
   }
 }
 

@@ -19,6 +19,8 @@ export type ChainContext = Omit<Context, 'next' | 'hasNext'> & { readonly observ
 export interface ChainObserver {
   enter(name: string, query: Query): void
   leave(name: string, outcome: Outcome): void
+  /** An exception has ended the chain, so the plugins that are running do not leave. */
+  abort?(cause: unknown): void
 }
 
 /** The plugins of a block as one function. */

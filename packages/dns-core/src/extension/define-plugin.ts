@@ -45,11 +45,16 @@ export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignor
  * @throws Error when the name or `create` is missing
  */
 export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefinition<C> {
+  if (typeof spec !== 'object' || spec === null)
+    throw new Error('expected an object such as { name, create } as the argument of definePlugin')
   const { name, before = 'cache', summary = '', syntax = '', args = anyCount, properties } = spec
   if (typeof name !== 'string' || !/^[a-z][a-z0-9_-]*$/i.test(name)) {
     throw new Error(`expected a plugin name of letters, digits, "_" and "-", got ${JSON.stringify(name)}`)
   }
-  if (typeof spec.create !== 'function') throw new Error(`expected a create function in plugin ${name}`)
+  if (typeof spec.create !== 'function')
+    throw new Error(
+      `expected a create function in plugin ${name}, such as create: () => ({ handle(query, context) { … } })`,
+    )
   const described = Object.entries(properties ?? {}).map(([key, one]) => [key, { syntax: '', summary: '', ...one }])
   return {
     name,

@@ -62,10 +62,18 @@ export const pluginKit: PluginKit = {
  * @throws Error that says what is wrong with the export
  */
 export function createPlugins(extension: unknown): readonly PluginDefinition<unknown>[] {
-  if (typeof extension !== 'function') throw new Error('expected a function of the plugin kit as the default export')
-  const plugins = [extension(pluginKit) as unknown].flat() as PluginDefinition<unknown>[]
+  const example = 'export default ({ definePlugin }) => definePlugin({ name, create })'
+  if (typeof extension !== 'function') {
+    const found = extension === undefined ? 'no default export' : `a value of type ${typeof extension}`
+    throw new Error(`expected a function of the plugin kit as the default export, found ${found}; write: ${example}`)
+  }
+  const result: unknown = extension(pluginKit)
+  const plugins = [result].flat() as PluginDefinition<unknown>[]
   if (!plugins.every((plugin) => typeof plugin?.before === 'string' && typeof plugin.configure === 'function')) {
-    throw new Error('expected the default export to return the result of definePlugin, or a list of them')
+    const found = result instanceof Promise ? 'a promise' : result === undefined ? 'nothing' : 'another value'
+    throw new Error(
+      `expected the default export to return the result of definePlugin, or a list of them, but it returns ${found}; write: ${example}`,
+    )
   }
   orderPlugins(plugins)
   return plugins

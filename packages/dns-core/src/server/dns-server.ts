@@ -266,6 +266,7 @@ function runGuarded(
   const recover = (cause: unknown): Answer => {
     if (entry.block.plugins.some(({ name }) => name === 'debug')) throw cause
     boundary.report(entry.facts.server, cause)
+    context.observe?.abort?.(cause)
     return finish(failed(rcode.SERVFAIL))
   }
   try {

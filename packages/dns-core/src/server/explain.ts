@@ -43,6 +43,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   // The servers that a failing step did not reach; kept beside the steps, which are printed as they are.
   const unreached = new Map<OpenStep, readonly string[]>()
   const failing = new Set<OpenStep>()
+  let thrown: string | undefined
   const observer: ChainObserver = {
     enter(name, inner) {
       const step: OpenStep = { where: `plugin ${name}`, what: '', steps: [] }
@@ -64,6 +65,13 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       if (servers !== undefined) unreached.set(step, servers)
       step.what = servers === undefined ? outcomeText(outcome) : forwardedText(servers)
     },
+    abort(cause) {
+      const [thrower = root, ...callers] = stack.splice(1).reverse()
+      asked.splice(1)
+      thrown = cause instanceof Error ? cause.message : String(cause)
+      for (const step of callers) step.what = 'is interrupted'
+      thrower.what = 'throws an exception'
+    },
   }
   // A step that fails without servers of its own passes on what the last one inside it met.
   const unreachedInside = ({ steps }: OpenStep): readonly string[] | undefined => {
@@ -82,6 +90,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
     return {
       ...root,
       ...(isUnclaimed ? { why } : {}),
+      ...(thrown === undefined ? {} : { why: `of an exception: ${thrown}` }),
       outcome,
       ...(zone === undefined ? {} : { zone }),
       ...(openAlias === undefined ? {} : { openAlias }),
