@@ -8,6 +8,7 @@ export const cliProblemCodes = {
   CLI_COREFILE: 'The Corefile is invalid, so `kubewire ui` cannot trace DNS queries.',
   CLI_DUPLICATE_OBJECT: 'Two documents define the same kind, namespace and name. The last definition is used.',
   CLI_NOT_OURS: 'An Ingress has no class, or the class of another controller. It is ignored.',
+  CLI_NOT_RENDERED: 'No kustomization of a directory renders. Their bases are read without the overlays.',
   CLI_NO_PODS: 'The selector of a Service matches no Pod or workload in the files.',
   CLI_OBJECT_SHAPE:
     'The API server would reject the object: for example, a value has the wrong type or the name is missing.',

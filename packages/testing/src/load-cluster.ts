@@ -52,7 +52,8 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
 
 /**
  * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations. Charts and kustomizations
- * are rendered by the `helm` and `kubectl` on `PATH`.
+ * are rendered by the `helm` and `kubectl` on `PATH`. A directory that is itself a chart or kustomization is only
+ * rendered; any other is read as with `-R`, so name one overlay to test one environment.
  *
  * @throws InputError when something cannot be read or rendered, or there is no object
  * @example

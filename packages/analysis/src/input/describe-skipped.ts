@@ -22,11 +22,16 @@ export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonl
     ([reason, items]) =>
       `${descriptions[reason]}: ${listNames(
         items.map(({ name, why }, at) =>
-          why === undefined || (at > 0 && limit <= 3) ? name : `${name}: ${why.slice(0, limit <= 3 ? 160 : 1000)}`,
+          why === undefined || (at > 0 && limit <= 3) ? name : `${name}: ${shortened(why)}`,
         ),
         limit,
       )}`,
   )
+}
+
+/** kubectl and helm put the cause last. */
+function shortened(why: string): string {
+  return why.length <= 1000 ? why : `${why.slice(0, 300)} … ${why.slice(-700)}`
 }
 
 /** `5 (a, b, c, …)`. */

@@ -50,5 +50,7 @@ export interface Skipped {
 
 /** Whether a problem means that part of the input could not be read. */
 export function isUnreadable({ code }: Problem): boolean {
-  return code.startsWith('MODEL_') || code.startsWith('IPT_SAVE_') || code === 'CLI_OBJECT_SHAPE'
+  return (
+    code.startsWith('MODEL_') || code.startsWith('IPT_SAVE_') || ['CLI_OBJECT_SHAPE', 'CLI_NOT_RENDERED'].includes(code)
+  )
 }

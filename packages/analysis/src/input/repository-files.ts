@@ -17,8 +17,8 @@ export interface ManifestFile {
   readonly sources?: readonly ManifestFile[]
 }
 
-/** Placeholders of Helm and Jinja, of envsubst and Flux, and of kustomize variables. */
-export const placeholder: RegExp = /\{\{|\{%|\$[{(]?[A-Z][A-Z0-9_]/
+/** Placeholders of Helm and Jinja, of envsubst and Flux, of kustomize variables, and such as `<HOST_NAME>`. */
+export const placeholder: RegExp = /\{\{|\{%|\$[{(]?[A-Z][A-Z0-9_]|<[A-Z][A-Z0-9_-]+>/
 
 /** Why a discovered file is not read as a manifest, if it is not. */
 export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manifests): SkipReason | undefined {

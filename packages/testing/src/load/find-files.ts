@@ -3,7 +3,7 @@
 import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import type { ManifestFile, Skipped } from '@kubewire/analysis'
-import { compareText } from '@kubewire/kube-model'
+import { compareText, type Problem } from '@kubewire/kube-model'
 import ignore from 'ignore'
 import { createKustomizer, kustomizationFile, repositoryRoot } from './kustomizations.ts'
 import { readFileText, unreadable } from './read-file.ts'
@@ -30,6 +30,7 @@ export interface ReadHooks {
 export interface FoundFiles {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
+  readonly problems: Problem[]
   /** The Flux and Argo CD objects that were rendered or are in `skipped`, by `printRef`. */
   readonly followed: Set<string>
   /** Whether `-R` would have read more. */
@@ -38,7 +39,7 @@ export interface FoundFiles {
 
 /** Reads the files and renders the charts and kustomizations: those that are named, and with `recursive` those found. */
 export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles {
-  const found: FoundFiles = { files: [], skipped: [], followed: new Set(), hasSubdirectories: false }
+  const found: FoundFiles = { files: [], skipped: [], problems: [], followed: new Set(), hasSubdirectories: false }
   for (const path of values.filename) {
     if (!isDirectory(path))
       found.files.push({
@@ -58,10 +59,12 @@ export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles
       const {
         files,
         skipped = [],
+        problems = [],
         followed = [],
       } = values.recursive ? renderTree(tree, options) : { files: tree.files }
       for (const file of files) found.files.push(file)
       for (const one of skipped) found.skipped.push(one)
+      found.problems.push(...problems)
       for (const name of followed) found.followed.add(name)
     }
   }

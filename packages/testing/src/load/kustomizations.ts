@@ -7,6 +7,7 @@ import { InputError } from '@kubewire/analysis/errors'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { readFileText } from './read-file.ts'
 import { runKustomize } from './render.ts'
+import { withTargetedPatches } from './targeted-patches.ts'
 
 type Fields = { readonly [field: string]: unknown }
 
@@ -212,9 +213,31 @@ export function createKustomizer(root: string, downloads: boolean | 'resources')
         remote.length > 0 &&
         !allowsDownloads &&
         all.every(({ uses }) => uses.every((path) => statSync(path).isDirectory() && at(path) !== undefined))
-      const text = isEmpty
-        ? ''
-        : runKustomize(directory, target, { usesHelm, allowsAnyPath: staysInside && !hasPlugins, allowsDownloads })
+      const run = (): string => {
+        try {
+          return runKustomize(directory, target, {
+            usesHelm,
+            allowsAnyPath: staysInside && !hasPlugins,
+            allowsDownloads,
+          })
+        } catch (error) {
+          if (!(error instanceof InputError) || scratch === undefined) throw error
+          throw new InputError(error.message.replaceAll(temporary('copy'), ''))
+        }
+      }
+      const runWithoutRemote = (): string => {
+        try {
+          return run()
+        } catch (error) {
+          if (!/no matches for/.test(String(error))) throw error
+          // The patch may be for an object of a part that was left out.
+          for (const { file, offline = {} } of all)
+            if ([...closure(dirname(file))].some((one) => one.remote.length > 0))
+              writeFileSync(copyOf(file), JSON.stringify(withTargetedPatches(dirname(file), offline)))
+          return run()
+        }
+      }
+      const text = isEmpty ? '' : remote.length > 0 && !allowsDownloads ? runWithoutRemote() : run()
       const resources = all.flatMap(({ file, fields, uses }) =>
         stringsOf(fields['resources'])
           .map((path) => resolve(dirname(file), path))

@@ -30,5 +30,5 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
       ].join('; '),
     )
   }
-  return { ...input, skipped }
+  return { ...input, skipped, problems: [...found.problems, ...input.problems] }
 }

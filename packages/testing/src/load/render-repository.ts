@@ -3,7 +3,7 @@
 import { copyFileSync, existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { type KubeObject, type Problem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { createKustomizer, isInside, type Kustomizer, repositoryRoot } from './kustomizations.ts'
 import { readFileText } from './read-file.ts'
@@ -23,6 +23,7 @@ export interface Tree {
 export interface RenderedTree {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
+  readonly problems: Problem[]
   /** The Flux and Argo CD objects that were followed or are already in `skipped`, by `printRef`. */
   readonly followed: Set<string>
 }
@@ -50,7 +51,7 @@ const mentionsRelease = /toolkit\.fluxcd\.io|argoproj\.io/
 const mostReleases = 5000
 
 class TreeRenderer {
-  readonly #result: RenderedTree = { files: [], skipped: [], followed: new Set() }
+  readonly #result: RenderedTree = { files: [], skipped: [], problems: [], followed: new Set() }
   readonly #objects = new Map<string, KubeObject>()
   readonly #queue: { readonly object: KubeObject; readonly file: string }[] = []
   /** Directories and files that have been rendered or read. */
@@ -100,6 +101,7 @@ class TreeRenderer {
       }
       this.#follow()
     }
+    this.#readBases(tops)
     for (const chart of charts) {
       if (used.has(resolve(chart)) || this.#done.has(resolve(chart))) continue
       if (/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))) continue
@@ -118,6 +120,39 @@ class TreeRenderer {
     for (const { name } of loose.filter(isBeside))
       if (!/^kustomization\.ya?ml$/.test(basename(name))) this.#result.skipped.push({ name, reason: 'unlisted' })
     return { ...this.#result, files: this.#result.files.filter((file) => !this.#replaced.has(file)) }
+  }
+
+  /** If no kustomization has rendered, their bases are better than nothing, but the input is not what deploys. */
+  #readBases(tops: readonly string[]): void {
+    const { skipped, problems } = this.#result
+    const failed = skipped.filter(({ reason }) => reason === 'kustomization')
+    if (tops.length === 0 || !tops.every((top) => failed.some(({ name }) => name === top))) return
+    const descend = (directory: string): void => {
+      for (const path of this.#kustomizer.at(directory)?.uses ?? []) {
+        const base = this.#kustomizer.at(path)
+        if (base === undefined || base.fields['kind'] === 'Component' || this.#done.has(path)) continue
+        const { length } = this.#result.files
+        const name = this.#shown(path)
+        this.#try(name, 'kustomization', () => this.#kustomize(path, { name }))
+        if (this.#result.files.length === length) descend(path)
+      }
+    }
+    const { length } = this.#result.files
+    for (const top of tops) descend(top)
+    if (this.#result.files.length === length) return
+    for (const one of failed) {
+      skipped.splice(skipped.indexOf(one), 1)
+      problems.push({
+        code: 'CLI_NOT_RENDERED',
+        severity: 'error',
+        object: { kind: 'Kustomization', name: one.name },
+        path: '',
+        message: one.why ?? '',
+        fallback: 'its base is read without it',
+        position: { file: this.#shown(this.#kustomizer.at(one.name)?.file ?? one.name), line: 1, column: 1 },
+      })
+    }
+    this.#follow()
   }
 
   /** The directories that releases in the raw files name. */
