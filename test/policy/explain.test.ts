@@ -11,6 +11,7 @@ import {
   printDiagnosis,
 } from '@kubewire/analysis'
 import { manifestObjects } from '@kubewire/kube-model/infer'
+import { parseManifests } from '@kubewire/kube-model/manifest'
 import { describe, expect, it } from 'vitest'
 import { cases, outcomeOf, shop } from './shop.ts'
 
@@ -86,6 +87,66 @@ describe('explain', () => {
     const objects = manifestObjects(healthy).filter(({ kind }) => !kinds.includes(kind))
     const input = { ...clusterInput(objects), partial: Object.fromEntries(kinds.map((kind) => [kind, []])) }
     expect(await explain(input, { from, to })).toMatchObject({ verdict })
+  })
+
+  const policyOf = (name, spec) =>
+    parseManifests(
+      `---\n{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: ${name}, namespace: shop}, spec: ${spec}}`,
+      name,
+    ).objects[0]
+
+  it('shows every policy that denies, and its fixes open nothing else', async () => {
+    const objects = [
+      ...changed(({ api1, api2, web }) => {
+        for (const { metadata } of [api1, api2, web])
+          metadata.labels = { team: 'a', env: '1', app: metadata.labels.app }
+      }),
+      policyOf('deny', '{podSelector: {}, policyTypes: [Ingress, Egress]}'),
+    ]
+    const diagnosis = await explain(objects, { from, to: 'http://api' })
+    const denials = diagnosis.hops.filter(({ verdict }) => verdict === 'fails')
+    expect(denials.map(({ stage }) => stage)).toEqual(['dns', 'egress', 'ingress'])
+    expect(printDiagnosis(diagnosis).match(/^also: NetworkPolicy shop\/deny spec\.\w+/gm)).toHaveLength(2)
+    const fixed = [...objects, ...denials.map(({ stage, fix }) => policyOf(stage, fix.split('with the spec ')[1]))]
+    const verdict = async (client, to) => (await explain(fixed, { from: client, to })).verdict
+    expect(await verdict(from, 'http://api')).toBe('reaches')
+    expect(await verdict(from, '10.244.1.3:9090')).toBe('fails')
+    expect(await verdict('pod/shop/api-2', '10.244.1.3:8080')).toBe('fails')
+    expect(await verdict('pod/shop/api-2', '10.244.1.6:53/udp')).toBe('fails')
+  })
+
+  it.each([
+    [
+      'a policy for another client',
+      'the rule {from: [{podSelector: {matchLabels: {app: web}}}], ports: [{protocol: TCP, port: 8080}]}',
+    ],
+    ["a policy with the Service's port", 'replace port 80 with 8080'],
+  ])('the fix for %s names one client and one port', async (name, fix) => {
+    const objects = faulty(name).filter(({ metadata }) => metadata.name !== 'api-2')
+    expect((await explain(objects, { from, to: 'http://api' })).fix).toContain(fix)
+  })
+
+  it('a client without labels gets no empty selector', async () => {
+    const objects = faulty('deny-all')
+    objects.find(({ metadata }) => metadata.name === 'web').metadata.labels = {}
+    expect((await explain(objects, { from, to: 'http://api' })).fix).toContain('give shop/web a label')
+  })
+
+  it.each([
+    ['pod/wbe', 'Pod wbe is not in the input; did you mean pod/shop/web?'],
+    ['deploy/web', 'Deployment web is not in the input; did you mean pod/shop/web?'],
+    ['pod/data/web', 'Pod data/web is not in the input; did you mean pod/shop/web?'],
+    ['deploy/kitchen', 'Deployment kitchen is not in the input; there is no Deployment'],
+  ])('suggests a client for %s', async (client, message) => {
+    await expect(explain(healthy, { from: client, to: 'api:80' })).rejects.toMatchObject({ message })
+  })
+
+  it("Traefik's listener on 8000 takes port 80", async () => {
+    const objects = changed(({ gateway }) => {
+      gateway.spec.gatewayClassName = 'traefik'
+      gateway.spec.listeners[0].port = 8000
+    })
+    expect((await explain(objects, { to: 'http://menu.example.org/api' })).verdict).toBe('reaches')
   })
 
   it('prints the verdict, the cause, the fix and the hops', async () => {

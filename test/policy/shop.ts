@@ -234,6 +234,21 @@ export const cases = [
     'NetworkPolicy shop/allow spec.ingress[0].from',
   ],
   [
+    'a policy for another client, with open metrics',
+    add(
+      policy('shop', 'allow', {
+        podSelector: app('api'),
+        ingress: [
+          { from: [{ podSelector: app('api') }], ports: [{ port: 8080 }] },
+          { from: [{ namespaceSelector: {} }], ports: [{ port: 9090 }] },
+        ],
+      }),
+    ),
+    api,
+    'fails',
+    'NetworkPolicy shop/allow spec.ingress[0].from',
+  ],
+  [
     'a policy with a typo in its selector',
     add(deny, allow({}, app('apy'))),
     api,

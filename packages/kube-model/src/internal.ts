@@ -1,5 +1,6 @@
 // Shared by Kubewire's own packages. Not covered by the compatibility promise.
 
+export { closestNamed, printPlace } from './places/closest-named.ts'
 export { type Place, parsePlace } from './places/parse-place.ts'
 export { PlaceError } from './places/place-error.ts'
 export { type ResolvedPlace, resolvePlace } from './places/resolve-place.ts'

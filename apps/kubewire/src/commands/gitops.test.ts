@@ -53,6 +53,43 @@ describe.runIf(hasRenderers)('-R', () => {
     expect((await run(`lint -R -f ${dir}`)).data).toMatch(/^\S+base\/a.yaml:5: .*\n$/)
   })
 
+  it("reads the base if no overlay renders, and fails with kubectl's whole reason", async () => {
+    const overlay = `resources: [../../base, ${'long-'.repeat(20)}name.yaml]`
+    const dir = repository({
+      'base/kustomization.yaml': 'resources: [a.yaml]',
+      'base/a.yaml': service('tea', 'selector: {app: tea}'),
+      'overlays/dev/kustomization.yaml': overlay,
+      'overlays/prod/kustomization.yaml': overlay,
+    })
+    const { code, data, notes } = await run(`lint -R -f ${dir}`)
+    expect(code).not.toBe(0)
+    expect(data + notes).toMatch(/prod\/kustomization.yaml.*name.yaml: no such file.*its base is read without it/)
+    expect(notes).toContain('checked 1 Service')
+    expect((await run(`explain svc/tea:81 -R -f ${dir}`)).data).toMatch(/^unknown: [\s\S]*has no port 81/)
+    rmSync(join(dir, 'base'), { recursive: true })
+    expect((await run(`lint -R -f ${dir}`)).notes).toContain('no such file')
+  })
+
+  it('renders the rest where a patch is for an object of a remote chart', async () => {
+    const dir = repository({
+      'kustomization.yaml':
+        'resources: [a.yaml]\nhelmCharts: [{name: db, repo: https://charts.invalid}]\npatches: [{path: patch.yaml}]',
+      'a.yaml': service('tea', 'selector: {app: tea}'),
+      'patch.yaml':
+        object('v1 Service', 'db', '{type: NodePort}') +
+        object('v1 Service', 'tea', '{ports: [{port: 80, name: patched}]}'),
+    })
+    expect((await run(`explain svc/tea:patched -R -f ${dir}`)).data).toContain('Service default/tea')
+  })
+
+  it('takes a value in angle brackets for a template', async () => {
+    const dir = repository({ 'a.yaml': service('tea') + service('db', 'type: ExternalName, externalName: <DB_HOST>') })
+    expect(await run(`lint -R -f ${dir}`)).toMatchObject({
+      code: 0,
+      notes: expect.stringContaining('templates not rendered'),
+    })
+  })
+
   it.each([
     [
       'renders overlays, not their bases',

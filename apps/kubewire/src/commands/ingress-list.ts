@@ -52,6 +52,7 @@ function rowsOf(model: Model, wanted: string | undefined): readonly Row[] {
     ...model.servers.flatMap((server) => rowsOfServer(model, server)),
     ...redirectRows(model),
     ...routeRows(model),
+    ...streamRows(model),
   ]
   const chosen = wanted === undefined ? rows : rows.filter(({ host }) => host === wanted)
   if (chosen.length > 0 || wanted === undefined) return chosen
@@ -128,4 +129,22 @@ function tlsOf({ tls }: Model, host: string): string {
   const certificate = tls.certificates.find((one) => one.id === id)
   if (id === undefined) return '-'
   return certificate === undefined ? 'default' : certificate.secret.name
+}
+
+function streamRows({ gateway }: Model): readonly Row[] {
+  return (gateway?.streams ?? []).flatMap(({ port, protocol, hosts }) =>
+    hosts.flatMap(({ hostname, route, targets }) =>
+      route === undefined
+        ? []
+        : targets.map(({ backend }) => ({
+            host: hostname,
+            path: '-',
+            match: `${protocol} port ${port}`,
+            tls: protocol === 'TLS' ? 'passthrough' : '-',
+            backend: backend ? `${backend.service.namespace}/${backend.service.name}:${backend.port}` : '-',
+            endpoints: backend?.endpoints?.length ?? 0,
+            ingress: printRef(route),
+          })),
+    ),
+  )
 }

@@ -1,9 +1,9 @@
 // Every way into the cluster that the objects open, whoever implements it, and what guards each.
 
 import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
-import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { anyHostname, type Gateway, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
-import { routesOf, servedRules } from '../input/gateway-input.ts'
+import { routesOf, servedRules, servedStreams, writtenRoute } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
@@ -59,7 +59,9 @@ export function exposureChanges(before: Input, after: Input): ExposureChanges {
       if (!is.guards.has(name)) lostProtections.push(change(is, value, 'none', name))
   }
   for (const [key, was] of old) if (!now.has(key)) closed.push(change(was, was.how, undefined))
-  return { exposed, lostProtections, closed }
+  // A stream passes no HTTP authentication or filter, so it comes first.
+  const isStream = ({ subject }: EffectChange): number => Number(subject.startsWith('Gateway '))
+  return { exposed: exposed.sort((a, b) => isStream(b) - isStream(a)), lostProtections, closed }
 }
 
 function admitsMore(ranges: readonly string[], than: readonly string[]): boolean {
@@ -204,18 +206,28 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
   if (routesOf(snapshot).length === 0) return []
   const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => {
-    const { spec, metadata } = snapshot.gateways?.get(object.metadata?.name ?? '', object.metadata?.namespace) ?? object
-    const isInternal =
-      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
-      [metadata?.annotations, spec?.infrastructure?.annotations].some(hasInternalAnnotation)
+    const { isInternal, ranges } = gatewayAccess(
+      snapshot,
+      snapshot.gateways?.get(object.metadata?.name ?? '', object.metadata?.namespace) ?? object,
+    )
+    const streams = servedStreams({ listeners }, assumed.has(keyOf(object))).map(
+      ({ route, listener: { object: listener }, port: number, hostname, backend }) => {
+        const port = number === undefined ? `listener ${listener.name}` : `port ${number}/${listener.protocol}`
+        return {
+          subject: `Gateway ${keyOf(object)}`,
+          what: `${port}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
+          how: `${printRef(route)}${isInternal ? ' (internal)' : ''}`,
+          isInternal,
+          ranges,
+          guards: new Map(),
+        }
+      },
+    )
     const rules = servedRules({ gateway: { ports: [{ listeners }] } }).filter(
       ({ target }) => target.filters.redirect === undefined,
     )
-    return rules.map(({ route, listener, hostname, match, index }) => {
-      const written = snapshot[route.kind === 'HTTPRoute' ? 'httpRoutes' : 'grpcRoutes']?.get(
-        route.name,
-        route.namespace,
-      )?.spec?.rules?.[index]
+    const requests = rules.map(({ route, listener, hostname, match, index }) => {
+      const written = writtenRoute(snapshot, route)?.spec?.rules?.[index]
       const filters = (written?.filters ?? []).filter(({ type }) => type === 'ExtensionRef' || type === 'ExternalAuth')
       const guards = new Map(
         filters.map(({ type, extensionRef }) => [
@@ -229,9 +241,32 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
         what: match.path || '/',
         how: `${printRef(route)} on Gateway ${keyOf(object)}${isInternal ? ' (internal)' : ''}`,
         isInternal,
-        ranges: [],
+        ranges,
         guards,
       }
     })
+    return [...streams, ...requests]
   })
+}
+
+/** Who can connect to a Gateway, by its names, its annotations and the parameters that ingress-ts reads. */
+function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): Pick<Opening, 'isInternal' | 'ranges'> {
+  const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
+  const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
+    (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
+  const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
+  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...dataOf(parametersRef, metadata?.namespace) }
+  return {
+    isInternal:
+      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
+      [metadata?.annotations, annotations].some(hasInternalAnnotation) ||
+      parameters['service-type'] === 'ClusterIP',
+    ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
+      .filter(([key]) => isRangeKey(key))
+      .flatMap(([, value]) =>
+        String(value)
+          .split(/[\s,]+/)
+          .filter(Boolean),
+      ),
+  }
 }

@@ -195,7 +195,7 @@ function faultEffects({ snapshot, translation, model, foreign }: Side, isConvers
   // What ingress-ts does not support says nothing about the Gateway of another controller.
   const isOwnLimit = ({ object, message }: (typeof faults)[number]): boolean =>
     [printRef(object), `${object.namespace}/${object.name}`].some((name) => foreign.has(name)) &&
-    /not supported|parametersRef/.test(message)
+    /not supported|parametersRef|tls\.mode|unsupported route kinds|another listener uses port/.test(message)
   return faults
     .filter((fault) => !isOwnLimit(fault))
     .map(({ object, path, message, fallback }) => ({

@@ -98,9 +98,11 @@ function assumedServices(inputs: readonly Input[], { services }: ClusterSnapshot
         ...(spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend),
       ]
         .flatMap((backend) => backend?.service ?? [])
-        .map(({ name = '', port }) => ({ namespace: metadata?.namespace, name, port: port?.number })),
+        .map(({ name = '', port }) => ({ namespace: metadata?.namespace, name, port: port?.number, protocol: 'TCP' })),
     ),
-    ...routesOf(snapshot).flatMap(routeServices),
+    ...routesOf(snapshot).flatMap((route) =>
+      routeServices(route).map((one) => ({ ...one, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })),
+    ),
   ])
   const absent = groupBy(
     uses.filter(({ name, namespace }) => services.get(name, namespace) === undefined),
@@ -108,12 +110,20 @@ function assumedServices(inputs: readonly Input[], { services }: ClusterSnapshot
   )
   return [...absent].map(([key, ofService]) => {
     const [namespace = '', name = ''] = key.split('/')
-    const ports = new Set(ofService.map(({ port }) => port))
+    const ports = new Map(
+      ofService.flatMap(({ port, protocol }) =>
+        port === undefined ? [] : [[`${port}/${protocol}`, { port, protocol }] as const],
+      ),
+    )
     return {
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { namespace, name, labels: ports.has(undefined) ? { [unknownPortsLabel]: 'true' } : {} },
-      spec: { clusterIP: 'None', ports: [...ports].flatMap((port) => (port === undefined ? [] : { port })) },
+      metadata: {
+        namespace,
+        name,
+        labels: ofService.some(({ port }) => port === undefined) ? { [unknownPortsLabel]: 'true' } : {},
+      },
+      spec: { clusterIP: 'None', ports: [...ports.values()] },
     }
   })
 }

@@ -3,10 +3,13 @@
 import { type KubeObject, type ObjectRef, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {
   type GatewayKind,
+  type GatewayReference,
   type GatewayRoute,
   type GatewaySnapshot,
+  gatewayKinds,
   gatewaySchemaFaults,
   parentKey,
+  type ResolvedGateway,
   type ResolvedListener,
   type ResolvedMatch,
   type ResolvedRoute,
@@ -14,6 +17,7 @@ import {
   servedHostnames,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
+import { isStreamKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { parseFieldPath } from './field-path.ts'
 
@@ -41,9 +45,17 @@ export function checkGatewayObject(
   return faults.some(({ reason }) => reason === 'Malformed') ? { problems } : { object, problems }
 }
 
-/** The well-formed HTTPRoutes and GRPCRoutes. */
-export function routesOf({ httpRoutes, grpcRoutes }: GatewaySnapshot): readonly GatewayRoute[] {
-  return [...wellFormed('HTTPRoute', httpRoutes), ...wellFormed('GRPCRoute', grpcRoutes)]
+/** The well-formed routes of every kind. */
+export function routesOf(snapshot: GatewaySnapshot): readonly GatewayRoute[] {
+  return routeKinds.flatMap((kind) => wellFormed(kind, snapshot[gatewayKinds[kind]]))
+}
+
+/** A route as it is written, with its vendor filters and status. */
+export function writtenRoute(
+  snapshot: GatewaySnapshot,
+  { kind, name, namespace }: ObjectRef,
+): GatewayRoute | undefined {
+  return snapshot[gatewayKinds[kind as (typeof routeKinds)[number]]]?.get(name, namespace)
 }
 
 /** A parentRef for which the controller writes no status. */
@@ -102,4 +114,57 @@ export function servedRules({
         return served.flatMap((hostname) => pairs.map((pair) => ({ ...pair, route: ref, listener, hostname })))
       }),
     )
+}
+
+/** One backend of a TLSRoute, TCPRoute or UDPRoute, on one listener and server name. */
+export interface ServedStream {
+  readonly route: ObjectRef
+  readonly listener: ResolvedListener
+  /** `undefined` if the Gateway is not in the input and the route names no port. */
+  readonly port: number | undefined
+  /** `*` for any server name. */
+  readonly hostname: string
+  /** The backendRef, with its defaults. What it names may not be in the input. */
+  readonly backend: ObjectRef & { readonly port: number | undefined }
+}
+
+/** The backends that may get the connections of stream listeners: those with a weight, and a grant if they need one. */
+export function servedStreams(
+  { listeners }: Pick<ResolvedGateway, 'listeners'>,
+  isAssumed = false,
+): readonly ServedStream[] {
+  return listeners.flatMap((listener) =>
+    listener.routes
+      .filter(({ ref }) => isStreamKind(ref.kind))
+      .flatMap(({ ref, object, hostnames, rules }) => {
+        const served = listener.object.protocol === 'TLS' ? servedHostnames(hostnames, listener.hostname) : ['*']
+        const { port } = listener.object
+        const isKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
+        const backends = rules.flatMap(({ index, targets }) =>
+          weighted(object.spec?.rules?.[index]?.backendRefs)
+            .filter((_, share) => !lacksGrant(targets[share]))
+            .map(({ reference: { kind = 'Service', namespace = ref.namespace ?? '', name, port } }) => ({
+              kind,
+              namespace,
+              name,
+              port,
+            })),
+        )
+        return served.flatMap((hostname) =>
+          backends.map((backend) => ({ route: ref, listener, port: isKnown ? port : undefined, hostname, backend })),
+        )
+      }),
+  )
+}
+
+/** The backendRefs that get traffic, with their positions; in the order of the rule's `targets`. */
+export function weighted<T extends GatewayReference & { readonly weight?: number }>(
+  backendRefs: readonly T[] = [],
+): readonly { readonly reference: T; readonly at: number }[] {
+  return backendRefs.map((reference, at) => ({ reference, at })).filter(({ reference }) => (reference.weight ?? 1) > 0)
+}
+
+/** Whether a backend is in another namespace, which has no ReferenceGrant for the route. */
+export function lacksGrant(target: RuleTarget | undefined): boolean {
+  return target?.failure?.includes('ReferenceGrant') === true
 }

@@ -14,7 +14,8 @@ import {
   snapshotOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { type GatewaySnapshot, routeServices } from '@kubewire/kube-model/gateway'
+import { type GatewaySnapshot, gatewayKinds, routeServices } from '@kubewire/kube-model/gateway'
+import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { ArgumentError } from '../errors.ts'
 import { routesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
@@ -60,7 +61,7 @@ function narrowed(input: Input, selection: Selection, isAsked: IsAsked): Input {
   const isKept = (object: KubeObject): boolean =>
     !isSubject(object) || isAsked(object) || named.has(printRef(refOf(object)))
   const left: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
-  const { httpRoutes, grpcRoutes } = left
+  const collections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
   return {
     ...input,
@@ -69,9 +70,7 @@ function narrowed(input: Input, selection: Selection, isAsked: IsAsked): Input {
       ...input.snapshot,
       services: left.services,
       ingresses: left.ingresses,
-      ...(routesOf(input.snapshot).length > 0
-        ? { httpRoutes: httpRoutes ?? emptySnapshot.ingresses, grpcRoutes: grpcRoutes ?? emptySnapshot.ingresses }
-        : {}),
+      ...Object.fromEntries(collections.map((name) => [name, left[name] ?? emptySnapshot.ingresses])),
     },
     problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),
     selected: { whole: input, holds: refSelector(input, selection, isAsked) },
@@ -79,7 +78,7 @@ function narrowed(input: Input, selection: Selection, isAsked: IsAsked): Input {
 }
 
 function isSubject({ kind }: KubeObject): boolean {
-  return ['Service', 'Ingress', 'HTTPRoute', 'GRPCRoute'].includes(kind ?? '')
+  return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 
 function askedBy({ namespace, selector }: Selection): IsAsked {

@@ -54,7 +54,7 @@ export function resolveOtherGateways(
   ])
   const resolution = resolveGateways(
     { ...plain, namespaces: snapshot.namespaces, secrets: snapshot.secrets },
-    { controllerName: '', assumedClasses: ['*'], assumesCertificates },
+    { controllerName: '', assumedClasses: ['*'], assumesCertificates, servesStreams: true, terminatesTls: true },
   )
   return { resolution, assumed: new Set(absent.map(keyOf)) }
 }
@@ -76,15 +76,11 @@ export function isSpecReason(reason: string): boolean {
 
 /** The faults that every conformant implementation reports. */
 export function specFaults({ resolution }: SpecGateways): readonly ObjectFault[] {
-  const isHttp = ({ object, path = '' }: ObjectFault): boolean => {
-    const at = /^spec\.listeners\[(\d+)\]/.exec(path)?.[1]
-    const gateway = at === undefined ? undefined : resolution.gateways.find(({ ref }) => ref === object)
-    return gateway === undefined || /^HTTPS?$/.test(gateway.object.spec?.listeners?.[Number(at)]?.protocol ?? '')
-  }
-  return resolutionFaults(resolution).filter((fault) => isSpecReason(fault.reason) && isHttp(fault))
+  return resolutionFaults(resolution).filter((fault) => isSpecReason(fault.reason))
 }
 
 function plainListener({ filters: _, tls, ...listener }: Listener): Listener {
+  if (listener.protocol === 'TLS') return { ...listener, tls: { mode: tls?.mode ?? 'Terminate' } }
   if (listener.protocol !== 'HTTPS') return listener
   const secrets = (tls?.certificateRefs ?? []).filter(({ kind = 'Secret' }) => kind === 'Secret')
   return { ...listener, tls: { certificateRefs: secrets.length > 0 ? secrets : [{ name: vendorCertificate }] } }
@@ -119,16 +115,26 @@ function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayR
   const references = routes.flatMap((route) =>
     (route.spec?.parentRefs ?? [])
       .filter((one) => parentKey(refOf(route), one).startsWith('Gateway '))
-      .map((one) => ({ ...one, namespace: one.namespace ?? route.metadata?.namespace ?? '' }))
+      .map((one) => ({
+        ...one,
+        namespace: one.namespace ?? route.metadata?.namespace ?? '',
+        protocol: /^(TLS|TCP|UDP)Route$/.exec(route.kind ?? '')?.[1] ?? 'HTTP',
+      }))
       .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined),
   )
   return [...groupBy(references, ({ name, namespace }) => `${namespace}/${name}`).values()].map((group) => {
     const { name = '', namespace = '' } = group[0] ?? {}
-    const sections = [...groupBy(group, ({ sectionName, port }) => sectionName ?? `port-${port ?? 0}`)]
+    const sections = [
+      ...groupBy(
+        group,
+        ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
+      ),
+    ]
     const listeners = sections.map(([section, parents], at) => ({
       name: section,
       port: parents.find(({ port }) => port !== undefined)?.port ?? at + 1,
-      protocol: 'HTTP',
+      // A TLS listener that terminates takes TCPRoutes too.
+      protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
       allowedRoutes: { namespaces: { from: 'All' } },
     }))
     return {

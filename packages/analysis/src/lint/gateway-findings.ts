@@ -22,6 +22,7 @@ export function gatewayFindings(
       path,
       message: own.includes(fault) ? `${message}; ${fallback}` : message,
       ...(fault.isMissing ? { ifIncomplete: notInFiles(fault.message) } : {}),
+      ...(mayBeGranted(snapshot, fault) ? { ifIncomplete: `unless it is defined elsewhere, ${fault.message}` } : {}),
       ...(dependsOnLabels(snapshot, fault)
         ? { ifIncomplete: `unless its Namespace is labelled elsewhere, ${fault.message}` }
         : {}),
@@ -33,6 +34,12 @@ export function gatewayFindings(
 const otherFaults = oncePer((snapshot: ClusterSnapshot) =>
   specFaults(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
 )
+
+/** A ReferenceGrant lives with what it grants, so files that lack the one say nothing about the other. */
+function mayBeGranted({ services, secrets }: ClusterSnapshot, { reason, message }: ObjectFault): boolean {
+  const [, kind, namespace, name = ''] = / refer to (\w+) (\S+)\/(\S+)$/.exec(message) ?? []
+  return reason === 'RefNotPermitted' && (kind === 'Service' ? services : secrets).get(name, namespace) === undefined
+}
 
 function dependsOnLabels({ namespaces, gateways }: GatewaySnapshot, { reason, object, message }: ObjectFault): boolean {
   if (reason !== 'NotAllowedByListeners' || namespaces.get(object.namespace ?? '')?.metadata?.labels !== undefined)

@@ -99,11 +99,11 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const decision = { isolating: policies, rules }
     const foreign = others.filter((policy) => couldApply(policy, pod, direction, facts))
     if (foreign.length > 0) {
-      const names = foreign.slice(0, 5).map((policy) => printRef(otherRef(policy)))
+      const names = [...new Set(foreign.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
       return {
         ...decision,
         doubted: foreign[0],
-        isAllowed: `${names.join(', ')} could apply and ${foreign.length > 1 ? 'are' : 'is'} not evaluated`,
+        isAllowed: `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`,
       }
     }
     const unread = partlyRead.find((kind) => !knows(input, false, kind, pod.namespace))

@@ -91,7 +91,7 @@ function protocolFault({ options }: Scope, listener: Listener): Fault | undefine
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
   const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
-  if ((tls?.mode ?? 'Terminate') !== mode)
+  if ((tls?.mode ?? 'Terminate') !== mode && !(protocol === 'TLS' && options.terminatesTls))
     return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${mode}` }
   return filters === undefined
     ? undefined
@@ -148,9 +148,10 @@ function kindsOf(
   listener: Listener,
 ): { readonly supported: readonly string[]; readonly fault?: Fault } {
   const { protocol, tls } = listener
-  const isStream =
-    options.servesStreams && isStreamListener(listener) && (protocol !== 'TLS' || tls?.mode === 'Passthrough')
-  const possible = isHttp(listener) ? ['HTTPRoute', 'GRPCRoute'] : isStream ? [`${protocol}Route`] : []
+  const terminates = protocol === 'TLS' && tls?.mode !== 'Passthrough'
+  const streams = !terminates ? [`${protocol}Route`] : options.terminatesTls ? ['TLSRoute', 'TCPRoute'] : []
+  const isStream = options.servesStreams && isStreamListener(listener)
+  const possible = isHttp(listener) ? ['HTTPRoute', 'GRPCRoute'] : isStream ? streams : []
   const wanted = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )

@@ -36,6 +36,8 @@ export interface ResolveOptions {
   readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
   /** Whether TLS passthrough, TCP and UDP listeners are supported. Default: false. */
   readonly servesStreams?: boolean
+  /** With `servesStreams`: whether a TLS listener may terminate TLS, for TLSRoutes and TCPRoutes. Default: false. */
+  readonly terminatesTls?: boolean
   /** Checks the parameters of a class, or with a Gateway all that apply to it. Default: none are supported. */
   readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
   /** Status codes that can be retried. Default: all. */

@@ -130,7 +130,9 @@ function nodePlace(text: string, snapshot: ClusterSnapshot): Place {
 function missing(kind: string, key: string, keys: readonly string[]): PlaceError {
   const known = [...new Set(keys)].sort()
   const name = key.split('/').at(-1) ?? ''
-  const meant = known.filter((one) => one.split('/').at(-1) === name || isOneEditAway(one, key))
+  const meant = known.filter(
+    (one) => one.split('/').at(-1) === name || isOneEditAway(one.split('/').at(-1) ?? '', name),
+  )
   const shown = (meant.length > 0 ? meant : known).slice(0, 5)
   const more = meant.length === 0 && known.length > shown.length ? ` and ${known.length - shown.length} more` : ''
   const there =

@@ -6,6 +6,7 @@ import { podTemplateOf, workloadKinds } from '../infer/workloads.ts'
 import { type AnyObject, type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
+import { closestNamed, printPlace } from './closest-named.ts'
 import { PlaceError } from './place-error.ts'
 
 /** A place in full. */
@@ -69,8 +70,13 @@ export function resolvePlace(
   const named = podsNamed(kind, name, appliedObjects(input.objects))
   const pod = choose(named)
   const pods = named.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
-  if (pod === undefined && kind !== 'Pod')
-    throw new PlaceError(`${kind} ${asWritten} is not in the input, or has no Pod`)
+  if (pod === undefined && kind !== 'Pod') {
+    const workloads = appliedObjects(input.objects).filter((one) => one.kind !== 'Pod' && podTemplateOf(one))
+    const close = closestNamed(workloads, name, written ?? preferred ?? '')
+    const isItself = close?.kind === kind && keyOf(close) === `${written ?? close.metadata?.namespace}/${name}`
+    const hint = close && !isItself ? `; did you mean ${printPlace(close)}?` : ', or has no Pod'
+    throw new PlaceError(`${kind} ${written === undefined ? name : asWritten} is not in the input${hint}`)
+  }
   const place = `pod/${pod === undefined ? asWritten : keyOf(pod)}${port}`
   if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
     return { text: place, snapshot, notes: [], pods }

@@ -228,3 +228,36 @@ test('a connection to a node port is traced on that node', async () => {
   })
   expect(JSON.stringify(answer)).toContain('10.244.1.77')
 })
+
+describe('with a Gateway', () => {
+  const api = (kind: string, spec: object) =>
+    ({
+      apiVersion: 'gateway.networking.k8s.io/v1',
+      kind,
+      metadata: { namespace: 'shop', name: 'edge' },
+      spec,
+    }) as KubeObject
+  const route = { parentRefs: [{ name: 'edge' }], rules: [{ backendRefs: [{ name: 'tea', port: 80 }] }] }
+  const listeners = [
+    { name: 'web', protocol: 'HTTP', port: 80 },
+    { name: 'sql', protocol: 'TCP', port: 5432 },
+  ]
+  const more = [
+    api('Gateway', { gatewayClassName: 'kubewire', listeners }),
+    api('HTTPRoute', { ...route, hostnames: ['menu.example.org'] }),
+    api('TCPRoute', route),
+  ]
+  const routed = createEngine(document({ objects: [...objects, ...more] }))
+
+  test('the map has a stream port, and its question is answered', async () => {
+    const way = routed.summary.services.flatMap(({ ways }) => ways).find(({ isStream }) => isStream)
+    expect(way?.path).toBe(':5432 TCP')
+    expect((await routed.ask({ kind: 'explain', from: '', to: way?.url ?? '' })).headline).toMatch(/^Reaches/)
+  })
+
+  test('no card shows the name of a settings class', async () => {
+    const answer = JSON.stringify(await routed.ask({ ...url, url: 'http://menu.example.org/' }))
+    expect(answer).toContain('HTTPRoute rule 0')
+    expect(answer).not.toContain('@class-')
+  })
+})

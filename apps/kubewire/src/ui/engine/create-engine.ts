@@ -21,7 +21,9 @@ import {
   resolveOtherGateways,
   resolvePlace,
   routeHints,
+  routesOf,
   servedRules,
+  servedStreams,
   simulateIngress,
   startClusterDns,
 } from '@kubewire/analysis/internal'
@@ -30,6 +32,7 @@ import {
   type ClusterSnapshot,
   type IpFamily,
   type KubeObject,
+  keyOf,
   type ObjectRef,
   type Problem,
   snapshotKinds,
@@ -129,10 +132,16 @@ export function createEngine(document: ClusterDocument): Engine {
     const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
     return hopPath(from, to, await explain(input, { from, to, method }, options))
   }
-  const routeRules = (): ReturnType<typeof servedRules> => {
+  const routed = (): readonly [ReturnType<typeof servedRules>, ReturnType<typeof servedStreams>] => {
+    if (routesOf(snapshot).length === 0) return [[], []]
     const { value: model } = ingress().translation
-    const { gateways } = resolveOtherGateways(snapshot, model.gateway?.resolution).resolution
-    return [...servedRules(model), ...servedRules({ gateway: { ports: gateways } })]
+    const { resolution, assumed } = resolveOtherGateways(snapshot, model.gateway?.resolution)
+    return [
+      [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })],
+      [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways].flatMap((one) =>
+        servedStreams(one, assumed.has(keyOf(one.object))),
+      ),
+    ]
   }
   const clients = podIndex(input.objects).all.map(
     ({ ref }) => `${ref.kind.toLowerCase().replace('deployment', 'deploy')}/${ref.namespace}/${ref.name}`,
@@ -140,7 +149,7 @@ export function createEngine(document: ClusterDocument): Engine {
   return {
     summary: {
       clients: [...new Set(clients)],
-      ...summarizeCluster(document, snapshot, 'httpRoutes' in snapshot || 'grpcRoutes' in snapshot ? routeRules() : []),
+      ...summarizeCluster(document, snapshot, ...routed()),
     },
     ask: async (question) => {
       switch (question.kind) {

@@ -1,7 +1,7 @@
 // What the page knows of the cluster without asking: who is there, for the map and for completing what is typed.
 // Small next to the objects themselves; the objects stay in the worker.
 
-import type { ServedRule } from '@kubewire/analysis/internal'
+import type { ServedRule, ServedStream } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
@@ -39,6 +39,8 @@ export interface MapWay {
   readonly ingress: ObjectRef
   /** Only some requests take it. */
   readonly isCanary: boolean
+  /** A TLS, TCP or UDP port: `url` is then `HOST:PORT`, and `path` names the port. */
+  readonly isStream?: boolean
 }
 
 /** An endpoint of a Service. */
@@ -68,10 +70,12 @@ export function summarizeCluster(
   document: ClusterDocument,
   snapshot: GatewaySnapshot,
   rules: readonly ServedRule[] = [],
+  streams: readonly ServedStream[] = [],
 ): ClusterSummary {
   const ways = waysByService(snapshot)
   const slices = slicesByService(snapshot)
   const routes = groupBy(rules, ({ target }) => target.backend && keyOf(target.backend.service))
+  const ports = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
   return {
     source: document.source,
     generation: document.generation,
@@ -97,7 +101,7 @@ export function summarizeCluster(
       const key = keyOf(service)
       return mapService(
         service,
-        [...(ways.get(key) ?? []), ...(routes.get(key) ?? []).map(routeWay)],
+        [...(ways.get(key) ?? []), ...(routes.get(key) ?? []).map(routeWay), ...(ports.get(key) ?? []).map(streamWay)],
         slices.get(key) ?? [],
       )
     }),
@@ -187,6 +191,14 @@ function routeWay({ route, listener: { object }, hostname, match }: ServedRule):
     .join('')
   const url = `${object.protocol.toLowerCase()}://${host.replace(/^\*/, 'any') || 'any-host.example.org'}${port}${start}${query}`
   return { url, host, path: path + query, ingress: route, isCanary: false }
+}
+
+function streamWay({ route, listener: { object }, hostname, port }: ServedStream): MapWay {
+  const host = hostname === anyHostname ? '' : hostname
+  const { protocol } = object
+  const url = `${host.replace(/^\*/, 'any') || 'any-host.example.org'}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
+  const path = port === undefined ? ` ${protocol}` : `:${port} ${protocol}`
+  return { url, host, path, ingress: route, isCanary: false, isStream: true }
 }
 
 /** The part of a path before its first sign of an expression: something that can be asked for. */

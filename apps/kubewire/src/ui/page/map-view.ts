@@ -138,11 +138,17 @@ function drawCount(
   )
 }
 
-function drawWay({ host, path, url, isCanary }: MapWay): HTMLElement {
-  const href = printAddress({ view: 'path', card: '', question: { kind: 'url', method: 'GET', url, headers: [] } })
+function drawWay({ host, path, url, isCanary, isStream }: MapWay): HTMLElement {
+  const question = isStream
+    ? ({ kind: 'explain', from: '', to: url } as const)
+    : ({ kind: 'url', method: 'GET', url, headers: [] } as const)
   return h(
     'a',
-    { class: 'way', href, title: `Trace GET ${url}` },
+    {
+      class: 'way',
+      href: printAddress({ view: 'path', card: '', question }),
+      title: isStream ? `Explain ${url}` : `Trace GET ${url}`,
+    },
     h('span', { class: 'way-host' }, host === '' ? 'any host' : host),
     h('span', { class: 'way-path' }, path),
     isCanary && h('span', { class: 'way-tag' }, 'canary'),

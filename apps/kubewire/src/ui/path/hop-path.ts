@@ -1,6 +1,7 @@
 // The answer of `explain` as a path: one card for each hop, with the hop that decides marked.
 
 import type { Diagnosis, Hop } from '@kubewire/analysis'
+import { furtherFailures } from '@kubewire/analysis/internal'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import { type Card, type CardKind, type PathAnswer, plainCard, type Tone } from './path.ts'
 
@@ -62,6 +63,9 @@ export function hopPath(
     remarks: [
       ...(cause ? [`Cause: ${subject && `${subject}: `}${cause.message}`] : []),
       ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
+      ...furtherFailures(hops).map(
+        (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
+      ),
       ...notes,
     ],
     path: { cards: all, wires: cards.map(({ id }, at) => ({ from: all[at]?.id ?? '', to: id, isLit: true })) },

@@ -72,7 +72,7 @@ export function gatewayPath(
       note: printMatch(match),
       isLit,
       layer: 2,
-      lines: isLit ? stepLines(branches[0].trace) : [],
+      lines: isLit ? stepLines(inRule(branches[0].trace)) : [],
       objects: [route],
     })
     drawing.wires.push({ from: 'listener', to: id, isLit })
@@ -95,6 +95,12 @@ export function gatewayPath(
     path: collapsePath(drawing),
     explanation,
   }
+}
+
+/** The card of a rule stands for the router's own steps, which end with the jump to its settings class. */
+function inRule(trace: Trace): Trace {
+  const last = trace.steps.findLastIndex(({ what, why }) => `${what} ${why}`.includes('@class-'))
+  return { ...trace, steps: trace.steps.slice(last + 1) }
 }
 
 function questionCard({ scheme = 'http', method = 'GET', host, path = '/' }: SimulatedRequest): Card {

@@ -26,7 +26,7 @@ export function sampleQuestions(summary: ClusterSummary): readonly SampleQuestio
     const to = `service/${connected.ref.namespace}/${connected.ref.name}`
     samples.push({ text: `${from} → ${to}`, question: { kind: 'connection', from, to, protocol: '', node: '' } })
   }
-  const [way] = summary.services.flatMap(({ ways }) => ways)
+  const [way] = summary.services.flatMap(({ ways }) => ways).filter(({ isStream }) => !isStream)
   if (way !== undefined) {
     samples.push({ text: `GET ${way.url}`, question: { kind: 'url', method: 'GET', url: way.url, headers: [] } })
   }

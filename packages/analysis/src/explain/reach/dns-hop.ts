@@ -72,7 +72,8 @@ export async function resolveName(scene: Scene, from: Peer, name: string, namesp
   }
   if (pod !== undefined && !usesClusterDns(pod.spec, scene.snapshot)) return withoutClusterDns(pod, name, meant)
   const way = pod === undefined ? [] : wayToDns(scene, pod)
-  if (way[0]?.verdict === 'fails') return { hops: way }
+  // Policies that deny the query often deny the connection too, so the path goes on.
+  if (way[0]?.verdict === 'fails' && way[0].cause?.object?.kind !== 'NetworkPolicy') return { hops: way }
   const names = searchNames(name, podResolver(pod?.spec ?? {}, pod?.namespace ?? namespace, zone))
   const { steps, addresses, found, openAlias, isForwarded } = await walk(scene, names, corefile, from)
   const serviceOf = (full: string): ObjectRef | undefined => serviceMeant(scene, full, namespace, zone)

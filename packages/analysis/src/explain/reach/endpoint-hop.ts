@@ -35,7 +35,10 @@ export function callEndpoint(
         }),
       ]
     }
-    if (call !== undefined) return [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
+    if (call !== undefined)
+      return (
+        call.onward?.(undefined) ?? [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
+      )
     const what = `no Service or Pod in the input has ${to.ip?.text ?? 'that name'}, so what answers on ${protocol} ${port} is not known`
     return [
       unknown('backend', {

@@ -8,8 +8,12 @@ import { fails, type Hop } from './hop.ts'
 import { missing, type Scene } from './scene.ts'
 import { callService } from './service-hop.ts'
 
-/** An HTTP request with its parts filled in. `host` has no port. */
+/** A connection, with the HTTP request that it carries or may carry. `host` has no port, and is also the TLS server name. */
 export interface WebRequest extends SimulatedRequest {
+  /** TCP, UDP or SCTP. */
+  readonly protocol: string
+  /** The client named a port, not a URL, so the request is a guess. */
+  readonly isOpaque: boolean
   readonly scheme: 'http' | 'https'
   readonly port: number
   readonly path: string
@@ -17,18 +21,27 @@ export interface WebRequest extends SimulatedRequest {
   readonly clientIp: Ip | undefined
 }
 
+/** Whether a connection is taken to be HTTP even if no listener says so. */
+export function isHttp({ isOpaque, port, protocol }: WebRequest): boolean {
+  return !isOpaque || (protocol === 'TCP' && (port === 80 || port === 443))
+}
+
 /** One Ingress class or Gateway that has a claim to the request's host. */
 export interface Entrance {
-  /** Such as `class nginx` or `Gateway shop/edge`. */
+  /** Such as `the controller of class nginx`. */
   readonly name: string
   /** It names a class or Gateway that the nginx simulation was not made for. */
   readonly isOther: boolean
-  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host. */
+  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host; more for a weaker claim. */
   readonly rank: number
   /** The controller's Pods, as far as the input has them. */
   readonly pods: readonly KnownPod[]
   /** Its addresses and host names, from status and spec. */
   readonly addresses: readonly string[]
+  /** The Gateway, and the Services that its controller has created for it. */
+  readonly gateway?: { readonly ref: ObjectRef; readonly services: readonly Service[] }
+  /** What it does on the port; `undefined` if it has no listener there. */
+  readonly carries: 'requests' | 'streams' | undefined
   /** The hops from the controller on. */
   route(controller: Peer, request: WebRequest): RouteResult
 }
@@ -46,13 +59,15 @@ export interface BackendReference {
   readonly field: string
   readonly service: ObjectRef
   readonly port: string | number | undefined
+  /** Default `TCP`. */
+  readonly protocol?: string
 }
 
 /** The hops from a controller to the Pods of a backend. */
 export function callBackend(
   scene: Scene,
   controller: Peer,
-  { owner, field, service: ref, port }: BackendReference,
+  { owner, field, service: ref, port, protocol = 'TCP' }: BackendReference,
 ): readonly Hop[] {
   const service = scene.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) {
@@ -64,13 +79,13 @@ export function callBackend(
       missing(scene, 'service', ref, { object: owner, field, fix }, close ? `; there is Service ${keyOf(close)}` : ''),
     ]
   }
-  const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+  const ports = (service.spec?.ports ?? []).filter((one) => (one.protocol ?? 'TCP') === protocol)
   const found = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
   if (found === undefined && service.spec?.type !== 'ExternalName') {
-    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ') || 'none'
+    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
     return [
       fails('service', {
-        what: `${printRef(ref)} has no port ${port}, only ${known}`,
+        what: `${printRef(ref)} has no ${protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `}port ${port}${known && `, only ${known}`}`,
         object: owner,
         field,
         fix: "name one of the Service's ports, not its targetPort",
@@ -81,7 +96,7 @@ export function callBackend(
     from: controller,
     service,
     port: found?.port ?? Number(port),
-    protocol: 'TCP',
+    protocol,
     via: 'endpoints',
   })
 }

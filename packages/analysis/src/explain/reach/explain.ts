@@ -1,41 +1,16 @@
 // One connection from a client to a URL or port, across DNS, Service rules, policies and routes.
 
-import {
-  contains,
-  type Ip,
-  joinHostPort,
-  type KubeObject,
-  keyOf,
-  type ObjectRef,
-  parseCidr,
-  printRef,
-  refOf,
-  withDefaultNamespace,
-} from '@kubewire/kube-model'
+import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { ArgumentError } from '../../errors.ts'
 import { type Input, isUnreadable } from '../../input/input.ts'
-import type { KnownPod } from '../../input/pod-index.ts'
 import { type Source, toInput } from '../../input/to-input.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
 import type { Peer } from '../../policy/network-policy.ts'
+import { toAddress, toNamedService, toOutsideName } from './destination.ts'
 import { resolveName } from './dns-hop.ts'
-import { callEndpoint } from './endpoint-hop.ts'
-import type { WebRequest } from './entrance.ts'
-import { andThen, type Diagnosis, decidingHop, either, fails, type Hop, shared, unknown, verdictOf } from './hop.ts'
-import { policyHop } from './policy-hop.ts'
+import { type Diagnosis, decidingHop, either, type Hop, shared, unknown, verdictOf } from './hop.ts'
 import { type Question, readClients, readTarget, type Target } from './read-question.ts'
-import {
-  type ExplainOptions,
-  externalAddresses,
-  isNode,
-  missing,
-  peerAt,
-  type Scene,
-  sceneOf,
-  servicesAt,
-} from './scene.ts'
-import { callService } from './service-hop.ts'
-import { enter, entrancesFor, follow, throughBest, unclaimedHost } from './web-hops.ts'
+import { type ExplainOptions, type Scene, sceneOf } from './scene.ts'
 
 /**
  * Says whether a client reaches a URL or port, and if not, which object to fix. It follows the search list and DNS,
@@ -83,205 +58,9 @@ async function followClient(scene: Scene, from: Peer, target: Target, namespace:
   if (target.isService) return toNamedService(scene, from, target, namespace)
   if (target.ip !== undefined) return toAddress(scene, from, target, target.ip)
   const { hops, addresses, outside, service } = await resolveName(scene, from, target.host, namespace)
-  return andThen(hops, () => {
-    if (outside !== undefined) return toOutsideName(scene, from, target, outside)
-    return shared(
-      (addresses ?? []).map((ip) => toAddress(scene, from, target, ip, service)),
-      'addresses',
-    )
-  })
-}
-
-function toNamedService(scene: Scene, from: Peer, { host, port, protocol }: Target, preferred: string): readonly Hop[] {
-  const [name = '', written] = host.split('/').reverse()
-  const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
-  const namesakes =
-    written === undefined ? [...scene.snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
-  const service = scene.snapshot.services.get(name, namespace) ?? (namesakes.length === 1 ? namesakes[0] : undefined)
-  if (service === undefined)
-    return [
-      missing(
-        scene,
-        'service',
-        { kind: 'Service', namespace, name },
-        { fix: 'create the Service, or correct the name' },
-      ),
-    ]
-  const { ports = [], type } = service.spec ?? {}
-  const found = ports.find(
-    (one) =>
-      (port === '' || one.name === port || String(one.port) === port) &&
-      (protocol ?? one.protocol ?? 'TCP') === (one.protocol ?? 'TCP'),
-  )
-  if (found === undefined && !/^\d+$/.test(port))
-    throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
-  const via =
-    from.kind !== 'address' || isNode(scene, from)
-      ? 'clusterIP'
-      : type === 'LoadBalancer'
-        ? 'loadBalancer'
-        : type === 'NodePort'
-          ? 'nodePort'
-          : 'clusterIP'
-  return callService(scene, {
-    from,
-    service,
-    port: found?.port ?? Number(port),
-    protocol: protocol ?? found?.protocol ?? 'TCP',
-    via,
-  })
-}
-
-/** The request that a controller gets; `undefined` if the connection is not known to carry HTTP. */
-function webRequestOf(from: Peer, { request, host, port }: Target): WebRequest | undefined {
-  if (request === undefined && port !== '80' && port !== '443') return undefined
-  const header = Object.entries(request?.headers ?? {}).find(([name]) => name.toLowerCase() === 'host')?.[1]
-  return {
-    scheme: port === '443' ? 'https' : 'http',
-    path: '/',
-    ...request,
-    host: (header ?? host).toLowerCase().replace(/\.?(?::\d+)?$/, ''),
-    port: Number(port),
-    // A Pod's address may be replaced on the way through a load balancer.
-    clientIp: from.kind === 'address' ? from.ip : undefined,
-  }
-}
-
-function toAddress(scene: Scene, from: Peer, target: Target, ip: Ip, named?: ObjectRef): readonly Hop[] {
-  const port = Number(target.port)
-  const { protocol = 'TCP' } = target
-  const request = webRequestOf(from, target)
-  let entrances: ReturnType<typeof entrancesFor> | undefined
-  const claims = (): NonNullable<typeof entrances> => {
-    entrances ??= request === undefined ? [] : entrancesFor(scene, request.host)
-    return entrances
-  }
-  const onward =
-    (servicePort: number, isDirect: boolean) =>
-    (pod: KnownPod): readonly Hop[] | undefined => {
-      if (
-        request === undefined ||
-        !isController(pod) ||
-        (servicePort !== 80 && servicePort !== 443 && !claims().some(({ pods }) => pods.includes(pod)))
-      )
-        return undefined
-      const own = claims().filter(({ pods }) => pods.includes(pod))
-      const clientIp = isDirect && from.kind === 'pod' && !from.pod.isAddressAssumed ? from.ip : request.clientIp
-      if (own.length === 0 && claims().length === 0) return [unclaimedHost(scene, request.host, true)]
-      return throughBest(own.length > 0 ? own : claims(), (entrance) =>
-        follow(scene, entrance, pod, { ...request, port: servicePort, clientIp }),
-      )
-    }
-  const owners = servicesAt(scene, ip.text)
-  const service = owners.find(({ spec }) => spec?.ports?.some((one) => one.port === port)) ?? owners[0]
-  const byStatus =
-    service === undefined || externalAddresses(service).includes(ip.text)
-      ? claims().filter(({ addresses }) => addresses.includes(ip.text))
-      : []
-  if (request !== undefined && byStatus.length > 0 && byStatus.every(({ pods }) => pods.length === 0))
-    return throughBest(byStatus, (entrance) => enter(scene, from, entrance, request))
-  if (service !== undefined) {
-    const isInternal = !externalAddresses(service).includes(ip.text)
-    return callService(scene, {
-      from,
-      service,
-      port,
-      protocol,
-      ip,
-      via: isInternal ? 'clusterIP' : 'loadBalancer',
-      onward: onward(port, isInternal),
-    })
-  }
-  const node = [...scene.snapshot.nodes].find(({ status }) =>
-    status?.addresses?.some(({ address }) => address === ip.text),
-  )
-  for (const exposed of node === undefined ? [] : scene.snapshot.services) {
-    const found = exposed.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
-    if (found !== undefined)
-      return callService(scene, {
-        from,
-        service: exposed,
-        port: found.port,
-        protocol,
-        ip,
-        via: 'nodePort',
-        onward: onward(found.port, false),
-      })
-  }
-  const isLoopback = ['127.0.0.0/8', '::1/128']
-    .flatMap((text) => parseCidr(text) ?? [])
-    .some((network) => contains(network, ip))
-  const to = isLoopback && from.kind === 'pod' ? from : peerAt(scene, ip)
-  const headless = named && scene.snapshot.services.get(named.name, named.namespace)
-  if (headless === undefined) return callEndpoint(scene, { from, to, port, protocol })
-  const hops = callEndpoint(scene, { from, to, port, protocol }, { service: headless, port, via: 'endpoints' })
-  const at = headless.spec?.ports?.findIndex((one) => one.port === port && (one.targetPort ?? port) !== port) ?? -1
-  if (at < 0 || hops.at(-1)?.verdict !== 'unknown' || hops.at(-1)?.stage !== 'backend') return hops
-  const { targetPort } = headless.spec?.ports?.[at] ?? {}
-  const what = `a headless Service does not map ports, so the connection goes to ${joinHostPort(to.kind === 'pod' ? to.pod.name : ip.text, port)}, not to ${targetPort}`
-  return [
-    ...hops.slice(0, -1),
-    fails('backend', {
-      what,
-      object: named,
-      field: `spec.ports[${at}]`,
-      fix: `connect to the Pod's port (${targetPort})`,
-    }),
-  ]
-}
-
-function isController({ labels, spec }: KnownPod): boolean {
-  const words = (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [...command, ...args])
-  return (
-    /^(?:ingress-(?:nginx|ts)|traefik|haproxy-ingress|kong|apisix)$/.test(
-      labels['app.kubernetes.io/name'] ?? labels['app'] ?? '',
-    ) ||
-    Object.keys(labels).some((key) => key.endsWith('gateway-name')) ||
-    words.some((word) => /^\/nginx-ingress-controller$|^--controller-class=/.test(word))
-  )
-}
-
-function toOutsideName(scene: Scene, from: Peer, target: Target, name: string): readonly Hop[] {
-  const request = webRequestOf(from, target)
-  const port = Number(target.port)
-  const { protocol = 'TCP' } = target
-  const published = [...scene.snapshot.services].find(
-    (one) =>
-      externalAddresses(one).includes(name) ||
-      one.metadata?.annotations?.['external-dns.alpha.kubernetes.io/hostname']
-        ?.split(/[\s,]+/)
-        .some((host) => host.replace(/\.$/, '') === name),
-  )
-  // A rule without a host takes what is sent to the controller, which a Pod's request for just any name is not.
-  const entrances =
-    request === undefined
-      ? []
-      : entrancesFor(scene, request.host).filter(
-          ({ rank, addresses }) => rank < 2 || from.kind === 'address' || addresses.includes(name),
-        )
-  if (
-    request !== undefined &&
-    entrances.length > 0 &&
-    (published === undefined ||
-      entrances.some(({ rank }) => rank < 2) ||
-      entrances.some(({ addresses }) => addresses.includes(name)))
-  ) {
-    scene.notes.add(`public DNS is assumed to point ${name} at the controller`)
-    return throughBest(entrances, (entrance) => enter(scene, from, entrance, request))
-  }
-  if (published !== undefined)
-    return callService(scene, { from, service: published, port, protocol, via: 'loadBalancer' })
-  return andThen(policyHop(scene, { from, to: { kind: 'address' }, port, protocol }, 'egress'), () => {
-    const unclaimed = request && unclaimedHost(scene, request.host, from.kind === 'address')
-    if (unclaimed !== undefined && (from.kind === 'address' || unclaimed.cause?.object !== undefined))
-      return [unclaimed]
-    return [
-      unknown('backend', {
-        what: `the connection leaves the cluster for ${name}; nothing in the input serves that name`,
-        fix: 'try the connection; the rest of the way is not in the input',
-      }),
-    ]
-  })
+  if (outside !== undefined) return [...hops, ...toOutsideName(scene, from, target, outside)]
+  const paths = (addresses ?? []).map((ip) => toAddress(scene, from, target, ip, service))
+  return [...hops, ...shared(paths, 'addresses')]
 }
 
 const nameOf = (object: KubeObject): string => printRef(refOf(withDefaultNamespace(object)))
@@ -312,22 +91,28 @@ function withUnreadable({ problems }: Input, hops: readonly Hop[]): readonly Hop
     field: problem.path,
     fix: 'correct it, or leave it out with --exclude',
   })
-  return verdictOf(hops) === 'reaches' ? [...hops, doubt] : hops
+  if (problem.code !== 'CLI_NOT_RENDERED') return verdictOf(hops) === 'reaches' ? [...hops, doubt] : hops
+  // The overlay may also repair what fails in its base.
+  return [doubt, ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' }))]
 }
 
 /** Sums hops up. */
-export function diagnosisOf({ input, notes }: Scene, asked: string, hops: readonly Hop[]): Diagnosis {
+export function diagnosisOf({ input, notes }: Scene, asked: string, path: readonly Hop[]): Diagnosis {
+  const hops = path.map((hop) => {
+    const { cause } = hop
+    const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
+    return cause && position ? { ...hop, cause: { ...cause, position } } : hop
+  })
   const deciding = decidingHop(hops)
   const unrendered = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted')
   const { cause, fix } = deciding ?? {}
-  const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
   const mesh = input.objects
     .filter(isVendorNetworking)
     .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
   return {
     verdict: verdictOf(hops),
     summary: `${asked}: ${(deciding ?? hops.at(-1))?.what}`,
-    ...(cause === undefined ? {} : { cause: { ...cause, ...(position === undefined ? {} : { position }) } }),
+    ...(cause === undefined ? {} : { cause }),
     ...(fix === undefined ? {} : { fix }),
     hops,
     notes: [

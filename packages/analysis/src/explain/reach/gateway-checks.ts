@@ -11,29 +11,38 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
+import { writtenRoute } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../../input/vendor-objects.ts'
+import type { WebRequest } from './entrance.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { missing, type Scene } from './scene.ts'
 
 /** A Gateway, as one connection meets it. */
 export interface Parent {
   readonly gateway: ResolvedGateway
-  /** Those that name it and claim the host, attached or not. */
+  /** Those that name it and may take the connection, attached or not. */
   readonly routes: readonly ResolvedRoute[]
   /** Set if ingress-ts serves it. */
   readonly model: Model | undefined
   readonly isAssumed: boolean
 }
 
-/** The route as it is written, with its vendor filters and status. */
-export function originalOf({ snapshot }: Scene, { kind, name, namespace }: ObjectRef): GatewayRoute | undefined {
-  return (snapshot as GatewaySnapshot)[kind === 'HTTPRoute' ? 'httpRoutes' : 'grpcRoutes']?.get(name, namespace)
-}
-
 /** A hop if the listener carries no traffic. */
-export function listenerHops(scene: Scene, { gateway, model }: Parent, listener: ResolvedListener): readonly Hop[] {
+export function listenerHops(
+  scene: Scene,
+  { gateway, model, routes, isAssumed }: Parent,
+  listener: ResolvedListener,
+): readonly Hop[] {
+  if (isAssumed)
+    return [
+      missing(scene, 'route', gateway.ref, {
+        object: routes[0]?.ref,
+        field: 'spec.parentRefs',
+        fix: 'correct the reference, or create the Gateway',
+      }),
+    ]
   const { fault, ref, object } = listener
   if (fault !== undefined && (model !== undefined || isSpecReason(fault.reason))) {
     const isOpen = fault.reason === 'RefNotPermitted' && !scene.knows('ReferenceGrant')
@@ -89,6 +98,33 @@ export function listenerHops(scene: Scene, { gateway, model }: Parent, listener:
         }),
       ]
     : []
+}
+
+/** The hop for a connection that no listener takes. */
+export function noListener(scene: Scene, parent: Parent, { port, protocol, host }: WebRequest, wanted: string): Hop {
+  const { ref: object, listeners } = parent.gateway
+  const foreign = listeners.find(
+    (one) => one.object.port === port && !/^(?:HTTPS?|TLS|TCP|UDP)$/.test(one.object.protocol),
+  )
+  if (foreign !== undefined && parent.model === undefined)
+    return unknown('route', {
+      what: `a listener of protocol ${foreign.object.protocol} is not evaluated`,
+      object,
+      field: 'spec.listeners',
+      fix: 'try the connection',
+    })
+  const has = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
+  const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
+  return (
+    parent.routes.map((route) => notAttached(scene, parent, route)).find(Boolean) ??
+    fails('route', {
+      what,
+      object,
+      field: 'spec.listeners',
+      message: `${what}; it has ${has}`,
+      fix: 'add the listener, or use the protocol and port of one that exists',
+    })
+  )
 }
 
 /** The hop for a route that the Gateway does not accept. */
@@ -148,7 +184,7 @@ export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): rea
     vendorAnnotations(
       (ref.kind === 'Gateway'
         ? (scene.snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace)
-        : originalOf(scene, ref)) ?? {},
+        : writtenRoute(scene.snapshot, ref)) ?? {},
     ),
   )
   if (annotations.length > 0) scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)

@@ -1,63 +1,182 @@
 // The Gateways that claim a connection: as ingress-ts serves them for its classes, and by the specification for all others.
 
-import { keyOf, printRef } from '@kubewire/kube-model'
+import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import {
   anyHostname,
   coveringHostnames,
   type GatewayResolution,
   type GatewaySnapshot,
   parentKey,
+  type ResolvedListener,
+  type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
+import { isStreamKind, isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
-import type { Peer } from '../../policy/network-policy.ts'
-import type { Entrance, WebRequest } from './entrance.ts'
-import { throughGateway } from './http-route-hop.ts'
-import type { Scene } from './scene.ts'
+import { type Entrance, isHttp, type WebRequest } from './entrance.ts'
+import { noListener, type Parent } from './gateway-checks.ts'
+import { throughHttpRoutes } from './http-route-hop.ts'
+import { publishedNames, type Scene } from './scene.ts'
+import { throughStreamRoutes } from './stream-route-hop.ts'
 
-/** One entrance for each Gateway that a route for the host names. */
-export function gatewayEntrances(scene: Scene, model: Model, host: string): readonly Entrance[] {
+/** The rank of a Gateway that has no claim to the host, and gets the connection only at its own address. */
+export const unclaimed = 4
+
+/** The Gateway that a controller has created this Service for. */
+export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
+  const { labels = {}, namespace = '' } = metadata ?? {}
+  const name = nameLabels.map((key) => labels[key]).find(Boolean)
+  return name === undefined
+    ? undefined
+    : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
+}
+
+const nameLabels = ['gateway.networking.k8s.io/gateway-name', 'gateway.envoyproxy.io/owning-gateway-name']
+
+// Cilium, MetalLB and kube-vip assign the addresses that these name.
+const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
+
+/** One entrance for each Gateway. */
+export function gatewayEntrances(scene: Scene, model: Model, request: WebRequest): readonly Entrance[] {
   const own = model.gateway?.resolution
   const others = resolveOtherGateways(scene.snapshot, own)
-  const names = coveringHostnames(host)
-  const rankOf = (hostname: string): number => (hostname === host ? 0 : hostname === anyHostname ? 2 : 1)
+  const services = groupBy([...scene.snapshot.services], (service) => {
+    const gateway = gatewayOfService(service)
+    return gateway && printRef(gateway)
+  })
   const entrances = (resolution: GatewayResolution | undefined): readonly Entrance[] => {
-    const claiming = (resolution?.routes ?? []).filter(({ hostnames }) => hostnames.some((one) => names.includes(one)))
-    return (resolution?.gateways ?? []).flatMap((gateway) => {
-      const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
-      const listeners = gateway.listeners.filter(({ hostname }) => names.includes(hostname))
-      const routes = claiming.filter(
-        ({ ref, object, hostnames }) =>
-          object.spec?.parentRefs?.some((one) => keys.includes(parentKey(ref, one))) &&
-          (listeners.length > 0 || !hostnames.includes(anyHostname)),
-      )
-      const named = routes.flatMap(({ hostnames }) => hostnames).filter((one) => names.includes(one))
-      const viaListener =
-        named.includes(anyHostname) || routes.length === 0 ? listeners.map(({ hostname }) => hostname) : []
-      if (routes.length === 0 && !viaListener.includes(host)) return []
-      const written = (scene.snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
-      const { spec, status } = (written ?? {}) as {
-        readonly [part in 'spec' | 'status']?: { readonly addresses?: readonly { readonly value?: string }[] }
-      }
+    const byParent = groupBy(
+      (resolution?.routes ?? []).flatMap((route) =>
+        (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
+      ),
+      ({ key }) => key,
+    )
+    return (resolution?.gateways ?? []).map((gateway) => {
+      const uses = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
       const parent = {
         gateway,
-        routes,
+        routes: [...new Set(uses.map(({ route }) => route))],
         model: resolution === own ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
-      const labels = ['gateway.networking.k8s.io/gateway-name', 'gateway.envoyproxy.io/owning-gateway-name']
-      const selectors = parent.model
-        ? [{ 'app.kubernetes.io/name': 'ingress-ts' }]
-        : labels.map((key) => ({ [key]: gateway.ref.name }))
-      return {
-        name: printRef(gateway.ref),
-        isOther: parent.model === undefined && !parent.isAssumed,
-        rank: Math.min(...[...named, ...viaListener].map(rankOf)) + (routes.length === 0 ? 1.5 : 0),
-        pods: selectors.flatMap((matchLabels) => scene.pods.select(undefined, { matchLabels })),
-        addresses: [...(status?.addresses ?? []), ...(spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
-        route: (from: Peer, request: WebRequest) => throughGateway(scene, parent, from, request),
-      }
+      return entranceOf(scene, parent, services.get(printRef(gateway.ref)) ?? [], request)
     })
   }
   return [...entrances(own), ...entrances(others.resolution)]
+}
+
+function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], request: WebRequest): Entrance {
+  const { gateway, model, isAssumed } = parent
+  const snapshot: GatewaySnapshot = scene.snapshot
+  const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const className = written?.spec?.gatewayClassName ?? ''
+  const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
+  // Traefik's listeners name the ports of its Pods, to which its chart's Service maps 80 and 443.
+  const atListener = (one: WebRequest): WebRequest =>
+    isTraefik && !gateway.listeners.some(({ object }) => object.port === one.port)
+      ? { ...one, port: { 80: 8000, 443: 8443 }[one.port] ?? one.port }
+      : one
+  const { status } = (written ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
+  const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+  const selectors =
+    model !== undefined || isTraefik
+      ? [{ 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }]
+      : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
+  const port = portUse(parent, atListener(request))
+  return {
+    name: `the controller of ${printRef(gateway.ref)}`,
+    isOther: model === undefined && !isAssumed,
+    rank: rankOf(parent, port, request),
+    pods: selectors.flatMap((matchLabels) => scene.pods.select(undefined, { matchLabels })),
+    addresses: [
+      ...[...(status?.addresses ?? []), ...(written?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
+      ...[written?.metadata, written?.spec?.infrastructure, ...streams.map(({ object }) => object.metadata)].flatMap(
+        (part) => publishedNames(part?.annotations),
+      ),
+      ...Object.entries(written?.spec?.infrastructure?.annotations ?? {})
+        .filter(([key]) => addressAnnotation.test(key))
+        .flatMap(([, value]) => String(value).split(/[\s,]+/)),
+    ],
+    gateway: { ref: gateway.ref, services },
+    carries: port.carries,
+    // After a redirect, the request is another one.
+    route: (from, next) => {
+      const asked = atListener(next)
+      const { carries, listener } = portUse(parent, asked)
+      if (carries === 'streams')
+        return { hops: throughStreamRoutes(scene, { ...parent, routes: streams }, listener, from, asked) }
+      if (carries === undefined && !isHttp(next))
+        return { hops: [noListener(scene, { ...parent, routes: [] }, asked, asked.protocol)] }
+      const routes = claiming(parent, asked.host, ['HTTPRoute', 'GRPCRoute'])
+      const passing = routes.length === 0 && asked.scheme === 'https' ? claiming(parent, asked.host, ['TLSRoute']) : []
+      const scheme =
+        asked.isOpaque && listener ? (listener.object.protocol === 'HTTPS' ? 'https' : 'http') : asked.scheme
+      return throughHttpRoutes(scene, { ...parent, routes: [...routes, ...passing] }, from, { ...asked, scheme })
+    },
+  }
+}
+
+interface PortUse {
+  readonly carries: Entrance['carries']
+  /** The one whose hostname fits best. */
+  readonly listener: ResolvedListener | undefined
+}
+
+function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
+  const { host, port, protocol, scheme, isOpaque } = request
+  const names = coveringHostnames(host)
+  const hasName = ({ routes }: ResolvedListener): boolean =>
+    routes.some(({ hostnames }) => hostnames.some((name) => name !== anyHostname && names.includes(name)))
+  const protocols = protocol === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [protocol]
+  const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
+  if (isAssumed) {
+    // Only the routes say something about the listeners of a Gateway that is not in the input.
+    const listener = usable.find((one) =>
+      one.object.protocol === 'TLS'
+        ? hasName(one) && (isOpaque || scheme === 'https')
+        : isStreamListener(one.object) &&
+          one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port)),
+    )
+    return { listener, carries: listener ? 'streams' : isHttp(request) ? 'requests' : undefined }
+  }
+  const onPort = usable.filter(({ object }) => object.port === port)
+  const [listener] = names.flatMap((name) =>
+    onPort
+      .filter(({ object, hostname }) => (object.protocol === protocol ? anyHostname : hostname) === name)
+      .sort((a, b) => Number(hasName(b)) - Number(hasName(a))),
+  )
+  const isStream = (listener ? [listener] : onPort).every(({ object }) => isStreamListener(object))
+  return { listener, carries: onPort.length === 0 ? undefined : isStream ? 'streams' : 'requests' }
+}
+
+/** The routes of these kinds that name the host. One without a hostname needs a listener for it. */
+function claiming({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
+  const names = coveringHostnames(host)
+  const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
+  return routes.filter(
+    ({ ref, hostnames }) =>
+      kinds.includes(ref.kind) &&
+      hostnames.some((one) => names.includes(one)) &&
+      (hasListener || !hostnames.includes(anyHostname)),
+  )
+}
+
+function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequest): number {
+  if (carries === undefined && !isHttp(request)) return unclaimed
+  const { host, protocol } = request
+  const names = coveringHostnames(host)
+  const ofListeners = parent.gateway.listeners.map(({ hostname }) => hostname).filter((one) => names.includes(one))
+  const rankBy = (...kinds: string[]): number => {
+    const named = claiming(parent, host, kinds).flatMap(({ hostnames }) =>
+      hostnames.filter((one) => names.includes(one)),
+    )
+    const all = named.includes(anyHostname) ? [...named, ...ofListeners] : named
+    return Math.min(...all.map((one) => (one === host ? 0 : one === anyHostname ? 2 : 1)))
+  }
+  const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
+  const byListener = ofListeners.includes(host) ? 1.5 : unclaimed
+  // A TCP or UDP listener takes every name that points at the Gateway.
+  if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, 2)
+  const [fitting, other] = carries === 'streams' ? [tls, web] : [web, tls]
+  return Math.min(fitting, other + 1.5, byListener)
 }

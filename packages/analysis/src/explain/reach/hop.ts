@@ -84,6 +84,12 @@ export function decidingHop(hops: readonly Hop[]): Hop | undefined {
     .find(Boolean)
 }
 
+/** The failures besides the deciding one, such as a second policy that denies the connection. */
+export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
+  const deciding = decidingHop(hops)
+  return hops.filter((hop) => hop !== deciding && (hop.verdict === 'fails' || hop.verdict === 'partly'))
+}
+
 /** The verdict of a path. */
 export function verdictOf(hops: readonly Hop[]): Verdict {
   return decidingHop(hops)?.verdict ?? 'reaches'

@@ -2,16 +2,18 @@
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute } from '@kubewire/kube-model/gateway'
+import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import type { Peer } from '../../policy/network-policy.ts'
-import { callBackend, type RouteResult, type WebRequest } from './entrance.ts'
-import { listenerHops, notAttached, originalOf, type Parent, reportedFault, vendorPolicies } from './gateway-checks.ts'
-import { andThen, fails, type Hop, passes, shared, unknown } from './hop.ts'
+import type { RouteResult, WebRequest } from './entrance.ts'
+import { listenerHops, noListener, notAttached, type Parent, reportedFault, vendorPolicies } from './gateway-checks.ts'
+import { andThen, fails, passes, unknown } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
-import { missing, type Scene } from './scene.ts'
+import { printBackendRefs, toRouteBackends } from './route-backends.ts'
+import type { Scene } from './scene.ts'
 
 /** The hops from the listener on. */
-export function throughGateway(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
   const { gateway, routes, isAssumed, model } = parent
   const object = gateway.ref
   const names = coveringHostnames(request.host)
@@ -23,34 +25,8 @@ export function throughGateway(scene: Scene, parent: Parent, from: Peer, request
     : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
   const [listener] = listeners
   const [claim] = routes
-  if (listener === undefined) {
-    const unattached = routes.map((route) => notAttached(scene, parent, route)).find(Boolean)
-    const has = gateway.listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
-    const isStream = gateway.listeners.some(
-      (one) => one.object.port === request.port && !one.object.protocol.startsWith('HTTP'),
-    )
-    const what = `${printRef(object)} has no ${request.scheme.toUpperCase()} listener on port ${request.port} for ${request.host}`
-    const trouble = {
-      what,
-      object,
-      field: 'spec.listeners',
-      message: `${what}; it has ${has}`,
-      fix: 'add the listener, or use the scheme and port of one that exists',
-    }
-    return {
-      hops: [
-        isStream
-          ? unknown('route', { ...trouble, fix: 'TCP and TLS routes are not evaluated; try the connection' })
-          : (unattached ?? fails('route', trouble)),
-      ],
-    }
-  }
-  const absent = missing(scene, 'route', object, {
-    object: claim?.ref,
-    field: 'spec.parentRefs',
-    fix: 'correct the reference, or create the Gateway',
-  })
-  const before = isAssumed ? [absent] : listenerHops(scene, parent, listener)
+  if (listener === undefined) return { hops: [noListener(scene, parent, request, request.scheme.toUpperCase())] }
+  const before = listenerHops(scene, parent, listener)
   if (before[0]?.verdict === 'fails') return { hops: before }
   const winner = chooseRule(listeners, request, model, object)
   if (winner === undefined) {
@@ -83,7 +59,7 @@ export function throughGateway(scene: Scene, parent: Parent, from: Peer, request
   }
   const { route, rule, isRegex } = winner
   const field = `spec.rules[${rule.index}]`
-  const original = originalOf(scene, route.ref)
+  const original = writtenRoute(scene.snapshot, route.ref)
   const written = original?.spec?.rules?.[rule.index] ?? {}
   const doubts = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
@@ -111,55 +87,15 @@ export function throughGateway(scene: Scene, parent: Parent, from: Peer, request
       location,
     }
   }
-  const references = (written.backendRefs ?? [])
-    .map((reference, at) => ({ reference, at }))
-    .filter(({ reference }) => reference.weight !== 0)
-  const backends =
-    references.map(({ reference }) => `${reference.kind ?? 'Service'} ${reference.name}`).join(' and ') || 'no backend'
-  const matched = passes('route', `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${backends}`, [
-    object,
-    route.ref,
-  ])
-  const branches = references.map(({ reference, at }, share): readonly Hop[] => {
-    const place = { object: route.ref, field: `${field}.backendRefs[${at}]` }
-    const { kind = 'Service', name, namespace = route.ref.namespace ?? '', port } = reference
-    const { failure } = rule.targets[share] ?? rule.targets[0] ?? {}
-    if (kind !== 'Service' && model === undefined)
-      return [
-        unknown('backend', { ...place, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
-      ]
-    if (failure?.includes('ReferenceGrant')) {
-      const isCertain =
-        scene.knows('ReferenceGrant', namespace) ||
-        (!scene.input.isCluster && scene.snapshot.services.get(name, namespace) !== undefined)
-      return [
-        (isCertain ? fails : unknown)('route', {
-          ...place,
-          what: failure,
-          fix: `add a ReferenceGrant in namespace ${namespace} from ${route.ref.kind}s of namespace ${route.ref.namespace}`,
-        }),
-      ]
-    }
-    const hops = callBackend(scene, from, {
-      owner: route.ref,
-      field: place.field,
-      service: { kind: 'Service', namespace, name },
-      port,
-    })
-    const isExplained = hops[0]?.verdict !== 'reaches' || failure === undefined
-    return isExplained ? hops : [fails('route', { ...place, what: failure, fix: 'correct the rule' })]
-  })
-  const none = [
-    fails('route', {
-      what: 'the rule has no backend with a weight above 0',
-      object: route.ref,
-      field: `${field}.backendRefs`,
-      fix: 'add a backend',
-    }),
-  ]
+  const references = weighted(written.backendRefs)
+  const matched = passes(
+    'route',
+    `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(written.backendRefs)}`,
+    [object, route.ref],
+  )
   return {
     hops: andThen([matched, ...checks], () =>
-      branches.length > 0 ? shared(branches, 'backends') : doubts.length > 0 ? [] : none,
+      references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
     ),
   }
 }

@@ -25,6 +25,7 @@ export function ingressEntrances(scene: Scene, main: Controller, host: string): 
       isOther: name !== '' && controller !== main,
       rank,
       pods,
+      carries: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),

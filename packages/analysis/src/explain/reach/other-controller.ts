@@ -1,5 +1,6 @@
 // For the traces of ingress-nginx's configuration: a request for a host that another controller serves.
 
+import { printRef } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { IngressOptions } from '../../input/ingress-input.ts'
@@ -9,7 +10,7 @@ import type { Diagnosis } from './hop.ts'
 import { sceneOf } from './scene.ts'
 import { entrancesFor, follow, throughBest } from './web-hops.ts'
 
-/** `undefined` unless only another class or Gateway than those of the model names the host. */
+/** `undefined` unless only another class or Gateway than those of the model, or a stream route, takes the host. */
 export function explainOtherController(
   input: Input,
   model: Model,
@@ -20,10 +21,11 @@ export function explainOtherController(
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const scene = sceneOf(input, { ingress })
-  const entrances = entrancesFor(scene, host).filter(({ rank }) => rank < 2)
-  if (entrances.length === 0 || entrances.some(({ isOther }) => !isOther)) return undefined
-  const hops = throughBest(entrances, (entrance) =>
-    follow(scene, entrance, entrance.pods[0], { ...request, scheme, host, path, port, clientIp: undefined }),
-  )
-  return diagnosisOf(scene, `through ${entrances[0]?.name}`, hops)
+  const asked = { ...request, scheme, host, path, port, protocol: 'TCP', isOpaque: false, clientIp: undefined }
+  const entrances = entrancesFor(scene, asked).filter(({ rank }) => rank < 2)
+  if (entrances.length === 0 || entrances.some(({ isOther, carries }) => !isOther && carries !== 'streams'))
+    return undefined
+  const hops = throughBest(entrances, (entrance) => follow(scene, entrance, entrance.pods[0], asked))
+  const { gateway, name } = entrances[0] ?? {}
+  return diagnosisOf(scene, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
 }

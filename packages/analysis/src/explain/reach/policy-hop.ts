@@ -12,16 +12,17 @@ import {
   rulesOf,
 } from '../../policy/network-policy.ts'
 import { otherRef, type PolicyDecision } from '../../policy/policy-index.ts'
-import { andThen, fails, type Hop, passes, type Trouble, unknown } from './hop.ts'
+import { fails, type Hop, passes, type Trouble, unknown } from './hop.ts'
+import { allowOnly } from './policy-fix.ts'
 import { nameOf, type Scene } from './scene.ts'
 
 /**
- * Egress from the client, then ingress to the destination.
+ * Egress from the client, then ingress to the destination. Both are reported, since both may need a fix.
  *
  * @param servicePort - the port before DNAT, which policies often name by mistake
  */
 export function policyHops(scene: Scene, flow: Flow, servicePort?: number): readonly Hop[] {
-  return andThen(policyHop(scene, flow, 'egress', servicePort), () => policyHop(scene, flow, 'ingress', servicePort))
+  return (['egress', 'ingress'] as const).flatMap((direction) => policyHop(scene, flow, direction, servicePort))
 }
 
 /** No hop if that end is not a known Pod. */
@@ -89,7 +90,11 @@ function denial(
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
   const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
-  if (wrongPort !== undefined && (namesServicePort || wrongPort.rule.peers.length > 0 || wrongPeer === undefined)) {
+  // A rule for all namespaces, such as one for metrics, says less about the intent than one for this port.
+  const namesClient = wrongPort?.rule.peers.some(
+    ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
+  )
+  if (wrongPort !== undefined && (namesServicePort || namesClient || wrongPeer === undefined)) {
     const listed = wrongPort.rule.ports.map(
       ({ protocol = 'TCP', port = 'all', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
     )
@@ -99,10 +104,11 @@ function denial(
       object: refOf(wrongPort.policy),
       field: `${wrongPort.rule.path}.ports`,
       message: `it allows only ${listed.join(', ')}, not ${flow.protocol} ${flow.port}${hint}`,
-      fix: `add {protocol: ${flow.protocol}, port: ${flow.port}} to the ports`,
+      fix: namesServicePort
+        ? `replace port ${servicePort} with ${flow.port}`
+        : allowOnly(scene, flow, direction, pod, wrongPort.policy),
     }
   }
-  const peer = peerFor(other, pod.namespace)
   if (wrongPeer !== undefined) {
     const { rule, policy } = wrongPeer
     const label =
@@ -115,7 +121,7 @@ function denial(
       object: refOf(policy),
       field: `${rule.path}.${rule.peersField}`,
       message,
-      fix: `add the peer ${peer}`,
+      fix: allowOnly(scene, flow, direction, pod, policy),
     }
   }
   const policy = isolating.find((one) => rulesOf(one, direction)?.length === 0) ?? isolating[0]
@@ -124,23 +130,8 @@ function denial(
     object: policy && refOf(policy),
     field: `spec.${direction}`,
     message: `it isolates ${printRef(pod.ref)}, and no rule allows ${traffic}`,
-    fix: `add an ${direction} rule {${direction === 'egress' ? 'to' : 'from'}: [${peer}], ports: [{protocol: ${flow.protocol}, port: ${flow.port}}]}`,
+    fix: allowOnly(scene, flow, direction, pod, policy),
   }
-}
-
-function peerFor(other: Flow['from'], namespace: string): string {
-  if (other.kind === 'unseen') return `{namespaceSelector: the namespace of ${other.name}}`
-  if (other.kind === 'address')
-    return `{ipBlock: {cidr: ${other.ip ? `${other.ip.text}/${other.ip.family === 4 ? 32 : 128}` : '0.0.0.0/0'}}}`
-  const labels = Object.entries(other.pod.labels).filter(
-    ([key]) => !/hash|revision|version|pod-name|pod-index|chart|managed-by/.test(key),
-  )
-  const pods = `podSelector: {matchLabels: {${labels
-    .slice(0, 2)
-    .map(([key, value]) => `${key}: ${value}`)
-    .join(', ')}}}`
-  const namespaces = `namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ${other.pod.namespace}}}, `
-  return `{${other.pod.namespace === namespace ? '' : namespaces}${pods}}`
 }
 
 function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {

@@ -1,7 +1,7 @@
 // A diagnosis as text: the verdict, the cause, the fix, and a line for each hop.
 
 import { escapeLine, printExplanation, printRef } from '@kubewire/kube-model'
-import type { Diagnosis } from './hop.ts'
+import { type Cause, type Diagnosis, furtherFailures } from './hop.ts'
 
 const marks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
 
@@ -11,17 +11,25 @@ export function printDiagnosis(
   options: { readonly isVerbose?: boolean } = {},
 ): string {
   const line = (text: string): string => `${escapeLine(text)}\n`
-  const place = cause?.position === undefined ? '' : ` (${cause.position.file}:${cause.position.line})`
-  const subject = cause?.object === undefined ? '' : `${[printRef(cause.object), cause.field].join(' ').trim()}${place}`
+  const subject = subjectOf(cause)
   const message = subject !== '' && summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
   return [
     line(`${verdict}: ${summary}`),
     cause === undefined ? '' : line(`cause: ${[subject, message].filter(Boolean).join(': ')}`),
     fix === undefined ? '' : line(`${verdict === 'unknown' ? 'to decide it' : 'fix'}: ${fix}`),
+    ...furtherFailures(hops).flatMap((hop) => [
+      line(`also: ${[subjectOf(hop.cause), hop.cause?.message].filter(Boolean).join(': ')}`),
+      line(`fix: ${hop.fix}`),
+    ]),
     ...hops.flatMap((hop) => [
       line(`  ${marks[hop.verdict].padEnd(7)}${hop.stage.padEnd(8)}${hop.what}`),
       ...(options.isVerbose ? (hop.steps ?? []).map((step) => printExplanation(step, 5)) : []),
     ]),
     ...notes.map((note) => line(`note: ${note}`)),
   ].join('')
+}
+
+function subjectOf({ object, field, position }: Partial<Cause> = {}): string {
+  const place = position === undefined ? '' : ` (${position.file}:${position.line})`
+  return object === undefined ? '' : `${[printRef(object), field].join(' ').trim()}${place}`
 }

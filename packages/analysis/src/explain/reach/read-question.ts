@@ -1,6 +1,7 @@
 // The words of a question: who connects, and to what.
 
-import { type Ip, keyOf, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
+import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
+import { closestNamed, printPlace } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 import type { Peer } from '../../policy/network-policy.ts'
@@ -31,12 +32,15 @@ export interface Target {
   readonly port: string
   readonly protocol: string | undefined
   readonly isService: boolean
+  /** The Host header and TLS server name, if `headers` has one. */
+  readonly hostHeader: string | undefined
   /** Set for a URL. */
   readonly request?: ReturnType<typeof requestOf>
 }
 
 /** @throws ArgumentError when the destination is malformed */
 export function readTarget({ to, method = 'GET', headers = [] }: Question): Target {
+  const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
     const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
     return {
@@ -44,16 +48,17 @@ export function readTarget({ to, method = 'GET', headers = [] }: Question): Targ
       port: String(request.port ?? (request.scheme === 'https' ? 443 : 80)),
       protocol: 'TCP',
       isService: false,
+      hostHeader,
       request,
     }
   }
   const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
   const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
   if (service !== undefined)
-    return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true }
+    return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true, hostHeader }
   const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(place) ?? []
   if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
-  return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false }
+  return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
 }
 
 function hostOf(text: string, whole: string): Pick<Target, 'host' | 'ip'> {
@@ -123,12 +128,14 @@ export function readClients(scene: Scene, { from = '', namespace: preferred }: Q
   const isHidden = scene.input.isCluster
     ? !scene.knows('Pod', namespace)
     : !scene.knows('Pod') && scene.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
-  if (isHidden)
-    return { ...missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }) }
-  const there = [...new Set(scene.pods.all.filter(({ ref }) => ref.kind === kind).map(({ object }) => keyOf(object)))]
-  const close = there.filter((key) => key.includes(name.slice(0, 3)))
+  const all = [...new Set(scene.pods.all.map(({ object }) => object))]
+  const ofKind = all.filter((object) => object.kind === kind)
+  const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
+  const hint = close && `; did you mean ${printPlace(close)}?`
+  if (isHidden) return missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
+  const there = ofKind.slice(0, 5).map(printPlace).join(', ') || `no ${kind}`
   throw new ArgumentError(
-    `${kind} ${namespace}/${name} is not in the input; there is ${(close.length > 0 ? close : there).slice(0, 5).join(', ') || 'none'}`,
+    `${kind} ${written === undefined ? name : `${written}/${name}`} is not in the input${hint ?? `; there is ${there}`}`,
   )
 }
 

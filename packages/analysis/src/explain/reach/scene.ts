@@ -137,3 +137,11 @@ export function servicesAt({ snapshot }: Scene, address: string): readonly Servi
     [service.spec?.clusterIP, ...(service.spec?.clusterIPs ?? []), ...externalAddresses(service)].includes(address),
   )
 }
+
+/** The names that external-dns points at an object with these annotations. */
+export function publishedNames(annotations: { readonly [key: string]: string } = {}): readonly string[] {
+  return String(annotations['external-dns.alpha.kubernetes.io/hostname'] ?? '')
+    .split(/[\s,]+/)
+    .filter(Boolean)
+    .map((name) => name.replace(/\.$/, ''))
+}

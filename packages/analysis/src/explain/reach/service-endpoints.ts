@@ -25,8 +25,8 @@ export interface ServiceCall {
   readonly via: 'clusterIP' | 'loadBalancer' | 'nodePort' | 'endpoints'
   /** The address, if the client uses a certain one. */
   readonly ip?: Ip | undefined
-  /** What the Pod does with the connection, if it is not the end. */
-  readonly onward?: ((pod: KnownPod) => readonly Hop[] | undefined) | undefined
+  /** What the endpoint does with the connection, if it is not the end. It may not be a known Pod. */
+  readonly onward?: ((pod: KnownPod | undefined) => readonly Hop[] | undefined) | undefined
 }
 
 /** A ready endpoint. */

@@ -1,13 +1,14 @@
-// An HTTP request for a host that an Ingress or route may serve: to the controller, and through it.
+// A connection that an Ingress or route may serve: to the controller, and through it.
 
 import { isOneEditAway, printRef, refOf } from '@kubewire/kube-model'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { findController } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
 import type { Peer } from '../../policy/network-policy.ts'
-import { type Entrance, frontService, type WebRequest } from './entrance.ts'
+import { type Entrance, frontService, isHttp, type WebRequest } from './entrance.ts'
 import { gatewayEntrances } from './gateway-hop.ts'
 import { andThen, either, fails, type Hop, shared, unknown, verdictOf } from './hop.ts'
 import { ingressEntrances } from './ingress-hop.ts'
@@ -15,11 +16,16 @@ import { policyHop, policyHops } from './policy-hop.ts'
 import type { Scene } from './scene.ts'
 import { callService } from './service-hop.ts'
 
-/** The classes and Gateways that claim a host. */
-export function entrancesFor(scene: Scene, host: string): readonly Entrance[] {
-  if (scene.snapshot.ingresses.size === 0 && routesOf(scene.snapshot).length === 0) return []
+/** The classes that claim the host, and all Gateways; see `rank`. */
+export function entrancesFor(scene: Scene, request: WebRequest): readonly Entrance[] {
+  const snapshot: GatewaySnapshot = scene.snapshot
+  const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
+  if (!hasIngresses && !snapshot.gateways?.size && routesOf(snapshot).length === 0) return []
   const main = findController(scene.input, scene.options.ingress)
-  return [...ingressEntrances(scene, main, host), ...gatewayEntrances(scene, main.translation.value, host)]
+  return [
+    ...(hasIngresses ? ingressEntrances(scene, main, request.host) : []),
+    ...gatewayEntrances(scene, main.translation.value, request),
+  ]
 }
 
 /** The path through the entrances with the best claim; DNS, which the input does not show, chooses among them. */
@@ -38,9 +44,13 @@ export function throughBest(
 
 /** From a client outside the controller's own address: its load balancer, its Pods, and on. */
 export function enter(scene: Scene, from: Peer, entrance: Entrance, request: WebRequest): readonly Hop[] {
-  const { pods, name } = entrance
-  const flow = { from, port: request.port, protocol: 'TCP' }
-  const service = frontService(scene, pods, request.port)
+  const { pods, name, gateway } = entrance
+  const flow = { from, port: request.port, protocol: request.protocol }
+  const service = gateway?.services.length
+    ? gateway.services.find(({ spec }) => spec?.ports?.some(({ port }) => port === request.port))
+    : entrance.carries === undefined
+      ? undefined
+      : frontService(scene, pods, request.port)
   const running = pods.filter(({ isReady }) => isReady)
   if (service !== undefined && (service.spec?.type === 'LoadBalancer' || running.length === 0))
     return callService(scene, {
@@ -89,7 +99,13 @@ export function follow(
     if (host !== request.host || verdictOf(more) === 'fails') return hops
     scene.notes.add('redirects within the host are followed')
     const isSecure = scheme === 'https'
-    next = { ...request, scheme: isSecure ? 'https' : 'http', port: Number(port ?? (isSecure ? 443 : 80)), path }
+    next = {
+      ...request,
+      isOpaque: false,
+      scheme: isSecure ? 'https' : 'http',
+      port: Number(port ?? (isSecure ? 443 : 80)),
+      path,
+    }
     if (seen.has(`${next.scheme} ${next.port} ${next.path}`)) break
   }
   const object = hops.findLast(({ verdict }) => verdict === 'reaches')?.objects[0]
