@@ -1,14 +1,13 @@
 // The ingress chart and image under the settings that operators choose.
 
 import assert from 'node:assert/strict'
-import type { KubeObject } from '@kubewire/kube-model'
 import { gateway, httpRoute, ruleTo } from '@kubewire/kube-model/testing'
 import { gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { imageOf } from '../images/sources.ts'
 import { eventually } from '../wait.ts'
 import type { Workstation } from '../workstation.ts'
 import type { Scenario } from './scenario.ts'
-import { expectCleanStart, installIngressChart, requestWeb } from './steps.ts'
+import { expectCleanStart, installIngressChart, listOf, requestWeb } from './steps.ts'
 
 export const ingressChart: readonly Scenario[] = [
   {
@@ -58,10 +57,6 @@ export const ingressChart: readonly Scenario[] = [
     },
   },
 ]
-
-function listOf(items: readonly KubeObject[]): string {
-  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
-}
 
 /** ModSecurity checks the query and the body of an HTTPRoute's requests too. */
 async function expectInspectedRoute(shell: Workstation, url: string): Promise<void> {

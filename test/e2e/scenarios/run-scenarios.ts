@@ -10,6 +10,7 @@ import { daemonImage, daemons, imageOf, testImage, toolboxImage } from '../image
 import { repository } from '../programs.ts'
 import { type Outcome, say } from '../results.ts'
 import type { Workstation } from '../workstation.ts'
+import { explainFaults } from './explain/explain.ts'
 import { imageSwap } from './image-swap.ts'
 import { ingressChart } from './ingress-chart.ts'
 import { installation } from './installation.ts'
@@ -29,6 +30,7 @@ const scenarios = [
   ...imageSwap,
   ...nodePrograms,
   ...ingressChart,
+  explainFaults,
   ...migrateIngressNginx,
 ]
 

@@ -1,10 +1,16 @@
 // Steps and checks that several scenarios share.
 
 import assert from 'node:assert/strict'
+import type { KubeObject } from '@kubewire/kube-model'
 import { urlHost } from '../cluster/addresses.ts'
 import { imageOf, toolboxImage } from '../images/sources.ts'
 import { eventually } from '../wait.ts'
 import type { Workstation } from '../workstation.ts'
+
+/** Objects as input for `kubectl apply -f -`. */
+export function listOf(items: readonly KubeObject[]): string {
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+}
 
 /** Replaces every backend Pod. Under traffic, this fails unless the running daemons follow the change. */
 export async function replaceBackends(shell: Workstation): Promise<void> {
