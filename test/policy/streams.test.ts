@@ -75,6 +75,7 @@ describe.each(['kubewire', 'cilium'])('a Gateway of class %s', (className) => {
       'fails',
       'TCPRoute shop/main spec.parentRefs[0]',
     ],
+    ['a host that an Ingress has', [tcp(api)], 'front.example.org:5432', 'unknown', 'Gateway shop/data'],
     ['no route', [], port, 'fails', listeners],
     ['no listener', [tcp(api)], `${address}:5433`, 'fails', listeners],
     ['UDP to a TCP listener', [tcp(api)], `${port}/udp`, 'fails', listeners],
@@ -189,6 +190,16 @@ it('another controller may terminate TLS for a TCPRoute, and share a port betwee
   expect(errors(cluster('kubewire', routes, more))).toContain('gateway-invalid')
 })
 
+it("the source ranges of ingress-ts's ConfigMap apply to a stream", async () => {
+  const metadata = { namespace: 'shop', name: 'ingress-ts-controller' }
+  const objects = cluster('kubewire', [
+    tcp(api),
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'denylist-source-range': '192.0.2.1' } },
+  ])
+  const verdict = async (from) => (await explain(objects, { from, to: port })).verdict
+  expect([await verdict('192.0.2.1'), await verdict('192.0.2.2')]).toEqual(['fails', 'reaches'])
+})
+
 it('a Gateway is found by the address that it asks its load balancer for', async () => {
   const objects = cluster('cilium', [tcp(api)])
   objects.find(({ kind }) => kind === 'Gateway').spec.infrastructure = {
@@ -205,7 +216,7 @@ it('a route whose Gateway is not in the files is unknown, is linted, and counts 
   expect(diff(without(), without(tcp(api))).exposed[0].question).toBe('listener tcp to Service shop/api:80')
 })
 
-it("diff reports source ranges that a Gateway's parameters lose", () => {
+it("the source ranges of a Gateway's parameters count in explain and diff", async () => {
   const withData = (data) => {
     const objects = cluster('kubewire', [
       tcp(api),
@@ -216,6 +227,9 @@ it("diff reports source ranges that a Gateway's parameters lose", () => {
     }
     return objects
   }
+  const office = withData({ 'load-balancer-source-ranges': '198.51.100.0/24' })
+  const verdict = async (from) => (await explain(office, { from, to: port })).verdict
+  expect(await Promise.all(['198.51.100.1', '192.0.2.1', ''].map(verdict))).toEqual(['reaches', 'fails', 'unknown'])
   expect(diff(withData({ 'load-balancer-source-ranges': '10.0.0.0/8' }), withData({})).lostProtections).toMatchObject([
     { before: '10.0.0.0/8', after: 'any client' },
   ])

@@ -1,8 +1,9 @@
 // Every way into the cluster that the objects open, whoever implements it, and what guards each.
 
 import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { anyHostname, type Gateway, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
+import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../input/access.ts'
 import { routesOf, servedRules, servedStreams, writtenRoute } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
@@ -86,21 +87,6 @@ function openingsOf(input: Input): ReadonlyMap<string, Opening> {
   const ordered = all.toSorted((a, b) => Number(b.isInternal) - Number(a.isInternal) || b.guards.size - a.guards.size)
   return new Map(ordered.map((opening) => [`${opening.subject} ${opening.what}`, opening]))
 }
-
-const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
-
-/** Whether a cloud's annotation asks for a load balancer on the private network. */
-function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
-  return Object.entries(annotations).some(
-    ([key, value]) =>
-      (/internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/.test(key) && value !== 'false') ||
-      (/scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/.test(key) &&
-        /^(?:internal|private|intranet)$/i.test(value)),
-  )
-}
-
-const isRangeKey = (key: string): boolean =>
-  /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
 
 function annotated(object: KubeObject): Pick<Opening, 'ranges' | 'guards'> {
   const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
@@ -247,26 +233,4 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
     })
     return [...streams, ...requests]
   })
-}
-
-/** Who can connect to a Gateway, by its names, its annotations and the parameters that ingress-ts reads. */
-function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): Pick<Opening, 'isInternal' | 'ranges'> {
-  const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
-  const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
-    (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
-  const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
-  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...dataOf(parametersRef, metadata?.namespace) }
-  return {
-    isInternal:
-      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
-      [metadata?.annotations, annotations].some(hasInternalAnnotation) ||
-      parameters['service-type'] === 'ClusterIP',
-    ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
-      .filter(([key]) => isRangeKey(key))
-      .flatMap(([, value]) =>
-        String(value)
-          .split(/[\s,]+/)
-          .filter(Boolean),
-      ),
-  }
 }

@@ -4,6 +4,7 @@ import { contains, type Ip, joinHostPort, keyOf, type ObjectRef, parseCidr } fro
 import { closestNamed } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import type { Peer } from '../../policy/network-policy.ts'
+import { isRouted } from './dns-hop.ts'
 import { callEndpoint } from './endpoint-hop.ts'
 import { type Entrance, isHttp } from './entrance.ts'
 import { gatewayOfService, unclaimed as noClaim } from './gateway-hop.ts'
@@ -79,7 +80,7 @@ export function toAddress(scene: Scene, from: Peer, target: Target, ip: Ip, name
   const byStatus =
     isInternal || isOfGateway || scene.pods.at(ip.text) !== undefined
       ? []
-      : atAddress(entrancesFor(scene, request), ip.text, listening !== undefined || node !== undefined)
+      : atAddress(entrancesFor(scene, request), ip.text, port, listening !== undefined || node !== undefined)
   if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
     return throughBest(byStatus, (entrance) => enter(scene, from, entrance, request))
   if (service !== undefined)
@@ -114,9 +115,16 @@ export function toAddress(scene: Scene, from: Peer, target: Target, ip: Ip, name
 }
 
 /** Those with a listener on the port. Without any, those that lack one, unless something else may have the port. */
-function atAddress(entrances: readonly Entrance[], address: string, isShared: boolean): readonly Entrance[] {
+function atAddress(
+  entrances: readonly Entrance[],
+  address: string,
+  port: number,
+  isShared: boolean,
+): readonly Entrance[] {
   const addressed = entrances.filter(({ addresses }) => addresses.includes(address))
-  const listening = addressed.filter(({ carries }) => carries !== undefined)
+  const listening = addressed.filter(({ carries, gateway }) =>
+    gateway ? carries !== undefined : port === 80 || port === 443,
+  )
   return listening.length > 0 || isShared ? listening : addressed
 }
 
@@ -129,10 +137,24 @@ export function toOutsideName(scene: Scene, from: Peer, target: Target, name: st
   )
   const published = owners.find(({ spec }) => spec?.ports?.some((one) => one.port === port)) ?? owners[0]
   const all = entrancesFor(scene, request)
-  const addressed = atAddress(all, name, published !== undefined)
+  const addressed = atAddress(all, name, port, published !== undefined)
   // A rule without a host takes what is sent to the controller, which a Pod's request for just any name is not.
   const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
   const entrances = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
+  if (
+    !isHttp(request) &&
+    addressed.length === 0 &&
+    entrances[0] &&
+    entrances.every(({ rank }) => rank >= 2) &&
+    isRouted(scene, name)
+  )
+    return [
+      unknown('route', {
+        what: `${entrances[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
+        object: entrances[0].gateway?.ref,
+        fix: "ask for the Gateway's address",
+      }),
+    ]
   if (entrances.length > 0) {
     scene.notes.add(`public DNS is assumed to point ${name} at the controller`)
     return throughBest(entrances, (entrance) => enter(scene, from, entrance, request))

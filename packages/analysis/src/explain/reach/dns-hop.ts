@@ -229,7 +229,7 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
 }
 
 /** Whether an Ingress or route names this host. */
-function isRouted({ snapshot }: Scene, host: string): boolean {
+export function isRouted({ snapshot }: Scene, host: string): boolean {
   return (
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
     routesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))

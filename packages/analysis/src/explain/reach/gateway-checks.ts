@@ -1,6 +1,14 @@
 // What stops a connection at a Gateway before any rule: listeners, attachment, reported status and vendor policies.
 
-import { type KubeObject, type ObjectRef, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import {
+  contains,
+  type KubeObject,
+  type ObjectRef,
+  parseCidrSloppy,
+  printRef,
+  refOf,
+  withDefaultNamespace,
+} from '@kubewire/kube-model'
 import {
   type Condition,
   type GatewayRoute,
@@ -11,6 +19,7 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
+import { gatewayAccess } from '../../input/access.ts'
 import { writtenRoute } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../../input/spec-gateways.ts'
@@ -98,6 +107,57 @@ export function listenerHops(
         }),
       ]
     : []
+}
+
+/**
+ * A hop if source ranges may deny the client: those of the Gateway's load balancer, or of ingress-ts's ConfigMap.
+ *
+ * @param hasService - the Service hop has already applied the ranges of the load balancer
+ */
+export function sourceRangeHops(
+  { snapshot }: Scene,
+  { gateway, model }: Parent,
+  { clientIp }: WebRequest,
+  hasService: boolean,
+): readonly Hop[] {
+  const written = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const [namespace = '', name = ''] = (model?.options.configMap ?? '').split('/')
+  const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
+  const lists = [
+    {
+      object: gateway.ref,
+      field: 'spec.infrastructure',
+      isDeny: false,
+      ranges: written && !hasService ? gatewayAccess(snapshot, written).ranges : [],
+    },
+    ...['whitelist-source-range', 'denylist-source-range'].map((key) => ({
+      object: { kind: 'ConfigMap', namespace, name },
+      field: `data.${key}`,
+      isDeny: key.startsWith('deny'),
+      ranges: (settings[key] ?? '').split(/[\s,]+/).filter(Boolean),
+    })),
+  ]
+  return lists.flatMap(({ ranges, isDeny, ...place }) => {
+    if (ranges.length === 0 || (!isDeny && ranges.includes('0.0.0.0/0'))) return []
+    const rule = `${isDeny ? '' : 'only '}${ranges.join(', ')} may ${isDeny ? 'not ' : ''}connect`
+    if (clientIp === undefined)
+      return unknown('route', {
+        ...place,
+        what: `${rule}, and the client's address is not known`,
+        fix: 'pass it with --from ADDRESS',
+      })
+    const isListed = ranges.some((text) => {
+      const range = parseCidrSloppy(text)
+      return range === undefined ? text === clientIp.text : contains(range, clientIp)
+    })
+    return isListed === isDeny
+      ? fails('route', {
+          ...place,
+          what: `${rule}, and the client is ${clientIp.text}`,
+          fix: "allow the client's range",
+        })
+      : []
+  })
 }
 
 /** The hop for a connection that no listener takes. */

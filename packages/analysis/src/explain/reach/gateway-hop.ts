@@ -13,8 +13,11 @@ import {
 import { isStreamKind, isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
+import type { Peer } from '../../policy/network-policy.ts'
+import type { RouteResult } from './entrance.ts'
 import { type Entrance, isHttp, type WebRequest } from './entrance.ts'
-import { noListener, type Parent } from './gateway-checks.ts'
+import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
+import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import { publishedNames, type Scene } from './scene.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
@@ -101,19 +104,28 @@ function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], 
     carries: port.carries,
     // After a redirect, the request is another one.
     route: (from, next) => {
-      const asked = atListener(next)
-      const { carries, listener } = portUse(parent, asked)
-      if (carries === 'streams')
-        return { hops: throughStreamRoutes(scene, { ...parent, routes: streams }, listener, from, asked) }
-      if (carries === undefined && !isHttp(next))
-        return { hops: [noListener(scene, { ...parent, routes: [] }, asked, asked.protocol)] }
-      const routes = claiming(parent, asked.host, ['HTTPRoute', 'GRPCRoute'])
-      const passing = routes.length === 0 && asked.scheme === 'https' ? claiming(parent, asked.host, ['TLSRoute']) : []
-      const scheme =
-        asked.isOpaque && listener ? (listener.object.protocol === 'HTTPS' ? 'https' : 'http') : asked.scheme
-      return throughHttpRoutes(scene, { ...parent, routes: [...routes, ...passing] }, from, { ...asked, scheme })
+      const access = sourceRangeHops(scene, parent, next, services.length > 0)
+      const result = throughListener(scene, parent, from, atListener(next))
+      return { ...result, hops: andThen(access, () => result.hops) }
     },
   }
+}
+
+function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+  const { host, protocol, isOpaque } = request
+  const { carries, listener } = portUse(parent, request)
+  if (carries === 'streams') {
+    const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+    return { hops: throughStreamRoutes(scene, { ...parent, routes }, listener, from, request) }
+  }
+  if (carries === undefined && !isHttp(request))
+    return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
+  const web = claiming(parent, host, ['HTTPRoute', 'GRPCRoute'])
+  // A TLSRoute that did not attach may be why nothing serves the host.
+  const routes = web.length === 0 && request.scheme === 'https' ? claiming(parent, host, ['TLSRoute']) : web
+  const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
+  const scheme = isOpaque && listener ? ofListener : request.scheme
+  return throughHttpRoutes(scene, { ...parent, routes }, from, { ...request, scheme })
 }
 
 interface PortUse {

@@ -1,0 +1,45 @@
+// Who can connect to a load balancer, class or Gateway, as far as names and annotations say.
+
+import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+
+/** Whether the name of a class or Gateway says that it is not public. */
+export const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
+
+/** Whether a cloud's annotation asks for a load balancer on the private network. */
+export function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
+  return Object.entries(annotations).some(
+    ([key, value]) =>
+      (/internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/.test(key) && value !== 'false') ||
+      (/scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/.test(key) &&
+        /^(?:internal|private|intranet)$/i.test(value)),
+  )
+}
+
+/** Whether an annotation or setting lists the clients that may connect. */
+export const isRangeKey = (key: string): boolean =>
+  /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
+
+/** Who can connect to a Gateway, by its names, its annotations and the parameters that ingress-ts reads. */
+export function gatewayAccess(
+  snapshot: GatewaySnapshot,
+  { metadata, spec }: Gateway,
+): { readonly isInternal: boolean; readonly ranges: readonly string[] } {
+  const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
+  const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
+    (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
+  const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
+  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...dataOf(parametersRef, metadata?.namespace) }
+  return {
+    isInternal:
+      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
+      [metadata?.annotations, annotations].some(hasInternalAnnotation) ||
+      parameters['service-type'] === 'ClusterIP',
+    ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
+      .filter(([key]) => isRangeKey(key))
+      .flatMap(([, value]) =>
+        String(value)
+          .split(/[\s,]+/)
+          .filter(Boolean),
+      ),
+  }
+}
