@@ -237,6 +237,15 @@ describe('diff', () => {
     expect(JSON.stringify(result[section])).toContain(text)
   })
 
+  it('the order of keys is no change', () => {
+    const objects = faulty('a named port in a policy')
+    objects.find(({ metadata }) => metadata.name === 'other').spec.tls = [{ hosts: ['a.test'], secretName: 'a' }]
+    const reversed = JSON.parse(JSON.stringify(objects), (_, value) =>
+      value?.constructor === Object ? Object.fromEntries(Object.entries(value).reverse()) : value,
+    )
+    expect(diff(objects, reversed).changes).toEqual([])
+  })
+
   it('finds nothing between equal inputs', () => {
     expect(diff(vendor('tea'), vendor('tea')).hasChanges).toBe(false)
   })

@@ -200,6 +200,24 @@ it("the source ranges of ingress-ts's ConfigMap apply to a stream", async () => 
   expect([await verdict('192.0.2.1'), await verdict('192.0.2.2')]).toEqual(['fails', 'reaches'])
 })
 
+it("the controller's own Service does not serve a Gateway that has one", async () => {
+  const { controller, api: service } = shop()
+  const labels = { 'gateway.networking.k8s.io/gateway-name': 'data' }
+  const ports = [{ port: 80 }]
+  const more = [
+    controller,
+    { ...service, metadata: controller.metadata, spec: { selector: controller.metadata.labels, ports } },
+    { ...service, metadata: { namespace: 'shop', name: 'own', labels }, spec: { ports } },
+    route('HTTPRoute', {}, [api], ['menu.example.org']),
+  ]
+  const objects = cluster('kubewire', more, [{ name: 'web', protocol: 'HTTP', port: 80 }])
+  const [outcome] = await ask(objects, 'http://nginx.data', {
+    from: 'pod/shop/web',
+    headers: ['Host: menu.example.org'],
+  })
+  expect(outcome).toEqual(['fails', 'Gateway shop/data status.addresses'])
+})
+
 it('a Gateway is found by the address that it asks its load balancer for', async () => {
   const objects = cluster('cilium', [tcp(api)])
   objects.find(({ kind }) => kind === 'Gateway').spec.infrastructure = {

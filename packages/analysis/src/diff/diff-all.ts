@@ -14,6 +14,7 @@ import { connectionChanges } from './connections.ts'
 import { diffDns, diffIngress, diffProxy, policiesNotCompared } from './diff.ts'
 import { diffEffects, type Effect, type EffectChange, leafEffects, printChanges } from './effect.ts'
 import { exposureChanges } from './exposure.ts'
+import { withSortedKeys } from './flatten-value.ts'
 import { changedObjects } from './not-modelled.ts'
 
 /** The result of `diff`. */
@@ -84,10 +85,10 @@ function policyEffects({ objects }: Input): readonly Effect[] {
   return networkPolicies(objects).flatMap((policy) => {
     const rules = (['ingress', 'egress'] as const).map((direction) => [
       direction,
-      rulesOf(policy, direction) && (policy.spec?.[direction] ?? []),
+      rulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),
     ])
     return leafEffects(printRef(refOf(policy)), {
-      podSelector: JSON.stringify(policy.spec?.podSelector ?? {}),
+      podSelector: JSON.stringify(withSortedKeys(policy.spec?.podSelector ?? {})),
       ...Object.fromEntries(rules),
     })
   })

@@ -9,6 +9,14 @@ export function flattenValue(value: unknown, path = ''): ReadonlyMap<string, str
   return leaves
 }
 
+/** A copy of what a user wrote, so that the order of its keys does not count where it is printed as JSON. */
+export function withSortedKeys<T>(value: T): T {
+  if (Array.isArray(value)) return value.map(withSortedKeys) as T
+  if (typeof value !== 'object' || value === null) return value
+  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.fromEntries(entries.map(([key, part]) => [key, withSortedKeys(part)])) as T
+}
+
 function collect(given: unknown, path: string, leaves: Map<string, string>): void {
   const value = jsonValue(path, given)
   if (value === undefined || value === null) return

@@ -4,6 +4,7 @@ import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type Controller, controllerConfigMaps } from '../input/find-controller.ts'
 import type { Effect } from './effect.ts'
 import { leafEffects } from './effect.ts'
+import { withSortedKeys } from './flatten-value.ts'
 
 /** Ingresses that are rejected or denied here, perhaps only for want of a Secret or setting; and those of others. */
 export function foreignEffects(
@@ -43,7 +44,7 @@ export function foreignEffects(
 }
 
 function fieldEffects(ingress: Ingress, why: string): readonly Effect[] {
-  const { rules = [], ...spec } = ingress.spec ?? {}
+  const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
   const paths = rules.flatMap(({ host = '*', http }) =>
     (http?.paths ?? [{}]).map(({ path = '', pathType = '', backend }) => [

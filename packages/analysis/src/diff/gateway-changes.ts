@@ -11,6 +11,7 @@ import { servedRules, unhandledParents } from '../input/gateway-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { diffEffects, type Effect, type EffectChange, leafEffects } from './effect.ts'
+import { withSortedKeys } from './flatten-value.ts'
 import { gatewaySides, type Side } from './gateway-sides.ts'
 import { type LostProtection, lostProtections } from './lost-protections.ts'
 import { createObserver, type Observation } from './observe-request.ts'
@@ -161,7 +162,7 @@ function printRequest({ scheme, host, port, path, method = 'GET', headers = {} }
 
 function specEffects(object: GatewayRoute): readonly Effect[] {
   // Lists become objects, so that each field is a leaf. A listener is known by its name, whatever its position.
-  const fields: unknown = JSON.parse(JSON.stringify(object.spec ?? {}), (key, value: unknown) => {
+  const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }
     return Object.fromEntries(value.map(({ name, ...listener }: { name: string }) => [name, JSON.stringify(listener)]))
