@@ -1,5 +1,5 @@
-// `pnpm bench:cli [WORD]`: CPU time and peak memory of each command at 20,000 objects against 2,000, and of a 100 MB
-// JSON dump against JSON.parse. WORD selects rows.
+// `pnpm bench:cli [REGEX]`: CPU time and peak memory of each command at 20,000 objects against 2,000, and of a 100 MB
+// JSON dump against JSON.parse. REGEX selects rows: '^diff' is `kubewire diff` alone.
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ interface Cost {
 
 const dir = mkdtempSync(join(tmpdir(), 'bench-cli-'))
 const write = (name: string, text: string): void => writeFileSync(join(dir, name), text)
-const isWanted = (row: string): boolean => row.includes(process.argv[2] ?? '')
+const isWanted = (row: string): boolean => new RegExp(process.argv[2] ?? '').test(row)
 write('package.json', '{"type":"module"}')
 write(
   'usage.cjs',
