@@ -9,7 +9,7 @@ import { ask, get, type Lab, until } from './lab.ts'
 export async function upgrade(lab: Lab, { file, hasGateways }) {
   await lab.controller.stop()
   for (const name of readdirSync(lab.runDir)) rmSync(join(lab.runDir, name), { recursive: true })
-  const released = lab.start(file, (flag) => hasGateways || !flag.includes('gateway'))
+  const released = lab.start(file, (flag) => hasGateways || !/^--[\w-]*gateway/.test(flag))
   const hosts = ['shop.victim.test', ...(hasGateways ? ['menu.victim.test'] : [])]
   for (const host of hosts) await until(() => get(host), '200 victim', 90_000)
   process.kill(released.pid, 'SIGKILL')
