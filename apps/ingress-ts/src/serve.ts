@@ -38,7 +38,7 @@ import { type Controller, createController } from './sync/controller.ts'
 /** Runs until a signal ends it. Resolves with the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
   // An nginx of ours that still serves holds the ports.
-  const found = findRunningNginx(flags['run-directory'])
+  const found = await findRunningNginx(flags['run-directory'])
   const taken = found === undefined ? await checkPorts(flags) : []
   for (const error of taken) log.error(error)
   if (taken.length > 0) return 1

@@ -1,6 +1,7 @@
 // What users of ingress-nginx must not notice after the swap, and OpenTelemetry.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http2'
 import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
@@ -84,6 +85,18 @@ export const swapScenarios = {
       for (const socket of idle) socket.destroy()
     }
     assert.doesNotMatch(client.output(), /failed/)
+  },
+
+  'a controller replaces an nginx that was told to quit and still has a connection': async (lab: Lab) => {
+    const unfinished = connect(80, '127.0.0.1').on('error', () => {})
+    unfinished.write('POST / HTTP/1.1\r\nHost: shop.victim.test\r\nContent-Length: 9\r\n\r\n')
+    await get('shop.victim.test')
+    process.kill(lab.controller.pid, 'SIGKILL')
+    process.kill(Number(readFileSync(`${lab.runDir}/nginx.pid`, 'utf8')), 'SIGQUIT')
+    await until(() => get('shop.victim.test'), 'ECONNREFUSED')
+    lab.controller = lab.start()
+    await until(() => get('shop.victim.test'), '200 victim')
+    unfinished.destroy()
   },
 
   'a log format may name the trace ID while tracing is off': async (lab: Lab) => {

@@ -4,8 +4,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
-import { type Log, runCommand, systemClock } from '@kubewire/daemon-kit'
-import { isAlive, workersOf } from './running-nginx.ts'
+import { type Log, runCommand } from '@kubewire/daemon-kit'
+import { endOf, killGroup, workersOf } from './running-nginx.ts'
 
 /** How nginx is called. */
 export interface NginxOptions {
@@ -62,7 +62,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       if (master === followed) master = undefined
       if (isEnding) return
       // Workers outlive a killed master and would go on answering with what they know.
-      signalGroup(followed.pid)
+      killGroup(followed.pid)
       options.onExit(status)
     })
   }
@@ -82,7 +82,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       isEnding = true
       if (ending === undefined) return
       process.kill(ending.pid, 'SIGQUIT')
-      const timer = setTimeout(() => signalGroup(ending.pid), limitMs)
+      const timer = setTimeout(() => killGroup(ending.pid), limitMs)
       await ending.ended
       clearTimeout(timer)
     },
@@ -109,14 +109,6 @@ async function startMaster(options: NginxOptions, file: string): Promise<Master>
   return { pid: child.pid ?? 0, unref: () => child.unref(), ended }
 }
 
-// It is not our child, so that nobody tells us.
-const lookEveryMs = 200
-
-async function endOf(pid: number): Promise<string> {
-  while (isAlive(pid)) await systemClock.sleep(lookEveryMs)
-  return 'not there any more'
-}
-
 function baseArgs(options: NginxOptions, file: string): string[] {
   // Errors before the file's own error_log is read go to standard error.
   return ['-p', options.runDir, '-c', file, '-e', 'stderr']
@@ -139,14 +131,6 @@ async function testFile(options: NginxOptions, file: string): Promise<NginxRefus
   const message = (/\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1] ?? text.trim()).slice(0, 500)
   const line = new RegExp(`${escapeRegExp(file)}:(\\d+)`).exec(message)?.[1]
   return { message: message.replaceAll(file, 'nginx.conf'), line: line === undefined ? undefined : Number(line) }
-}
-
-function signalGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL')
-  } catch {
-    // ended meanwhile
-  }
 }
 
 function escapeRegExp(text: string): string {

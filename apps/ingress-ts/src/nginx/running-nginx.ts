@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { systemClock } from '@kubewire/daemon-kit'
 
 /** A master process of our run directory. */
 export interface RunningNginx {
@@ -10,23 +11,32 @@ export interface RunningNginx {
   readonly config: string | undefined
 }
 
-/** The nginx that runs in this directory, if there is one. */
-export function findRunningNginx(runDir: string): RunningNginx | undefined {
+/** The nginx that runs in this directory, if there is one. One that was told to quit no longer listens, and is ended. */
+export async function findRunningNginx(runDir: string): Promise<RunningNginx | undefined> {
   const pid = Number(readOr(join(runDir, 'nginx.pid'), '').trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
   // A number may have been given to another program meanwhile.
   const title = readOr(`/proc/${pid}/cmdline`, '')
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
-  return { pid, config: configOf(pid, join(runDir, 'nginx.conf')) }
+  const workers = workersOf(pid)
+  if (workers.length === 0 || workers.some(({ isExiting }) => !isExiting))
+    return { pid, config: configOf(pid, join(runDir, 'nginx.conf')) }
+  killGroup(pid)
+  return endOf(pid).then(() => undefined)
 }
 
-/** Whether a process is there. */
-export function isAlive(pid: number): boolean {
+/** Resolves when a process that is not our child has ended. A zombie has no command line. */
+export async function endOf(pid: number): Promise<string> {
+  while (readOr(`/proc/${pid}/cmdline`, '') !== '') await systemClock.sleep(200)
+  return 'not there any more'
+}
+
+/** Kills a master and its workers. */
+export function killGroup(pid: number): void {
   try {
-    process.kill(pid, 0)
-    return true
+    process.kill(-pid, 'SIGKILL')
   } catch {
-    return false
+    // It has ended meanwhile.
   }
 }
 
