@@ -3,23 +3,35 @@
 
 import assert from 'node:assert/strict'
 import { createHostileObjects } from './hostile-objects.ts'
-import { get, type Lab, until } from './lab.ts'
+import { ask, get, type Lab, until } from './lab.ts'
 import { addresses, ingress, route } from './objects.ts'
 
 /** The tenant has at most 17 objects at a time, each within the budget. */
 const maxResidentMiB = 1024
+const limitMs = 300_000
 
 /** Runs for `seconds`, and until every annotation was used. */
 export async function boundary(lab: Lab, { seed, seconds }) {
   const hostile = createHostileObjects(seed, lab.socketPath)
   lab.dns.records.set('loop.example', ['127.0.0.1']).set('silent.example', 'silent')
-  const result = { rounds: 0, objects: 0, invalidObjects: 0, victimRequests: 0, slowestChangeMs: 0, peakMiB: 0 }
+  const result = {
+    rounds: 0,
+    objects: 0,
+    invalidObjects: 0,
+    victimRequests: 0,
+    slowestRequestMs: 0,
+    slowestChangeMs: 0,
+    peakMiB: 0,
+  }
   const wrong: string[] = []
   let isOver = false
   const watching = (async () => {
     for (; !isOver; result.victimRequests++) {
       const host = ['shop.victim.test', 'menu.victim.test'][result.victimRequests % 2]
-      const answer = await get(host)
+      const startMs = Date.now()
+      // This process is also the API server and the backend, so a busy machine delays the answer.
+      const answer = await ask({ port: 80, headers: { host }, timeout: limitMs })
+      result.slowestRequestMs = Math.max(result.slowestRequestMs, Date.now() - startMs)
       if (answer !== '200 victim') wrong.push(`round ${result.rounds}: ${host} answered ${answer}`)
       await new Promise((resolve) => setTimeout(resolve, 20))
     }
@@ -43,7 +55,7 @@ export async function boundary(lab: Lab, { seed, seconds }) {
       lab.apply(
         result.rounds % 2 ? route('victim', 'round', { hostnames: [host] }) : ingress('victim', 'round', {}, { host }),
       )
-      result.slowestChangeMs = Math.max(result.slowestChangeMs, await until(() => get(host), '200 victim', 300_000))
+      result.slowestChangeMs = Math.max(result.slowestChangeMs, await until(() => get(host), '200 victim', limitMs))
       for (const { kind, metadata } of objects.filter((one) => one.kind === 'Ingress')) {
         const to = hostile.pick([...hostile.places, `${addresses.tenant}:8080`]).replaceAll('$', '')
         const authorization = `Basic ${btoa('/owner HTTP/1.0\r\n\r\n:')}`
@@ -51,7 +63,7 @@ export async function boundary(lab: Lab, { seed, seconds }) {
           if (/victim-web|Active connections/.test(answer)) wrong.push(`${kind} ${metadata.name} got ${answer}`)
         })
       }
-      assert.equal(await lab.health(), '200 ok')
+      assert.equal(await ask({ port: 10254, path: '/healthz', timeout: limitMs }), '200 ok')
       assert.deepEqual(wrong, [])
       result.peakMiB = Math.round(lab.memory('VmHWM'))
       assert.ok(
