@@ -39,6 +39,16 @@ export function gatewayTestPrograms(): Promise<string> {
   )
 }
 
+/** The directory with an OpenTelemetry `collector`. */
+export function collectorProgram(): Promise<string> {
+  const cwd = join(repository, 'test/originals/collector')
+  const sources = ['go.mod', 'main.go'].map((file) => readFileSync(join(cwd, file), 'utf8'))
+  const env = { ...process.env, GOTOOLCHAIN: 'auto', CGO_ENABLED: '0' }
+  return cached('go', sources, (directory) =>
+    run(['go', 'build', '-ldflags=-s -w', '-o', `${directory}/`], { cwd, env }),
+  )
+}
+
 function goBuild(packages: readonly string[]): Promise<string> {
   const cwd = join(repository, 'test/originals')
   const sources = ['go.mod', 'network-specs/main.go'].map((file) => readFileSync(join(cwd, file), 'utf8'))

@@ -19,6 +19,7 @@ import { migrateIngressNginx } from './migrate-ingress-nginx.ts'
 import { migrateKubeProxy } from './migrate-kube-proxy.ts'
 import { nodePrograms } from './node-programs.ts'
 import type { Scenario } from './scenario.ts'
+import { sessionsAndTraces } from './sessions-and-traces.ts'
 import { upgrade } from './upgrade.ts'
 
 // Grouped by the add-ons that they start with, which saves rollouts.
@@ -31,6 +32,7 @@ const scenarios = [
   ...nodePrograms,
   ...ingressChart,
   explainFaults,
+  sessionsAndTraces,
   ...migrateIngressNginx,
 ]
 

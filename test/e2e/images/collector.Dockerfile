@@ -1,0 +1,4 @@
+# The OpenTelemetry Collector of test/originals/collector.
+FROM debian:bookworm-slim
+COPY collector /collector
+ENTRYPOINT ["/collector"]
