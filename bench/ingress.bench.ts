@@ -4,7 +4,10 @@
 // `peer [hosts]` compares with Traefik; `start [certificates]` measures starts with invalid Ingresses and many certificates.
 // `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses, and a TCPRoute with Traefik; `gateway tcp` only the latter.
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
+// `original OURS THEIRS [hosts]` compares with ingress-nginx; each path is the root file system of an image.
 
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { measureKernel } from './ingress/kernel.ts'
 import { measureLibrary } from './ingress/library.ts'
 import { measureInNamespace } from './ingress/peer.ts'
@@ -18,12 +21,19 @@ else if (words.includes('tcp')) console.table(await measureInNamespace('tcp', ho
 else if (words.includes('gateway'))
   console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
+else if (words[0] === 'original') console.table(await measureInNamespace('original', hosts, imageRoots()))
 else if (words.includes('start')) console.table(await measureInNamespace('start', hosts))
 else if (words.includes('requests')) console.table(await measureRequests(hosts))
 else if (words.includes('data')) console.table(await measureForm(hosts, 'data'))
 else if (words.includes('static')) console.table(await measureForm(hosts, 'static'))
 else if (words.includes('kernel')) console.table(await measureKernel(hosts, words.includes('log')))
 else printLibrary()
+
+function imageRoots(): readonly string[] {
+  const roots = words.slice(1, 3).map((root) => resolve(root))
+  if (roots.length === 2 && roots.every((root) => existsSync(`${root}/usr/bin/dumb-init`))) return roots
+  throw new Error('expected the root file systems of our image and of that of ingress-nginx: see docs/performance.md')
+}
 
 function printLibrary(): void {
   const costs = measureLibrary(hosts, 3)

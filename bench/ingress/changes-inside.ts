@@ -1,7 +1,7 @@
 // What one change costs in a large cluster and in one of 100 hosts. Prints rows as JSON.
 
 import { randomUUID } from 'node:crypto'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { Agent, request } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,15 @@ import { createMiniApiServer, gatewayApiDefinitions, type MiniApiServer } from '
 import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { makePair } from './objects.ts'
-import { cpuPerRequest, ingressTsCommand, median, msUntilServed, startBackend, sumOverTree } from './peer-measures.ts'
+import {
+  cpuPerRequest,
+  ingressTsCommand,
+  median,
+  msUntilServed,
+  runTimeMs,
+  startBackend,
+  sumOverTree,
+} from './peer-measures.ts'
 
 const [, hostCount, bundle = ''] = process.argv.slice(2)
 const count = Number(hostCount)
@@ -37,16 +45,12 @@ const prefix = (value: string): readonly RuleMatch[] => [{ path: { type: 'PathPr
 const routeAt: Make = (name, path = '/') => routeWith(name, name, prefix(path))
 const times = <T>(length: number, make: (at: number) => T): T[] => Array.from({ length }, (_, at) => make(at))
 
-/** The run time of all threads, which is finer than the ticks of `stat`. */
-const cpuMs = (pid: number): number =>
-  readdirSync(`/proc/${pid}/task`)
-    .map((task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e6)
-    .reduce((sum, ms) => sum + ms, 0)
-
+/** Waits until a second passes with less than 2% of a core. */
 async function untilIdle(pid: number): Promise<void> {
-  for (let before = 0, left = 200; left > 0 && sumOverTree(pid, cpuMs) - before > 15; left--) {
-    before = sumOverTree(pid, cpuMs)
-    await sleep(2500)
+  for (let before = 0, left = 120; sumOverTree(pid, runTimeMs) - before > 20; left--) {
+    if (left === 0) throw new Error('the controller is still busy after two minutes')
+    before = sumOverTree(pid, runTimeMs)
+    await sleep(1000)
   }
 }
 
@@ -87,16 +91,19 @@ async function msUntil(status: number, name: string, path: string): Promise<numb
         resolve(response.resume().statusCode),
       ).on('error', reject),
     )
-  while ((await ask()) !== status) await sleep(2)
+  for (let found = await ask(); found !== status; found = await ask()) {
+    if (performance.now() - startMs > 60_000) throw new Error(`${name}.test${path} answers ${found}, not ${status}`)
+    await sleep(2)
+  }
   return performance.now() - startMs
 }
 
 /** The CPU of the controller and nginx for each change, until both are idle again. */
 async function cpuPerChange(pid: number, change: (name: string) => Promise<unknown>): Promise<number> {
-  const beforeMs = sumOverTree(pid, cpuMs)
+  const beforeMs = sumOverTree(pid, runTimeMs)
   for (let at = 0; at < changes; at++) await change(`new${at}`)
   await untilIdle(pid)
-  return (sumOverTree(pid, cpuMs) - beforeMs) / changes
+  return (sumOverTree(pid, runTimeMs) - beforeMs) / changes
 }
 
 /** Changes are 120 ms apart, so each has a sync of its own. */

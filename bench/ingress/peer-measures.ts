@@ -1,4 +1,4 @@
-// What the comparisons with Traefik share. All of it runs inside their network namespace.
+// What the comparisons with other controllers share. All of it runs inside their network namespace.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
@@ -36,6 +36,12 @@ export function cpuMs(pid: number): number {
   return 10 * fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0)
 }
 
+/** The run time of all threads, which is finer than the ticks of `stat`. */
+export const runTimeMs = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`)
+    .map((task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e6)
+    .reduce((sum, ms) => sum + ms, 0)
+
 export const pssMiB = (pid: number): number =>
   Number(/Pss:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
 
@@ -62,13 +68,13 @@ export async function cpuPerRequest(
   return (1000 * (sumOverTree(pid, cpuMs) - beforeMs)) / Number(/(\d+) requests in/.exec(report)?.[1])
 }
 
-/** An nginx that answers 200 at 10.244.1.5:8080, and serves the file `gigabyte` of `dir`. */
+/** An nginx that answers 200 on port 8080, and serves the file `gigabyte` of `dir`. */
 export function startBackend(dir: string): RunningProgram {
   writeFileSync(
     `${dir}/backend.conf`,
     `daemon off; pid ${dir}/backend.pid; error_log stderr; events {}
   http { access_log off; keepalive_requests 1000000; sendfile on;
-    server { listen 10.244.1.5:8080; location / { return 200 ok; } location = /gigabyte { root ${dir}; } } }`,
+    server { listen 8080; location / { return 200 ok; } location = /gigabyte { root ${dir}; } } }`,
   )
   return startProgram({ program: 'nginx', args: ['-c', `${dir}/backend.conf`] })
 }

@@ -5,8 +5,9 @@ import { createNetns } from '../../test/harness/netns.ts'
 
 /** `peer`, `gateway` and `tcp` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
 export async function measureInNamespace(
-  what: 'peer' | 'start' | 'gateway' | 'tcp' | 'changes',
+  what: 'peer' | 'start' | 'gateway' | 'tcp' | 'changes' | 'original',
   hosts: number,
+  more: readonly string[] = [],
 ): Promise<unknown> {
   const netns = await createNetns('peer')
   try {
@@ -17,6 +18,7 @@ export async function measureInNamespace(
       String(hosts),
       await bundleDaemon('ingress-ts'),
       process.env['TRAEFIK'] ?? 'traefik',
+      ...more,
     ]
     return JSON.parse(await netns.mustRun(process.execPath, args, { timeoutMs: 1_800_000 }))
   } finally {
