@@ -47,7 +47,7 @@ RUN ln -s /opt/ingress-ts/launch /nginx-ingress-controller && ln -s /opt/ingress
     && ln -sf /dev/stdout /var/log/nginx/access.log \
     && ln -sf /dev/stderr /var/log/nginx/error.log
 COPY --from=build /out/ /opt/ingress-ts/
-ENV NODE_OPTIONS=--enable-source-maps
+ENV NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
 USER www-data
 EXPOSE 80 443
 ENTRYPOINT ["/usr/bin/dumb-init", "--"]
