@@ -121,7 +121,11 @@ async function changeMs(api: MiniApiServer): Promise<number> {
 
 async function measure(root: string): Promise<Row> {
   const memory = (pid: number): number => Math.round(sumOverTree(pid, pssMiB))
-  const hosts = Number(largest)
+  const atSize = (hosts: number): Promise<Row> =>
+    withController(root, { hosts }, async (pid, api) => ({
+      [`PSS at ${hosts} hosts, MiB`]: memory(pid),
+      [`changed Ingress served at ${hosts} hosts, ms`]: await changeMs(api),
+    }))
   return {
     ...(await withController(root, { hosts: 100 }, async (pid, api) => ({
       'CPU per request, µs': await requestCost(pid),
@@ -132,10 +136,8 @@ async function measure(root: string): Promise<Row> {
       'CPU per request with metrics, µs': await requestCost(pid),
       'p99 with metrics, ms': await p99Ms(),
     }))),
-    ...(await withController(root, { hosts }, async (pid, api) => ({
-      [`PSS at ${hosts} hosts, MiB`]: memory(pid),
-      [`changed Ingress served at ${hosts} hosts, ms`]: await changeMs(api),
-    }))),
+    ...(await atSize(1000)),
+    ...(Number(largest) > 1000 && (await atSize(Number(largest)))),
   }
 }
 
