@@ -37,3 +37,14 @@ it('limits the lookups of one namespace, and still answers another', async () =>
   expect(await query('a.test', 'tenant')).toBeUndefined()
   expect(await query('a.test', 'victim')).toEqual({ addresses: ['192.0.2.1'], ttlSeconds: 30 })
 })
+
+it("keeps 1,000 names of a namespace, and evicts no other namespace's", async () => {
+  const { state, resolver } = open()
+  const query = (host, namespace) => resolver.query({ host, port: 80, use: 'auth', namespace })
+  await query('kept.test', 'victim')
+  for (let at = 0; at <= 1000; at++) await query(`${at}.test`, 'tenant')
+  state.asked.length = 0
+  await query('kept.test', 'victim')
+  for (const at of [1, 0]) await query(`${at}.test`, 'tenant')
+  expect(state.asked).toEqual(['0.test'])
+})

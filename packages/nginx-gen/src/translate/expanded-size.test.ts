@@ -3,7 +3,7 @@ import { ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { admitIngress } from '../admission/admit-ingress.ts'
 import { admitRoute } from '../admission/admit-route.ts'
-import { gatewayServiceName, planGatewayServices } from '../gateway/services.ts'
+import { gatewayServiceName, isGatewayService, planGatewayServices } from '../gateway/services.ts'
 import { translateIngresses } from './translate.ts'
 
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
@@ -67,6 +67,17 @@ it.each(['forged', 'tenant-own'])('a Service with the owner %s reserves no ports
   const ports = times(10_000, (at) => ({ port: at + 1, targetPort: 20_000 + at }))
   const forged = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports } }
   expect(recordedSockets(gateway('tenant', 'own', 1), forged)).toContain('victim/edge:80')
+})
+
+it("a Service is a Gateway's only with that Gateway's UID", () => {
+  const isOwned = (uid) => {
+    const metadata = {
+      ...{ namespace: 'tenant', name: gatewayServiceName('own'), annotations: { 'kubewire/gateway-controller': 'x' } },
+      ownerReferences: [{ kind: 'Gateway', name: 'own', uid }],
+    }
+    return isGatewayService({ metadata }, { controllerName: 'x' }, snapshotOf([gateway('tenant', 'own', 1)]))
+  }
+  expect(['tenant-own', 'forged'].map(isOwned)).toEqual([true, false])
 })
 
 it('one namespace cannot use up the ports', () => {
