@@ -28,7 +28,8 @@ export function resolveMatch(
     else if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
   }
   const why = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
-  return why === undefined ? { ...path, method, headers, queryParams } : unsupported(field, why)
+  // A spread would give each match a hidden class of its own, which makes sorting thousands slow.
+  return why === undefined ? Object.assign(path, { method, headers, queryParams }) : unsupported(field, why)
 }
 
 type PathMatch = Pick<ResolvedMatch, 'pathType' | 'path' | 'pathSuffix'>
@@ -68,7 +69,6 @@ const pathRank = { Exact: 0, RegularExpression: 1, PathPrefix: 2 } as const
  * The API leaves the rank of regexes open. They come before prefixes, or a rule for `/` would hide them all.
  */
 export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
-  const hasMethod = ({ method, pathSuffix }: ResolvedMatch): number => Number((method ?? pathSuffix) !== undefined)
   return (
     pathRank[a.pathType] - pathRank[b.pathType] ||
     b.path.length - a.path.length ||
@@ -76,4 +76,8 @@ export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
     b.headers.length - a.headers.length ||
     b.queryParams.length - a.queryParams.length
   )
+}
+
+function hasMethod({ method, pathSuffix }: ResolvedMatch): number {
+  return Number((method ?? pathSuffix) !== undefined)
 }

@@ -94,7 +94,7 @@ export function sharedKey(text: string): string {
 }
 
 /** A match as it is written into the table. */
-export interface StoredMatch extends Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
+export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'pattern', string | undefined>> {
   /** Its JSON. `targets` is a `sharedKey`, and `path` the value of `$location_path` unless that is the prefix. */
   readonly text: string
 }

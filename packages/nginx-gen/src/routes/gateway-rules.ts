@@ -87,11 +87,9 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
       })
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
       const path = conditions.prefix ? undefined : match.path || '/'
-      return {
-        ...conditions,
-        match,
-        text: JSON.stringify({ ...conditions, path, targets: store(JSON.stringify(stored)) }),
-      }
+      const text = JSON.stringify({ ...conditions, path, targets: store(JSON.stringify(stored)) })
+      // Without a spread, all matches share one hidden class.
+      return { match, text, exact: conditions.exact, prefix: conditions.prefix, pattern: conditions.pattern }
     })
   })
   return { matches, shared, classes }

@@ -50,9 +50,13 @@ export function renderGatewayTable(
 
 /** The entry for the routes of one listener and hostname, which must be in order of precedence. */
 export function entryOf(hostname: string, routes: readonly RenderedRoute[]): string {
-  const matches = routes.flatMap((route) => route.matches).sort((a, b) => compareMatches(a.match, b.match))
+  const matches: RenderedRoute['matches'][number][] = []
   const classes = new Set<string>()
-  for (const route of routes) for (const { name } of route.classes) classes.add(name)
+  for (const route of routes) {
+    matches.push(...route.matches)
+    for (const { name } of route.classes) classes.add(name)
+  }
+  matches.sort((a, b) => compareMatches(a.match, b.match))
   return printRulesEntry(hostname, matches, [...classes].sort())
 }
 

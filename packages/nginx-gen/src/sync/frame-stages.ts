@@ -15,7 +15,7 @@ import { routingOf } from '../routes/routing.ts'
 import type { SettingsClass } from '../routes/settings-class.ts'
 import { defaultBackend, withEndpoints } from '../translate/backends.ts'
 import { type Hosts, modelOf } from '../translate/model-parts.ts'
-import { compareIngresses } from '../translate/select.ts'
+import { compareAges } from '../translate/select.ts'
 import { streamServices } from '../translate/stream.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { Stage, Table } from './graph.ts'
@@ -129,5 +129,5 @@ export function addFrameStages(
 function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
   if (one === undefined || other === undefined) return false
   if (one.isClaim !== other.isClaim) return one.isClaim
-  return compareIngresses(one.ingress, other.ingress) < 0 !== one.isClaim
+  return compareAges(one, other) < 0 !== one.isClaim
 }

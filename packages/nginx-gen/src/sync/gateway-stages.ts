@@ -87,7 +87,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const hostnames = graph.table<true>()
   const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
   const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
-  const members = graph.table<{ readonly route: ResolvedRoute; readonly rendered: RenderedRoute }>({
+  const members = graph.table<Rank & { readonly rendered: RenderedRoute }>({
     onChange: (key) => entries.dirty.add(key),
   })
   const report = (faults: ReturnType<typeof resolutionFaults>): void =>
@@ -185,11 +185,11 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
             .map((name) => rulesKey(socket, hostname, name)),
         )
       outputs.putRoutes(rendered.shared, rendered.classes)
-      for (const key of keys) members.put(key, { route, rendered })
+      for (const key of keys) members.put(key, { rendered, ...rankOf(route) })
     }
   }
   const entries = graph.stage((key) => {
-    const sorted = members.peek(key).toSorted((a, b) => byPrecedence(a.route, b.route))
+    const sorted = members.peek(key).toSorted(byRank)
     if (sorted.length > 0)
       outputs.data.routes.put(
         key,
@@ -246,6 +246,11 @@ const rankOf = oncePerObject(({ ref, object }: ResolvedRoute) => ({
 }))
 
 function byPrecedence(one: ResolvedRoute, other: ResolvedRoute): number {
-  const [a, b] = [rankOf(one), rankOf(other)]
+  return byRank(rankOf(one), rankOf(other))
+}
+
+type Rank = ReturnType<typeof rankOf>
+
+function byRank(a: Rank, b: Rank): number {
   return a.kind - b.kind || a.createdMs - b.createdMs || compareText(a.key, b.key)
 }

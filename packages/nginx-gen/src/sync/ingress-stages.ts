@@ -13,7 +13,7 @@ import { finishBackend } from '../translate/backends.ts'
 import type { ReadIngress } from '../translate/drafts.ts'
 import { ingressHosts } from '../translate/gateway-problems.ts'
 import { type Hosts, modelOf, translateHosts } from '../translate/model-parts.ts'
-import { compareIngresses } from '../translate/select.ts'
+import { ageOf, compareIngresses } from '../translate/select.ts'
 import { keepsLastGood } from '../translate/translate.ts'
 import type { Stage, Table } from './graph.ts'
 import { hostsOf, IngressGroups } from './ingress-groups.ts'
@@ -174,9 +174,10 @@ function translateGroup(members: readonly ReadIngress[], { outputs, settings }: 
   const model = modelOf(base, { ingresses, servers, redirects })
   outputs.putProblems(problems)
   outputs.putResources(model)
-  for (const [name, draft] of backends)
-    if (name !== defaultBackendName)
-      outputs.claims.put(name, { backend: finishBackend(draft), origin: draft.origin, hasEndpoints })
+  for (const [name, draft] of backends) {
+    const origin = draft.origin && { isClaim: draft.origin.isClaim, ...ageOf(draft.origin.ingress) }
+    if (name !== defaultBackendName) outputs.claims.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
+  }
   for (const [host, owner] of ingressHosts(model)) outputs.hosts.put(host, owner)
   for (const { route, field } of model.servers.flatMap(({ locations }) => locations))
     if (route.match === 'regex' && route.ingress !== undefined)

@@ -9,12 +9,14 @@ import type { Certificate } from '../model/tls.ts'
 import type { NamedFile } from '../quarantine/render-state.ts'
 import type { SettingsClass } from '../routes/settings-class.ts'
 import type { RouteTable } from '../routes/table.ts'
-import type { BackendDraft } from '../translate/drafts.ts'
+import type { IngressAge } from '../translate/select.ts'
 import type { Graph, Table } from './graph.ts'
 
 /** A backend as one group of Ingresses or one route wants it. */
-export interface BackendClaim extends Pick<BackendDraft, 'origin'> {
+export interface BackendClaim {
   readonly backend: Backend
+  /** The Ingress that decides its balancing. Thousands of claims may be compared, so they carry its age. */
+  readonly origin?: (IngressAge & { readonly isClaim: boolean }) | undefined
   /** Otherwise the endpoints are still to be looked up. */
   readonly hasEndpoints: boolean
 }

@@ -87,13 +87,24 @@ export function watchedNamespace(
 
 /** Oldest first; of equal age the higher `namespace/name` first. */
 export function compareIngresses(one: Ingress, other: Ingress): number {
-  return createdMs(one) - createdMs(other) || compareText(keyText(other), keyText(one))
+  return compareAges(ageOf(one), ageOf(other))
 }
 
-const createdMs = oncePerObject((ingress: Ingress) => creationTimeMs(ingress) ?? 0)
+/** What orders Ingresses. */
+export interface IngressAge {
+  readonly createdMs: number
+  readonly key: string
+}
 
-function keyText(ingress: Ingress): string {
-  return `${ingress.metadata?.namespace ?? ''}/${ingress.metadata?.name ?? ''}`
+/** The age of an Ingress. */
+export const ageOf: (ingress: Ingress) => IngressAge = oncePerObject((ingress: Ingress) => ({
+  createdMs: creationTimeMs(ingress) ?? 0,
+  key: `${ingress.metadata?.namespace ?? ''}/${ingress.metadata?.name ?? ''}`,
+}))
+
+/** The order of `compareIngresses`. */
+export function compareAges(one: IngressAge, other: IngressAge): number {
+  return one.createdMs - other.createdMs || compareText(other.key, one.key)
 }
 
 // Deep inspection of the original: texts that only an attack holds.
