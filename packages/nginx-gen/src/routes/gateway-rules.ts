@@ -61,6 +61,13 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
     shared.set(key, text)
     return key
   }
+  // A class may reserve thousands of headers, and a route has up to 2,048 pairs of a match and a target.
+  const reserved = new Map<string, string>()
+  const reservedOf = (settingsClass: SettingsClass, { action, key }: StoredAction): string => {
+    const id = `${settingsClass.name} ${key}`
+    if (!reserved.has(id)) reserved.set(id, store(printReserved(settingsClass, context.headers, action)))
+    return reserved.get(id) as string
+  }
   const matches = rules.flatMap((rule) => {
     const ofTargets = actionsOf(ref, rule, context)
     for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
@@ -75,7 +82,7 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
             route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
             2,
           )
-          return { ...route, set, reserved: store(printReserved(settingsClass, context.headers, action)) }
+          return { ...route, set, reserved: reservedOf(settingsClass, ofTargets[at] as StoredAction) }
         }
         const { backend, weight } = target
         return {
