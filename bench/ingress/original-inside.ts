@@ -29,12 +29,12 @@ chroot --userspec=www-data root env -i $(cat "$work/environment") /usr/bin/dumb-
   >/dev/null 2>>"$work/log" &
 wait $!`
 
-const podObjects = [
+const podObjects: readonly KubeObject[] = [
   { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node' } },
   {
     ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'bench', namespace: 'shop' } },
     spec: { nodeName: 'node', containers: [{ name: 'controller', image: 'controller' }] },
-  },
+  } as KubeObject,
 ]
 
 /** A Service whose endpoints are `count` consecutive addresses of 10.245.0.0/16. */
