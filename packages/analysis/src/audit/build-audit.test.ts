@@ -30,7 +30,12 @@ test.each([
 })
 
 test('keys of the ConfigMap are listed, known or not', () => {
-  const data = { 'proxy-body-size': '8m', 'proxy-bodi-size': '9m', 'keep-alive': 'long' }
+  const data = {
+    'proxy-body-size': '8m',
+    'proxy-bodi-size': '9m',
+    'keep-alive': 'long',
+    'opentelemetry-config': '/a.toml',
+  }
   const entries = audit({}, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -38,7 +43,12 @@ test('keys of the ConfigMap are listed, known or not', () => {
     data,
   } as KubeObject)
   const found = entries.filter(({ kind }) => kind === 'setting').map(({ name, here }) => `${name} ${here}`)
-  expect(found).toEqual(['keep-alive refused', 'proxy-bodi-size unknown', 'proxy-body-size supported'])
+  expect(found).toEqual([
+    'keep-alive refused',
+    'opentelemetry-config unavailable',
+    'proxy-bodi-size unknown',
+    'proxy-body-size supported',
+  ])
   expect(entries.map(({ name }) => name)).not.toContain('body-limit')
 })
 

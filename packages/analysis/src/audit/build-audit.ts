@@ -129,15 +129,17 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
   const object = { kind: 'ConfigMap', namespace, name }
   return sortedEntries(snapshot.configMaps.get(name, namespace)?.data).map(([key, value]): AuditEntry => {
     const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as
-      | { readonly summary: string }
+      | { readonly summary: string; readonly module?: string }
       | undefined
     const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
+    // No nginx of ours has this module, whatever the value.
+    const status = setting?.module === 'opentelemetry' ? 'unavailable' : 'supported'
     return {
       kind: 'setting',
       name: key,
       object,
       value,
-      here: setting === undefined ? 'unknown' : problem === undefined ? 'supported' : statusOf(problem),
+      here: setting === undefined ? 'unknown' : problem === undefined ? status : statusOf(problem),
       detail:
         problem === undefined
           ? (setting?.summary ?? 'unknown name, ignored')

@@ -34,7 +34,7 @@ const rows: readonly (readonly [pattern: RegExp, place: string])[] = [
   [/^proxy-ssl-/, 'BackendTLSPolicy; client certificates of the Gateway in spec.tls.backend'],
   [/^auth-tls-/, 'Gateway: spec.tls.frontend with validation'],
   [/^ssl-passthrough$/, 'TLSRoute on a listener with mode Passthrough'],
-  [/^(?:affinity|session-cookie-)/, 'HTTPRoute: sessionPersistence (experimental)'],
+  [/^(?:affinity|session-cookie-)/, 'HTTPRoute: sessionPersistence (experimental; not in ingress-ts)'],
   [
     /^auth-(?:url|method|signin|response-headers|cache|request|proxy|always)/,
     'HTTPRoute: an ExtensionRef of ingress-ts, or the ExternalAuth filter (experimental) elsewhere',
