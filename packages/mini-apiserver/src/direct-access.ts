@@ -17,9 +17,10 @@ export class UnknownKindError extends Error {
 /** The kind of an object; throws `UnknownKindError`. */
 export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' }: KubeObject): ApiKind {
   const found = state.kinds.ofObject(apiVersion, kind)
-  if (!found)
-    throw new UnknownKindError(`no kind ${JSON.stringify(kind)} in ${JSON.stringify(apiVersion)} is served here`)
-  return found
+  if (found) return found
+  const other = state.kinds.all().find((one) => one.kind === kind && one.group === apiVersion.split('/').at(-2))
+  const hint = other === undefined ? '' : ` (use version ${other.version})`
+  throw new UnknownKindError(`no kind ${JSON.stringify(kind)} in ${JSON.stringify(apiVersion)} is served here${hint}`)
 }
 
 /** The kind called `Service` or `services`; throws `UnknownKindError`. */
