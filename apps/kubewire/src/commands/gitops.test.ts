@@ -82,6 +82,11 @@ describe.runIf(hasRenderers)('-R', () => {
     expect((await run(`explain svc/tea:patched -R -f ${dir}`)).data).toContain('Service default/tea')
   })
 
+  it('names the directories that define an object of the path', async () => {
+    const dir = repository({ 'dev/a.yaml': service('tea'), 'prod/a.yaml': service('tea', 'selector: {app: tea}') })
+    expect((await run(`explain svc/tea:80 -R -f ${dir}`)).data).toMatch(/their directories: \S*dev, \S*prod\n/)
+  })
+
   it('takes a value in angle brackets for a template', async () => {
     const dir = repository({ 'a.yaml': service('tea') + service('db', 'type: ExternalName, externalName: <DB_HOST>') })
     expect(await run(`lint -R -f ${dir}`)).toMatchObject({

@@ -23,6 +23,8 @@ export interface Input {
   readonly skipped?: readonly Skipped[]
   /** Each directory on its own. Present if several define one object, as the environments of a repository do. */
   readonly directories?: () => readonly Input[]
+  /** For one of `directories`: its path. */
+  readonly directory?: string
   /** With `-n` or `-l`: what was read in whole, and whether an object is among those that were asked for. */
   readonly selected?: { readonly whole: Input; readonly holds: (ref: ObjectRef) => boolean }
 }

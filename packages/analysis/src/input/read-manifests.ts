@@ -135,12 +135,13 @@ function inputOf({ placed, problems, skipped }: Reading, borrowed: readonly Read
   )
   const directories = (): readonly Input[] => {
     const shared = sharedGatewayObjects(read)
-    return [...groupBy(placed, directoryAt)].map(([directory, part]) =>
-      inputOf(
+    return [...groupBy(placed, directoryAt)].map(([directory, part]) => ({
+      directory,
+      ...inputOf(
         { placed: [...part], problems: [], skipped: [] },
         part.some(({ object }) => gatewayKindOf(object)) ? shared.filter((one) => directoryAt(one) !== directory) : [],
       ),
-    )
+    }))
   }
   return {
     objects: [...read, ...others].map(({ object }) => object),

@@ -75,6 +75,13 @@ function environmentsOf({ input, notes }: Scene, hops: readonly Hop[]): readonly
   notes.add(`defined more than once: ${[...involved].join(', ')}; within one directory, the last definition is used`)
   const directories = input.directories?.() ?? []
   const rivals = directories.filter(({ objects }) => objects.some((object) => involved.has(nameOf(object))))
+  if (rivals.length > 1)
+    notes.add(
+      `their directories: ${rivals
+        .slice(0, 20)
+        .map(({ directory }) => directory)
+        .join(', ')}`,
+    )
   const common = directories.filter((one) => !rivals.includes(one)).flatMap(({ objects }) => objects)
   return rivals.length < 2
     ? []
