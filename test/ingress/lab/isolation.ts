@@ -191,7 +191,7 @@ export const isolationScenarios = {
     assert.equal(await get('wide-15.tenant.test', '/1/63'), '200 tenant')
     assert.equal(lab.seen.tenant.at(-1).headers['x-11'].length, 1000)
     const table = await lab.control('/configuration/routes')
-    assert.equal(table.split('"x-11\\"').length, 2)
+    assert.equal(table.split('"name\\":\\"x-11\\"').length, 2)
     assert.ok(table.length < 1_000_000, `the table has ${table.length} bytes`)
     lab.remove(wide)
   },
