@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
 import { gatewayScenarios } from './lab/gateways.ts'
+import { headerMatchScenarios } from './lab/header-matches.ts'
 import { openLab } from './lab/open-lab.ts'
 
 describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
@@ -12,5 +13,5 @@ describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
   })
   afterAll(() => lab?.close())
 
-  it.each(Object.keys(gatewayScenarios))('%s', (name) => lab.run(name), 150_000)
+  it.each(Object.keys({ ...headerMatchScenarios, ...gatewayScenarios }))('%s', (name) => lab.run(name), 150_000)
 })

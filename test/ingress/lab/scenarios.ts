@@ -1,6 +1,7 @@
 import { boundary } from './boundary.ts'
 import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
+import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
 import { postgres } from './postgres.ts'
 import { swapScenarios } from './swap.ts'
@@ -11,6 +12,7 @@ export const scenarios = {
   ...isolationScenarios,
   ...swapScenarios,
   ...gatewayScenarios,
+  ...headerMatchScenarios,
   boundary,
   growth,
   postgres,

@@ -67,14 +67,23 @@ local function index_chain(routes, at)
   return chain
 end
 
--- The first position of a list whose route fits, or `best` if that comes before.
-local function earliest(chain, list, best, uri, headers, query)
-  for i = 1, list and #list or 0 do
-    if list[i] > best or fits(chain[list[i]], uri, headers, query) then
-      return math.min(list[i], best)
+-- The first route that fits among several lists of positions. They are merged in order, because a later route's regex
+-- must not fail a request that an earlier route takes.
+local function first_of(chain, lists, uri, headers, query)
+  local cursors = {}
+  while true do
+    local best, from
+    for i = 1, #lists do
+      local position = lists[i][cursors[i] or 1]
+      if position and (not best or position < best) then
+        best, from = position, i
+      end
     end
+    if not best or fits(chain[best], uri, headers, query) then
+      return chain[best]
+    end
+    cursors[from] = (cursors[from] or 1) + 1
   end
-  return best
 end
 
 -- The route with this number, or the first of its successors that fits.
@@ -84,12 +93,12 @@ local function first_fit(entry, at, uri)
     return first and fits(first, uri) and first or nil
   end
   first.chain = first.chain or index_chain(entry.routes, at)
-  local chain, best = first.chain, math.huge
+  local chain, lists = first.chain, { first.chain.others }
   local headers, query = chain.headers and ngx.req.get_headers(0), chain.query and ngx.req.get_uri_args(0)
   for _, name in ipairs(chain.names) do
-    best = earliest(chain, chain.by_header[name][value_of(headers, name, true)], best, uri, headers, query)
+    lists[#lists + 1] = chain.by_header[name][value_of(headers, name, true)]
   end
-  return chain[earliest(chain, chain.others, best, uri, headers, query)]
+  return first_of(chain, lists, uri, headers, query)
 end
 
 local function first_pattern(entry, uri)
