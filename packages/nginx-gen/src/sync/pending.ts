@@ -35,18 +35,27 @@ export function pendingChange(outputs: Outputs): DataChange {
 }
 
 /** The part of it that need not wait for a reload: nothing is removed, and no route names a class that nginx lacks. */
-export function earlyChange(outputs: Outputs, classes: Loaded['classes'], only?: Table<string>): DataChange {
-  // A backend name that passes to another namespace must not change under the routes that still use it.
-  const passesOn = outputs.backends.changes().some(([name, now]) => {
-    const before = outputs.backends.committed(name)?.service
+export function earlyChange(outputs: Outputs, { classes }: Loaded): DataChange {
+  const mustWait = passesOn(outputs)
+  const isReady = (text: string): boolean => classesIn(text).every((name) => classes.has(name))
+  return byKind(outputs, (table) => (mustWait ? [] : written(table).filter(([, text]) => isReady(text))))
+}
+
+/** The backends of `earlyChange` alone. */
+export function earlyBackends(outputs: Outputs): DataChange {
+  return byKind(outputs, (table) => (table === outputs.data.backends && !passesOn(outputs) ? written(table) : []))
+}
+
+function written(table: Table<string>): readonly (readonly [string, string])[] {
+  return table.changes().flatMap(([key, text]) => (text === undefined ? [] : [[key, text]]))
+}
+
+/** A backend name that passes to another namespace must not change under the routes that still use it. */
+function passesOn({ backends }: Outputs): boolean {
+  return backends.changes().some(([name, now]) => {
+    const before = backends.committed(name)?.service
     return before !== undefined && now?.service !== undefined && now.service.namespace !== before.namespace
   })
-  const isReady = (text: string): boolean => classesIn(text).every((name) => classes.has(name))
-  return byKind(outputs, (table) =>
-    (table === (only ?? table) ? table.changes() : []).flatMap(([key, text]) =>
-      passesOn || text === undefined || !isReady(text) ? [] : [[key, text]],
-    ),
-  )
 }
 
 /** The keys that have a value now and had none at their last commit, with that value. */

@@ -6,7 +6,16 @@ import { readFrame } from '../routes/render-routed.ts'
 import type { SettingsClass } from '../routes/settings-class.ts'
 import { findRejected, quarantinedIngress } from './find-rejected.ts'
 import type { WantedFrame } from './frame-stages.ts'
-import { accept, added, earlyChange, newCertificates, pendingChange, reasonsToReload, wholeData } from './pending.ts'
+import {
+  accept,
+  added,
+  earlyBackends,
+  earlyChange,
+  newCertificates,
+  pendingChange,
+  reasonsToReload,
+  wholeData,
+} from './pending.ts'
 import type { Pipeline } from './pipeline.ts'
 import type { Quarantined } from './quarantine.ts'
 import {
@@ -96,7 +105,7 @@ export class Synchronizer {
       case 'push':
         return this.#push(pendingChange(this.#pipeline.outputs), command.scope)
       case 'push-early':
-        return this.#push(earlyChange(this.#pipeline.outputs, command.loaded.classes), 'changes')
+        return this.#push(earlyChange(this.#pipeline.outputs, command.loaded), 'changes')
       case 'push-endpoints':
         return this.#pushEndpoints()
       case 'test':
@@ -225,7 +234,7 @@ export class Synchronizer {
     await undefined
     try {
       this.#pipeline.updateEndpoints()
-      const change = earlyChange(outputs, new Set(), outputs.data.backends)
+      const change = earlyBackends(outputs)
       if (!isEmptyChange(change)) await this.#port.pushChange(change)
       outputs.data.backends.commit(Object.keys(change.backends))
     } catch {
