@@ -27,7 +27,7 @@ import { linkLua } from './nginx/link-lua.ts'
 import { createNginxFiles } from './nginx/nginx-files.ts'
 import { createNginxProcess, nginxVersionOf } from './nginx/nginx-process.ts'
 import { restoreLinks } from './nginx/restore-links.ts'
-import { findRunningNginx, type RunningNginx } from './nginx/running-nginx.ts'
+import { endOf, findRunningNginx, killGroup, type RunningNginx } from './nginx/running-nginx.ts'
 import { createStaticPush } from './nginx/static-push.ts'
 import { trackPushFailures } from './report/push-failures.ts'
 import { checkCluster, checkPorts, ownPod, StartError, zoneOfPod } from './start-checks.ts'
@@ -38,7 +38,7 @@ import { type Controller, createController } from './sync/controller.ts'
 /** Runs until a signal ends it. Resolves with the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
   // An nginx of ours that still serves holds the ports.
-  const found = await findRunningNginx(flags['run-directory'])
+  const found = await usableNginx(flags['run-directory'], log)
   const taken = found === undefined ? await checkPorts(flags) : []
   for (const error of taken) log.error(error)
   if (taken.length > 0) return 1
@@ -64,6 +64,16 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     await base.cluster.close()
     return 1
   }
+}
+
+/** The nginx to take over. One that is quitting cannot serve again, and would remove the PID file of its successor. */
+async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | undefined> {
+  const found = findRunningNginx(runDir)
+  if (!found?.isQuitting) return found
+  log.warn('the nginx of an earlier controller is quitting, closing its last connections', { pid: found.pid })
+  killGroup(found.pid)
+  await endOf(found.pid)
+  return undefined
 }
 
 /** What was found or begun before anything runs. */

@@ -96,6 +96,7 @@ export const swapScenarios = {
     await until(() => get('shop.victim.test'), 'ECONNREFUSED')
     lab.controller = lab.start()
     await until(() => get('shop.victim.test'), '200 victim')
+    assert.match(lab.controller.output(), /earlier controller is quitting/)
     unfinished.destroy()
   },
 

@@ -9,20 +9,20 @@ export interface RunningNginx {
   readonly pid: number
   /** The configuration that its workers have read; `undefined` where the file has changed since. */
   readonly config: string | undefined
+  /** It was told to quit, so it no longer listens. */
+  readonly isQuitting: boolean
 }
 
-/** The nginx that runs in this directory, if there is one. One that was told to quit no longer listens, and is ended. */
-export async function findRunningNginx(runDir: string): Promise<RunningNginx | undefined> {
+/** The nginx that runs in this directory, if there is one. */
+export function findRunningNginx(runDir: string): RunningNginx | undefined {
   const pid = Number(readOr(join(runDir, 'nginx.pid'), '').trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
   // A number may have been given to another program meanwhile.
   const title = readOr(`/proc/${pid}/cmdline`, '')
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
   const workers = workersOf(pid)
-  if (workers.length === 0 || workers.some(({ isExiting }) => !isExiting))
-    return { pid, config: configOf(pid, join(runDir, 'nginx.conf')) }
-  killGroup(pid)
-  return endOf(pid).then(() => undefined)
+  const isQuitting = workers.length > 0 && workers.every(({ isExiting }) => isExiting)
+  return { pid, config: configOf(pid, join(runDir, 'nginx.conf')), isQuitting }
 }
 
 /** Resolves when a process that is not our child has ended. A zombie has no command line. */
