@@ -108,9 +108,9 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     )
   })
   const finalizerWrites = (isLeaving: boolean): readonly Write[] =>
-    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLeaving).map(({ metadata = {} }) => {
-      const { name = '', resourceVersion, finalizers } = metadata
-      const path = resourcePath(gatewayResource('GatewayClass', 'v1'), { name })
+    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLeaving).map((object) => {
+      const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
+      const path = resourcePath(gatewayResource('GatewayClass', object.apiVersion?.split('/')[1] ?? 'v1'), { name })
       const body = { metadata: { resourceVersion, finalizers } }
       return {
         object: { kind: 'GatewayClass', name },

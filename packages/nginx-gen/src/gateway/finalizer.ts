@@ -17,13 +17,14 @@ export function planClassFinalizers(
 ): readonly GatewayClass[] {
   if (gatewayClasses === undefined || gateways === undefined) return []
   const used = new Set(Array.from(isLeaving ? [] : gateways, ({ spec }) => spec?.gatewayClassName))
-  return [...gatewayClasses].flatMap(({ metadata = {}, spec }) => {
+  return [...gatewayClasses].flatMap((gatewayClass) => {
+    const { metadata = {}, spec } = gatewayClass
     const { name, finalizers = [], deletionTimestamp } = metadata
     const has = finalizers.includes(finalizer)
     if (spec?.controllerName !== options.gateway?.controllerName || has === used.has(name)) return []
     // A class that is being deleted takes no new finalizer. A controller that sees one namespace must not undo another's.
     if (has ? options.watchNamespace && !deletionTimestamp && !isLeaving : deletionTimestamp) return []
     const changed = has ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
-    return { metadata: { ...metadata, finalizers: changed } }
+    return { ...gatewayClass, metadata: { ...metadata, finalizers: changed } }
   })
 }
