@@ -1,7 +1,7 @@
 // Why a user's module did not load, with its line.
 
-import { execFile } from 'node:child_process'
 import { basename, resolve } from 'node:path'
+import { runCommand } from './run-command.ts'
 
 /** The message of a failed `import` of a file, after the line at fault if that can be found. */
 export async function describeImportError(file: string, cause: unknown): Promise<string> {
@@ -15,7 +15,8 @@ export async function describeImportError(file: string, cause: unknown): Promise
 }
 
 function checkSyntax(file: string): Promise<string> {
-  return new Promise((done) => {
-    execFile(process.execPath, ['--check', resolve(file)], { timeout: 10_000 }, (_error, _out, errors) => done(errors))
-  })
+  return runCommand(process.execPath, ['--check', resolve(file)], { timeoutMs: 10_000 }).then(
+    ({ stderr }) => stderr,
+    () => '',
+  )
 }
