@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, realpathSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { describeImportError } from '@kubewire/daemon-kit'
+import { describeImportError } from '@kubewire/daemon-kit/internal'
 import { createPlugins, type PluginDefinition } from '@kubewire/dns-core'
 
 /** One version of the file. */

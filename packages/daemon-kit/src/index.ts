@@ -19,7 +19,6 @@ export {
   type Endpoints,
   serveEndpoints,
 } from './http-endpoints.ts'
-export { describeImportError } from './import-error.ts'
 // Logs, metrics, endpoints
 export { createLog, type Log, type LogFields, type LogLevel, type LogOptions, type LogValue } from './log.ts'
 export { type ManifestClusterOptions, manifestCluster } from './manifest-source.ts'

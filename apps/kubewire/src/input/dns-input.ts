@@ -3,7 +3,7 @@
 import { pathToFileURL } from 'node:url'
 import { type Corefile, InputError } from '@kubewire/analysis'
 import { type ClusterDns, corefileOf, startClusterDns } from '@kubewire/analysis/internal'
-import { describeImportError } from '@kubewire/daemon-kit'
+import { describeImportError } from '@kubewire/daemon-kit/internal'
 import { createPlugins } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'

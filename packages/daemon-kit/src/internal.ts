@@ -1,0 +1,3 @@
+// Wiring for the daemons and the CLI. Nothing here is covered by the compatibility promise.
+
+export { describeImportError } from './import-error.ts'
