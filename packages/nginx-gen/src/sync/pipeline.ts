@@ -1,7 +1,7 @@
 // From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
 // A start or a new ConfigMap is the same with every cell marked.
 
-import { deepEqual, type Ingress, keyOf, objectKey } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, objectKey, type ServicePort } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { EndpointQuery } from '../destinations/endpoint-name.ts'
@@ -41,6 +41,7 @@ export class Pipeline {
   options: PipelineOptions
   extension: NamedExtension | undefined
   readonly #graph = new Graph()
+  readonly #lastTargetPorts = new WeakMap<ServicePort, number>()
   readonly #settingStage: Stage
   readonly #ingress: IngressStages
   readonly #frame: FrameStages
@@ -194,7 +195,11 @@ export class Pipeline {
     this.#settings = {
       ...base,
       ...inputs,
-      context: { ...base.context, rejectionOf: (content) => quarantine.reasonOf(content) },
+      context: {
+        ...base.context,
+        rejectionOf: (content) => quarantine.reasonOf(content),
+        lastTargetPorts: this.#lastTargetPorts,
+      },
       texts,
       extension,
       isSelected: createSelector(inputs.snapshot, options),

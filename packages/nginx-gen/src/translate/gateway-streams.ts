@@ -21,17 +21,18 @@ import { streamBackend } from './stream-backend.ts'
 /** The ports that nginx serves. `routesOf` gives the routes of a listener in order of precedence. */
 export function gatewayStreams(
   gateways: readonly ResolvedGateway[],
-  { snapshot, options }: ReadContext,
+  context: ReadContext,
   slicesOf: SlicesOf,
   routesOf: (listener: ResolvedListener) => readonly ResolvedRoute[],
 ): readonly GatewayStream[] {
+  const { snapshot, options } = context
   const targetsOf = ({ ref, rules }: ResolvedRoute): readonly StreamTarget[] =>
     rules
       .flatMap(({ targets }) => targets)
       .map(({ weight, backend: to }) => ({
         weight,
         ...(to && {
-          backend: streamBackend(to.service, to.port, ref.kind === 'UDPRoute' ? 'UDP' : 'TCP', slicesOf, options),
+          backend: streamBackend(to.service, to.port, ref.kind === 'UDPRoute' ? 'UDP' : 'TCP', slicesOf, context),
         }),
       }))
   return placedSockets(gateways, snapshot, options.gateway as GatewayOptions).flatMap(

@@ -4,10 +4,8 @@ import { type ClusterSnapshot, refOf, type Service, type ServicePort } from '@ku
 import type { EndpointQuery } from '../destinations/endpoint-name.ts'
 import type { StreamBackend } from '../model/stream.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
+import type { ReadContext } from './drafts.ts'
 import { endpointsOf, type SlicesOf } from './endpoints.ts'
-
-/** The number that a named target port last had. Without Pods, no EndpointSlice says it. */
-const lastNumbers = new WeakMap<ServicePort, number>()
 
 /** The backend of a Service port. */
 export function streamBackend(
@@ -15,7 +13,7 @@ export function streamBackend(
   port: ServicePort,
   protocol: StreamBackend['protocol'],
   slicesOf: SlicesOf,
-  options: ControllerOptions,
+  { options, lastTargetPorts }: ReadContext,
 ): StreamBackend {
   const endpoints = endpointsOf(service, port, protocol, slicesOf, options)
   const isLookedUp = options.host?.hasResolver === true && service.spec?.type !== 'ExternalName'
@@ -24,8 +22,8 @@ export function streamBackend(
   const listed = slicesOf(namespace, name)
     .flatMap(({ ports }) => ports ?? [])
     .find((one) => (one.name ?? '') === (port.name ?? ''))
-  if (typeof listed?.port === 'number') lastNumbers.set(port, listed.port)
-  const idle = lastNumbers.get(port) ?? port.targetPort ?? port.port
+  if (typeof listed?.port === 'number') lastTargetPorts?.set(port, listed.port)
+  const idle = lastTargetPorts?.get(port) ?? port.targetPort ?? port.port
   const ports =
     endpoints.length === 0 && isLookedUp && typeof idle === 'number' ? [idle] : endpoints.map((one) => one.port)
   return {

@@ -73,7 +73,7 @@ function readStream(
   )
   if (found === undefined) return `Service ${namespace}/${name} has no ${protocol} port ${quoteFound(servicePort)}`
   const endpoints = endpointsOf(service, found, protocol, slicesOf, context.options)
-  const backend = streamBackend(service, found, protocol, slicesOf, context.options)
+  const backend = streamBackend(service, found, protocol, slicesOf, context)
   if (backend.targetPorts.length === 0) return `Service ${namespace}/${name} has no ready endpoint`
   const isProxy = (word: string | undefined): boolean => protocol === 'TCP' && word?.toUpperCase() === 'PROXY'
   return {
