@@ -41,6 +41,12 @@ it.each([
   expect([run.status === 0 ? 0 : 'failure', run.stdout + run.stderr]).toEqual([status, expect.stringContaining(text)])
 })
 
+it('coredns-ts names the flag when the Corefile has a plugin that is not loaded', async () => {
+  const args = [await bundleDaemon('coredns-ts'), '-conf', 'Corefile']
+  const run = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 60_000 })
+  expect([run.status, run.stdout + run.stderr]).toEqual([1, expect.stringContaining('load its file with -extension')])
+})
+
 it.skipIf(!hasHelm)('the chart mounts the ConfigMap where the flag points, and only if one is named', () => {
   const podOf = (values) => one(render('coredns-ts', values), 'Deployment').spec.template.spec
   const { containers, volumes } = podOf({ extension: { configMapName: 'mine' } })
