@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
 import { gatewayScenarios } from './lab/gateways.ts'
 import { headerMatchScenarios } from './lab/header-matches.ts'
+import { manyRouteScenarios } from './lab/many-routes.ts'
 import { openLab } from './lab/open-lab.ts'
 
 describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
@@ -13,5 +14,9 @@ describe.skipIf(whyNoNetns() !== undefined)('Gateways', () => {
   })
   afterAll(() => lab?.close())
 
-  it.each(Object.keys({ ...headerMatchScenarios, ...gatewayScenarios }))('%s', (name) => lab.run(name), 150_000)
+  it.each(Object.keys({ ...headerMatchScenarios, ...manyRouteScenarios, ...gatewayScenarios }))(
+    '%s',
+    (name) => lab.run(name),
+    150_000,
+  )
 })

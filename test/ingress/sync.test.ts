@@ -2,10 +2,11 @@
 
 import { keyOf, printProblem } from '@kubewire/kube-model'
 import { dynamicData, renderRouted, translateIngresses } from '@kubewire/nginx-gen'
-import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
+import { planGatewayStatuses, simulateGateway } from '@kubewire/nginx-gen/gateway'
 import { wholeData } from '@kubewire/nginx-gen/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { manyHost, manyRouteSteps } from './lab/many-routes.ts'
 import { anyObject, around, httpRoute, settings, site } from './lab/sync-objects.ts'
 import { options, paths, Simulation } from './lab/sync-simulation.ts'
 
@@ -51,6 +52,22 @@ describe('after any changes', () => {
     })
     fc.assert(property, runs)
   }, 600_000)
+
+  it('of many routes on one hostname, the same holds, and the simulator follows their precedence', () => {
+    const world = new Simulation(around)
+    const routeOf = (name, matches) =>
+      httpRoute(name, { hostnames: [manyHost], rules: [{ matches, backendRefs: [{ name: 'tea', port: 80 }] }] })
+    for (const { matchesOf, requests } of manyRouteSteps()) {
+      for (const one of world.objects())
+        if (one.kind === 'HTTPRoute' && !matchesOf.has(one.metadata.name)) world.remove(one)
+      for (const [name, matches] of matchesOf) world.put(routeOf(name, matches))
+      world.pipeline.update()
+      const { value: model } = translateIngresses(world.snapshot(), options)
+      expect(wholeData(world.pipeline.outputs).routes).toEqual(renderRouted(model, paths).table)
+      for (const { uri, headers, name } of requests)
+        expect(simulateGateway(model, { host: manyHost, path: uri, headers }).rules[0]?.route.name, uri).toBe(name)
+    }
+  }, 60_000)
 
   const step = fc.oneof(
     { weight: 6, arbitrary: change(anyObject(true)) },
@@ -118,6 +135,21 @@ describe('the cost of a change', () => {
     expect(await pushed({ ...around.find(({ kind }) => kind === 'EndpointSlice'), endpoints: [] })).toEqual([
       'push backends:2',
     ])
+  })
+
+  it('is only a few of the routes of a hostname that has many', async () => {
+    const routeAt = (name, value) =>
+      httpRoute(name, {
+        hostnames: [manyHost],
+        rules: [{ matches: [{ path: { type: 'PathPrefix', value } }], backendRefs: [{ name: 'tea', port: 80 }] }],
+      })
+    const routes = Array.from({ length: 300 }, (_, at) => routeAt(`r${at}`, `/p${at}`))
+    const world = await new Simulation([...around, ...routes]).settled()
+    const before = { ...world.nginx.data.routes }
+    await world.put(routeAt('r7', '/moved')).settled()
+    const written = Object.entries(world.nginx.data.routes).flatMap(([key, text]) => (text === before[key] ? [] : text))
+    expect(written.join()).toContain('/moved')
+    expect(written.join().match(/"prefix":"/g).length).toBeLessThan(40)
   })
 })
 

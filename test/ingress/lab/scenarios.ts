@@ -3,6 +3,7 @@ import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
+import { manyRouteScenarios } from './many-routes.ts'
 import { postgres } from './postgres.ts'
 import { swapScenarios } from './swap.ts'
 import { upgrade } from './upgrade.ts'
@@ -13,6 +14,7 @@ export const scenarios = {
   ...swapScenarios,
   ...gatewayScenarios,
   ...headerMatchScenarios,
+  ...manyRouteScenarios,
   boundary,
   growth,
   postgres,

@@ -145,7 +145,7 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNew: (name: string
   const isServer = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
   const serversOf = (state: NginxState): Model => ({ ...state.model, servers: state.model.servers.filter(isServer) })
   const waiting = Object.entries(wanted.data.routes).filter(
-    ([host, text]) => running.data.routes[host] !== text && classesIn(text).some(isNew),
+    ([host, text]) => !host.startsWith('P') && running.data.routes[host] !== text && classesIn(text).some(isNew),
   )
   const news = waiting.slice(0, mostReasons).map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
   if (running.frame === wanted.frame) return news.length > 0 ? news : ['settings of routes are new']

@@ -14,7 +14,7 @@ import { classesIn, type DataChange } from '../dynamic/plan-update.ts'
 import { socketName } from '../model/gateway.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import type { WantedState } from '../quarantine/render-state.ts'
-import { rulesKey } from '../routes/gateway-entry.ts'
+import { partCount, partKey, rulesKey } from '../routes/gateway-entry.ts'
 
 /** Finds objects without going through all of them. */
 export interface RouteIndex {
@@ -79,12 +79,15 @@ export function planRouteChange(
   if (keys.some((key) => classesIn(data.routes[key] ?? '').some((name) => !running.rendered.includes(name))))
     return undefined
   const shared = Object.keys(data.routes).filter((key) => key.startsWith('S'))
+  const parts = keys
+    .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))
+    .filter((key) => key in data.routes || key in running.data.routes)
   const added = model.backends.filter(
     ({ name, servicePort }) => servicePort !== undefined && !Object.hasOwn(running.data.backends, name),
   )
   return {
     backends: backendTexts(added),
-    routes: Object.fromEntries([...keys, ...shared].map((key) => [key, data.routes[key] ?? null])),
+    routes: Object.fromEntries([...keys, ...parts, ...shared].map((key) => [key, data.routes[key] ?? null])),
     servers: {},
     certificates: {},
   }

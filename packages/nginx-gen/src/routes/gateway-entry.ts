@@ -18,6 +18,21 @@ export function rulesKey(socket: string, listenerHostname: string, routeHostname
   return `R${socket} ${listenerHostname} ${routeHostname}`
 }
 
+/** The entry of a hostname with many routes keeps only the regexes. Its other paths are spread over this many parts. */
+export const partCount = 32
+
+/** The key of a part. Part 0 is the entry itself. */
+export function partKey(key: string, part: number): string {
+  return part === 0 ? key : `P${part} ${key}`
+}
+
+/** The part that has the matches of a path. Readers look in all parts, so any spread is correct. */
+export function partOf(path: string): number {
+  let sum = 0
+  for (let at = 0; at < path.length; at++) sum = (sum * 31 + path.charCodeAt(at)) % 65_521
+  return 1 + (sum % partCount)
+}
+
 /** The rules for one route hostname. */
 export interface RulesEntry extends PathIndex<MatchEntry> {
   readonly name: string
@@ -97,10 +112,16 @@ export function sharedKey(text: string): string {
 export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'pattern', string | undefined>> {
   /** Its JSON. `targets` is a `sharedKey`, and `path` the value of `$location_path` unless that is the prefix. */
   readonly text: string
+  readonly part: number
 }
 
 /** The entry for matches in order of precedence. Those with the same path form a chain. */
-export function printRulesEntry(name: string, matches: readonly StoredMatch[], classes: readonly string[]): string {
+export function printRulesEntry(
+  name: string,
+  matches: readonly StoredMatch[],
+  classes: readonly string[],
+  parts: number | undefined,
+): string {
   const routes: string[] = []
   const paths: IndexedPath[] = []
   // Equal regexes stay apart, because another one may rank between them.
@@ -118,7 +139,7 @@ export function printRulesEntry(name: string, matches: readonly StoredMatch[], c
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
   // `classesIn` reads `needs`.
   const needs = classes.map((one) => ({ class: one }))
-  const head = JSON.stringify({ name, needs, ...withoutEmptyPaths(index), routes: undefined })
+  const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
 }
 
@@ -127,17 +148,19 @@ export interface StoredTargets extends Pick<MatchEntry, 'source'> {
   readonly targets: readonly (Omit<TargetEntry, 'action'> & { readonly action: string | undefined })[]
 }
 
-/** Reads an entry of `printRulesEntry`, with its targets and actions in place. */
-export function parseRulesEntry(text: string, table: RouteTable): RulesEntry {
-  const { routes, ...index } = JSON.parse(text) as Omit<RulesEntry, 'routes'> & {
-    readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
-  }
+interface PrintedEntry extends Omit<RulesEntry, 'routes'> {
+  readonly parts?: number
+  readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
+}
+
+/** Reads an entry of `printRulesEntry`, with its parts, targets and actions in place. */
+export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry {
   const parsed = new Map<string, unknown>()
   const read = <T>(key: string): T => {
     if (!parsed.has(key)) parsed.set(key, JSON.parse(table[key] ?? ''))
     return parsed.get(key) as T
   }
-  const complete = ({ path, targets: key, ...match }: (typeof routes)[number]): MatchEntry => {
+  const complete = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
     const { source, targets } = read<StoredTargets>(key)
     const withPath = targets.map(({ action, ...target }) => ({
       ...target,
@@ -146,5 +169,15 @@ export function parseRulesEntry(text: string, table: RouteTable): RulesEntry {
     }))
     return { ...match, source, targets: withPath }
   }
-  return { ...emptyParts, ...index, routes: routes.map(complete) }
+  const { parts = 0, ...head } = { ...emptyParts, ...read<PrintedEntry>(entryKey) }
+  const [exact, prefix, routes] = [{ ...head.exact }, { ...head.prefix }, head.routes.map(complete)]
+  for (let part = 1; part <= parts; part++) {
+    const one = { ...emptyParts, ...read<PrintedEntry>(partKey(entryKey, part)) }
+    const offset = routes.length
+    for (const [path, at] of Object.entries(one.exact)) exact[path] = offset + at
+    for (const [path, at] of Object.entries(one.prefix)) prefix[path] = offset + at
+    for (const match of one.routes)
+      routes.push(complete(match.next === undefined ? match : { ...match, next: offset + match.next }))
+  }
+  return { ...head, exact, prefix, routes }
 }

@@ -44,8 +44,7 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
   const parsed = parsedEntries(table)
   const entries = names.flatMap((name) => {
     const key = rulesKey(socket, listener, name)
-    const text = table[key]
-    if (text !== undefined && !parsed.has(key)) parsed.set(key, parseRulesEntry(text, table))
+    if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
     return parsed.get(key) ?? []
   })
   const { uri } = request

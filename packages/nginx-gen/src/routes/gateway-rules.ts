@@ -19,6 +19,7 @@ import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from 
 import {
   type ActionEntry,
   type MatchEntry,
+  partOf,
   type StoredMatch,
   type StoredTargets,
   sharedKey,
@@ -95,8 +96,9 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
       const path = conditions.prefix ? undefined : match.path || '/'
       const text = JSON.stringify({ ...conditions, path, targets: store(JSON.stringify(stored)) })
+      const { exact, prefix, pattern } = conditions
       // Without a spread, all matches share one hidden class.
-      return { match, text, exact: conditions.exact, prefix: conditions.prefix, pattern: conditions.pattern }
+      return { match, text, exact, prefix, pattern, part: pattern === undefined ? partOf(match.path) : 0 }
     })
   })
   return { matches, shared, classes }

@@ -10,7 +10,7 @@ import { type GatewayModel, socketName } from '../model/gateway.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { RequestHeader } from '../render/request-headers.ts'
 import type { SplitTarget } from './gateway-class.ts'
-import { listenerKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
+import { listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -42,22 +42,45 @@ export function renderGatewayTable(
         JSON.stringify({ name: listener.hostname, port: listener.object.port }),
       )
       for (const [hostname, routes] of routesByHostname(listener))
-        entries.set(rulesKey(socket, listener.hostname, hostname), entryOf(hostname, routes.map(rendered)))
+        for (const one of splitEntry(rulesKey(socket, listener.hostname, hostname), routes.map(rendered)))
+          entries.set(one.key, entryOf(one))
     }
   }
   return { entries, classes: [...classes.values()] }
 }
 
-/** The entry for the routes of one listener and hostname, which must be in order of precedence. */
-export function entryOf(hostname: string, routes: readonly RenderedRoute[]): string {
-  const matches: RenderedRoute['matches'][number][] = []
-  const classes = new Set<string>()
-  for (const route of routes) {
-    matches.push(...route.matches)
-    for (const { name } of route.classes) classes.add(name)
-  }
+/** What entries need of a route. */
+export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
+
+/** What one entry of the table is printed from. */
+export interface EntrySource<R extends RouteMatches> {
+  readonly key: string
+  readonly routes: readonly R[]
+  /** Those of all parts, so that all wait for the same reload. */
+  readonly classes: readonly string[]
+  /** Absent if the hostname has one entry. */
+  readonly part?: number
+}
+
+const mostRoutesInEntry = 128
+
+/** The entries for the routes of one listener and hostname. Many routes get parts, so that a change rewrites few. */
+export function splitEntry<R extends RouteMatches>(key: string, routes: readonly R[]): readonly EntrySource<R>[] {
+  const used = new Set<string>()
+  for (const route of routes) for (const { name } of route.classes) used.add(name)
+  const classes = [...used].sort()
+  if (routes.length <= mostRoutesInEntry) return [{ key, routes, classes }]
+  const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
+  for (const route of routes)
+    for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)
+  return parts.map((some, part) => ({ key: partKey(key, part), routes: some, classes, part }))
+}
+
+/** The text of an entry. Its routes must be in order of precedence. */
+export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
+  const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
   matches.sort((a, b) => compareMatches(a.match, b.match))
-  return printRulesEntry(hostname, matches, [...classes].sort())
+  return printRulesEntry(key.slice(key.lastIndexOf(' ') + 1), matches, classes, part === 0 ? partCount : undefined)
 }
 
 // Precedence goes by the hostname as the route writes it, not by its intersection with the listener's.

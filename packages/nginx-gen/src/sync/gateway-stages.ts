@@ -32,8 +32,8 @@ import { type GatewayModel, type GatewayStream, socketName } from '../model/gate
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { rulesKey } from '../routes/gateway-entry.ts'
-import { type RenderedRoute, renderRoute } from '../routes/gateway-rules.ts'
-import { entryOf } from '../routes/gateway-table.ts'
+import { renderRoute } from '../routes/gateway-rules.ts'
+import { type EntrySource, entryOf, type RouteMatches, splitEntry } from '../routes/gateway-table.ts'
 import { type Extensions, Resources, resolveOptions, servesGateways, withGatewayParts } from '../translate/gateway.ts'
 import { gatewayPorts } from '../translate/gateway-ports.ts'
 import { gatewayFaults, gatewayProblem, withShadowedHost } from '../translate/gateway-problems.ts'
@@ -68,6 +68,8 @@ interface Serving extends ParentListener {
   readonly clientPairFile: string | undefined
 }
 
+type Member = RouteMatches & { readonly rank: Rank }
+
 const nothing: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
 
 /** Adds the stages to the graph. */
@@ -87,8 +89,10 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const hostnames = graph.table<true>()
   const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
   const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
-  const members = graph.table<Rank & { readonly rendered: RenderedRoute }>({
-    onChange: (key) => entries.dirty.add(key),
+  const members = graph.table<Member>({ onChange: (key) => entries.dirty.add(key) })
+  const parts = graph.table<EntrySource<Member>>({
+    isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
+    onChange: (key) => partStage.dirty.add(key),
   })
   const report = (faults: ReturnType<typeof resolutionFaults>): void =>
     outputs.putProblems(faults.map((fault) => gatewayProblem(fault, settings().model.options.gateway)))
@@ -184,21 +188,20 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
             .filter((name) => hostnamesIntersect(name, hostname))
             .map((name) => rulesKey(socket, hostname, name)),
         )
+      const member = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
       outputs.putRoutes(rendered.shared, rendered.classes)
-      for (const key of keys) members.put(key, { rendered, ...rankOf(route) })
+      for (const key of keys) members.put(key, member)
     }
   }
+  const putEntry = (one: EntrySource<Member>): void =>
+    outputs.data.routes.put(one.key, entryOf({ ...one, routes: one.routes.toSorted((a, b) => byRank(a.rank, b.rank)) }))
   const entries = graph.stage((key) => {
-    const sorted = members.peek(key).toSorted(byRank)
-    if (sorted.length > 0)
-      outputs.data.routes.put(
-        key,
-        entryOf(
-          key.split(' ')[2] ?? '',
-          sorted.map(({ rendered }) => rendered),
-        ),
-      )
+    if (members.peek(key).length === 0) return
+    for (const one of splitEntry(key, members.peek(key)))
+      if (one.part === undefined) putEntry(one)
+      else parts.put(one.key, one)
   })
+  const partStage = graph.stage((key) => parts.peek(key).forEach(putEntry))
   const streamStage = graph.stage(() => {
     const { context, slicesOf } = settings()
     const parents = gateways.get('')?.resolution.gateways
@@ -253,4 +256,8 @@ type Rank = ReturnType<typeof rankOf>
 
 function byRank(a: Rank, b: Rank): number {
   return a.kind - b.kind || a.createdMs - b.createdMs || compareText(a.key, b.key)
+}
+
+function hasSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((item, at) => item === b[at])
 }

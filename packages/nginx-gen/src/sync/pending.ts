@@ -69,7 +69,7 @@ export function added<V>(table: Table<V>): readonly (readonly [string, V])[] {
 export function reasonsToReload({ outputs, frame }: Pipeline, loaded: Loaded, before: WantedFrame): readonly string[] {
   const hosts = outputs.data.routes
     .changes()
-    .filter(([key, text = '']) => !key.startsWith('S') && classesIn(text).some((name) => !loaded.classes.has(name)))
+    .filter(([key, text = '']) => !/^[SP]/.test(key) && classesIn(text).some((name) => !loaded.classes.has(name)))
     .map(([key]) => `host ${key.split(' ').at(-1)} has settings that are new`)
     .slice(0, 10)
   if (frame.id === before.id) return hosts.length > 0 ? hosts : ['settings of routes are new']

@@ -6,6 +6,18 @@ local routes = require("kubewire.routes")
 
 local _M = {}
 
+-- Puts the parts of a large entry into its list; false if one is missing.
+local function attach_parts(entry, key, version)
+  for i = 1, entry.parts or 0 do
+    local part = routes.get("P" .. i .. " " .. key, version)
+    if not part then
+      return false
+    end
+    entry[i], entry.longest = part, math.max(entry.longest, part.longest)
+  end
+  return true
+end
+
 local function read_site(socket, host, version)
   local names = hostnames.covering(host)
   local site = { is_ingress = routes.of_host(host, version) ~= nil }
@@ -17,8 +29,14 @@ local function read_site(socket, host, version)
     end
   end
   for _, name in ipairs(site.listener and names or {}) do
-    local entry = routes.get("R" .. socket .. " " .. site.listener .. " " .. name, version)
-    if entry then
+    local key = "R" .. socket .. " " .. site.listener .. " " .. name
+    local entry = routes.get(key, version)
+    if entry and not attach_parts(entry, key, version) then
+      -- Another worker has split or joined the entry since the version was read.
+      local latest = routes.latest_version()
+      assert(latest ~= version, "a part of the routes is missing")
+      return read_site(socket, host, latest)
+    elseif entry then
       site[#site + 1] = entry
       site.is_named = site.is_named or name ~= "*" or site.listener ~= "*"
     end

@@ -101,6 +101,17 @@ local function first_fit(entry, at, uri)
   return first_of(chain, lists, uri, headers, query)
 end
 
+-- `kind` is "exact" or "prefix". The paths of a large entry are in its parts.
+local function fit_of_path(entry, kind, path, uri)
+  for i = 1, #entry do
+    local at = entry[i][kind][path]
+    if at then
+      return first_fit(entry[i], at, uri)
+    end
+  end
+  return first_fit(entry, entry[kind][path], uri)
+end
+
 local function first_pattern(entry, uri)
   local patterns = entry.patterns
   local low, flags = uri:lower(), entry.isCaseSensitive and "sjo" or "ijo"
@@ -119,7 +130,7 @@ end
 local function longest_prefix(entry, uri, odd)
   local path = entry.isBySegment and #uri < entry.longest and uri .. "/" or uri
   for i = math.min(#path, entry.longest), odd and #odd[1] or 1, -1 do
-    local route = byte(path, i) == 47 and first_fit(entry, entry.prefix[sub(path, 1, i)], uri)
+    local route = byte(path, i) == 47 and fit_of_path(entry, "prefix", sub(path, 1, i), uri)
     if route then
       return route
     end
@@ -129,7 +140,7 @@ end
 
 -- The route of a path, and whether the path lacks only its closing slash.
 function _M.find(entry, uri)
-  local route = first_fit(entry, entry.exact[uri], uri)
+  local route = fit_of_path(entry, "exact", uri, uri)
   if route then
     return route
   end
