@@ -1,0 +1,64 @@
+// `pnpm vm`: boots Debian's kernel under QEMU, where guest-child.ts runs each daemon's image under cgroup v2 limits.
+// Needs root on amd64, but no KVM. The virtual machine has no network device.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { buildImage, imageFacts, unpackImage } from '../../tools/image/build-image.ts'
+import { bash } from '../../tools/image/run.ts'
+import { imagePackages, installMissingPackages } from '../../tools/setup/system-packages.mjs'
+import { daemonImage, daemons } from '../e2e/images/sources.ts'
+import { bundleDaemon } from '../harness/daemon.ts'
+import { startProgram } from '../harness/process.ts'
+
+const limitMs = 40 * 60_000
+const init = `#!/bin/sh
+export PATH=/usr/local/bin:/usr/sbin:/usr/bin
+mount -t devtmpfs dev /dev; mount -t proc proc /proc; mount -t sysfs sys /sys; mount -t tmpfs run /run
+mount -t cgroup2 cgroup2 /sys/fs/cgroup; ln -s /proc/self/fd /dev/fd; ln -s fd/1 /dev/stdout; ln -s fd/2 /dev/stderr
+modprobe -a veth sctp nf_conntrack
+echo "kernel $(uname -r)"
+node /guest/main.js
+echo o > /proc/sysrq-trigger; sleep 60
+`
+
+const packages = [
+  ['qemu-system-x86', 'the virtual machine'],
+  ['e2fsprogs', 'its disk'],
+] as const
+if (installMissingPackages(console.error, new Map([...imagePackages, ...packages])).length > 0) process.exit(1)
+const directory = mkdtempSync(join(tmpdir(), 'kubewire-vm-'))
+process.on('exit', () => rmSync(directory, { recursive: true }))
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
+
+console.log('building the images and the disk')
+const root = join(directory, 'root')
+await unpackImage(
+  await buildImage({ dockerfile: join(import.meta.dirname, 'guest.Dockerfile'), context: import.meta.dirname }),
+  root,
+)
+for (const daemon of daemons) {
+  const image = await buildImage(daemonImage(daemon))
+  await unpackImage(image, join(root, 'images', daemon))
+  writeFileSync(join(root, 'images', `${daemon}.json`), JSON.stringify(await imageFacts(image)))
+}
+writeFileSync(join(root, 'init'), init, { mode: 0o755 })
+const guest = dirname(await bundleDaemon('test/vm/guest-child.ts'))
+await bash('cd "$1" && cp -r "$2" root/guest && mke2fs -q -t ext4 -O ^has_journal -d root disk 2G', directory, guest)
+
+const machine = startProgram({
+  program: 'qemu-system-x86_64',
+  args: [
+    ...'-accel tcg -cpu max -smp 3 -m 2048 -nic none -display none -serial stdio -no-reboot'.split(' '),
+    ...['-kernel', join(root, 'vmlinuz'), '-device', 'nvme,drive=disk,serial=1'],
+    ...['-drive', `file=${join(directory, 'disk')},format=raw,if=none,id=disk,cache=unsafe`],
+    ...['-append', 'root=/dev/nvme0n1 rootwait rw init=/init console=ttyS0 loglevel=1 panic=-1 mitigations=off'],
+  ],
+})
+machine.onLine(console.log)
+setTimeout(() => machine.stop('SIGKILL'), limitMs).unref()
+await machine.ended
+const isPassed = /^[1-9]\d* passed, 0 failed/m.test(machine.output())
+if (!/^\d+ passed/m.test(machine.output()))
+  console.log(`the virtual machine gave no result\n${machine.output().slice(-1000)}`)
+process.exit(isPassed ? 0 : 1)
