@@ -2,13 +2,18 @@
 // backend, its next change lands, the controller stays healthy and its memory stays bounded.
 
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createHostileObjects } from './hostile-objects.ts'
 import { ask, get, type Lab, until } from './lab.ts'
 import { addresses, ingress, route } from './objects.ts'
 
 /** The tenant has at most 17 objects at a time, each within the budget. */
 const maxResidentMiB = 1024
+const maxNginxMiB = 2048
 const limitMs = 300_000
+const requestLimitMs = 60_000
 
 /** Runs for `seconds`, and until every annotation was used. */
 export async function boundary(lab: Lab, { seed, seconds }) {
@@ -22,6 +27,7 @@ export async function boundary(lab: Lab, { seed, seconds }) {
     slowestRequestMs: 0,
     slowestChangeMs: 0,
     peakMiB: 0,
+    peakNginxMiB: 0,
   }
   const wrong: string[] = []
   let isOver = false
@@ -30,7 +36,7 @@ export async function boundary(lab: Lab, { seed, seconds }) {
       const host = ['shop.victim.test', 'menu.victim.test'][result.victimRequests % 2]
       const startMs = Date.now()
       // This process is also the API server and the backend, so a busy machine delays the answer.
-      const answer = await ask({ port: 80, headers: { host }, timeout: limitMs })
+      const answer = await ask({ port: 80, headers: { host }, timeout: requestLimitMs })
       result.slowestRequestMs = Math.max(result.slowestRequestMs, Date.now() - startMs)
       if (answer !== '200 victim') wrong.push(`round ${result.rounds}: ${host} answered ${answer}`)
       await new Promise((resolve) => setTimeout(resolve, 20))
@@ -65,6 +71,8 @@ export async function boundary(lab: Lab, { seed, seconds }) {
       }
       assert.equal(await ask({ port: 10254, path: '/healthz', timeout: limitMs }), '200 ok')
       assert.deepEqual(wrong, [])
+      result.peakNginxMiB = Math.max(result.peakNginxMiB, largestNginxMiB(lab))
+      assert.ok(result.peakNginxMiB < maxNginxMiB, `nginx reached ${result.peakNginxMiB} MiB in round ${result.rounds}`)
       result.peakMiB = Math.round(lab.memory('VmHWM'))
       assert.ok(
         result.peakMiB < maxResidentMiB,
@@ -77,4 +85,11 @@ export async function boundary(lab: Lab, { seed, seconds }) {
   }
   assert.deepEqual([wrong, lab.seen.sidecar], [[], []])
   return result
+}
+
+/** The resident memory of the largest of nginx's processes. */
+function largestNginxMiB({ runDir }: Lab): number {
+  const master = readFileSync(join(runDir, 'nginx.pid'), 'utf8').trim()
+  const { stdout } = spawnSync('ps', ['-o', 'rss=', '--pid', master, '--ppid', master], { encoding: 'utf8' })
+  return Math.round(Math.max(...stdout.trim().split(/\s+/).map(Number)) / 1024)
 }

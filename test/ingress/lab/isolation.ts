@@ -185,6 +185,41 @@ export const isolationScenarios = {
     lab.remove(fine)
   },
 
+  'a request has a bounded number of tries': async (lab: Lab) => {
+    const backendRefs = [{ name: 'gone', port: 80 }]
+    const tries = ['0', '2147483647']
+    // The lab has no route to this address, so each connection fails at once.
+    const objects = [
+      ...service('tenant', 'gone', ['198.18.0.1']),
+      ...tries.map((count) =>
+        ingress('tenant', `t${count}`, { 'proxy-next-upstream-tries': count }, { service: 'gone' }),
+      ),
+      route('tenant', 'tries', { rules: [{ backendRefs, retry: { attempts: 2147483647 } }] }),
+    ]
+    await settle(lab, ...objects)
+    for (const name of [...tries.map((count) => `t${count}`), 'tries']) {
+      assert.match(await get(`${name}.tenant.test`), /^50[23]$/, name)
+      const failure = new RegExp(`connect\\(\\) to 198\\.18\\.0\\.1.*host: "${name}\\.`, 'g')
+      await until(() => lab.controller.output().match(failure)?.length, 32)
+    }
+    lab.remove(...objects)
+  },
+
+  'a hash subset is no larger than its Service': async (lab: Lab) => {
+    const annotations = {
+      'upstream-hash-by': '$request_uri',
+      'upstream-hash-by-subset': 'true',
+      'upstream-hash-by-subset-size': '2147483647',
+    }
+    const objects = [
+      ...service('tenant', 'subset', [addresses.tenant]),
+      ingress('tenant', 'subset', annotations, { service: 'subset' }),
+    ]
+    await settle(lab, ...objects)
+    assert.equal(await get('subset.tenant.test'), '200 tenant')
+    lab.remove(...objects)
+  },
+
   'the filters of a rule are stored once': async (lab: Lab) => {
     const wide = wideRoute('wide')
     await settle(lab, wide)

@@ -140,7 +140,12 @@ const nextUpstreamTimeout = proxyAnnotation(
   'time limit for trying further endpoints, in seconds',
   3,
 )
-const nextUpstreamTries = proxyAnnotation('proxy-next-upstream-tries', integer, 'maximum number of endpoints to try', 2)
+const nextUpstreamTries = proxyAnnotation(
+  'proxy-next-upstream-tries',
+  integer,
+  'maximum number of tries; 0 and numbers above 32 mean 32',
+  2,
+)
 const redirectFrom = proxyAnnotation(
   'proxy-redirect-from',
   url,

@@ -8,6 +8,10 @@ local _M = {}
 
 local no_timeouts = {}
 
+-- Also where the configuration allows more, or sets no limit. When connections fail at once, the worker serves nothing
+-- else until the last try.
+local most_tries = 32
+
 -- Endpoints that failed in this request already, by key.
 local function failed_peers(ctx)
   local last = ctx.kubewire_last_peer
@@ -90,7 +94,8 @@ local function dial(backend, ctx)
     end
   end
   -- Unless a rule limits them, nginx counts tries against proxy_next_upstream_tries itself.
-  if not retries or retries > 0 then
+  ctx.kubewire_tries = (ctx.kubewire_tries or 0) + 1
+  if ctx.kubewire_tries < most_tries and (not retries or retries > 0) then
     ngx_balancer.set_more_tries(1)
   end
   local ok, err = ngx_balancer.set_current_peer(peer.dialled, peer.port)

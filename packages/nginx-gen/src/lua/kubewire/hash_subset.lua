@@ -7,7 +7,7 @@ local _M = {}
 _M.__index = _M
 
 function _M.new(peers, data)
-  local size = data.subsetSize and data.subsetSize > 0 and data.subsetSize or 3
+  local size = math.min(data.subsetSize and data.subsetSize > 0 and data.subsetSize or 3, #peers)
   local nodes = {}
   local count = math.ceil(#peers / size)
   for set = 1, count do
