@@ -55,3 +55,13 @@ it('does not count the time without an API server against the wait for node addr
   }
   expect(await awaitNode(informer as never, options as never)).toBe(here)
 })
+
+it('names --hostname-override when the Node does not exist', async () => {
+  let nowMs = 0
+  const clock = { nowMs: () => nowMs, sleep: async () => (nowMs += 10_000) }
+  const errors = []
+  const log = { error: (_, { err }) => errors.push(err) }
+  const informer = { synced: async () => {}, store: { getByKey: () => undefined } }
+  await awaitNode(informer, { nodeName: 'a', clock, log, signal: new AbortController().signal })
+  expect(errors).toEqual([expect.stringContaining('--hostname-override')])
+})

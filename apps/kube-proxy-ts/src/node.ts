@@ -89,7 +89,8 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
           : `timeout waiting for PodCIDR allocation on node "${nodeName}"`,
       )
     if (!usesPodCidrs && waitedMs >= addressLimitMs) {
-      log.error('Failed to retrieve node IPs', { node: nodeName })
+      const err = node ? 'it has no address' : 'it does not exist; if it has another name, set --hostname-override'
+      log.error('Failed to retrieve node IPs', { node: nodeName, err })
       return node
     }
     await clock.sleep(Math.min(1000, waitedMs < 2000 ? 50 : 1000), signal)

@@ -1,7 +1,7 @@
 // Flags and file → one checked configuration. With `--config` the file counts alone, except for the node's name and the
 // logging flags. Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go.
 
-import { type Problem, printGoDuration } from '@kubewire/kube-model'
+import { type ObjectRef, type Problem, printGoDuration } from '@kubewire/kube-model'
 import { checkConfiguration } from './check.ts'
 import { type ProxyConfiguration, withDefaults, withPort } from './defaults.ts'
 import { gateErrors } from './feature-gates.ts'
@@ -20,7 +20,11 @@ export async function loadConfiguration(
   readText: (path: string) => Promise<string>,
 ): Promise<LoadedConfiguration> {
   if (flags.problems.length > 0) return { configuration: undefined, problems: flags.problems }
-  if (flags.config === '') return checked(withFlags(withDefaults(flags.values, { isOfFlags: true }), flags), [])
+  if (flags.config === '')
+    return checked(withFlags(withDefaults(flags.values, { isOfFlags: true }), flags), [], {
+      kind: 'Flag',
+      name: 'feature-gates',
+    })
   let text: string
   try {
     text = await readText(flags.config)
@@ -29,7 +33,7 @@ export async function loadConfiguration(
   }
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
-  return checked(withFlags(withDefaults(values), flags), problems)
+  return checked(withFlags(withDefaults(values), flags), problems, { kind: 'File', name: flags.config })
 }
 
 // COMPAT: a configuration that is only written down keeps an address without port, and is refused for it.
@@ -55,27 +59,33 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
   }
 }
 
-function checked(configuration: ProxyConfiguration, before: readonly Problem[]): LoadedConfiguration {
+function checked(
+  configuration: ProxyConfiguration,
+  before: readonly Problem[],
+  source: ObjectRef,
+): LoadedConfiguration {
   // Not an error as in kube-proxy 1.37: the gate may be valid in the cluster's own version.
-  const gates = gateErrors(configuration.featureGates).map((message) => gateWarning(message, 'the gate is ignored'))
+  const gates = gateErrors(configuration.featureGates).map((message) =>
+    gateWarning(source, message, 'the gate is ignored'),
+  )
   const faults = [...checkConfiguration(configuration), ...loggingFaults(configuration)]
-  const problems = [...before, ...faults, ...gates, ...gatesWithoutEffect(configuration)]
+  const problems = [...before, ...faults, ...gates, ...gatesWithoutEffect(configuration, source)]
   return faults.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
 // A gate that is off by default and whose feature is not built here: whoever switches it on has to know.
-function gatesWithoutEffect({ featureGates, mode }: ProxyConfiguration): readonly Problem[] {
+function gatesWithoutEffect({ featureGates, mode }: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
   const name = 'KubeProxyNFTablesLocalhostNodePorts'
   if (featureGates[name] !== true || mode !== 'nftables') return []
   const message = `feature gate ${name} is not supported`
-  return [gateWarning(message, 'NodePorts are not served on localhost')]
+  return [gateWarning(source, message, 'NodePorts are not served on localhost')]
 }
 
-function gateWarning(message: string, fallback: string): Problem {
+function gateWarning(source: ObjectRef, message: string, fallback: string): Problem {
   return {
     code: 'IPT_CONFIG_VALUE',
     severity: 'warning',
-    object: { kind: 'File', name: 'KubeProxyConfiguration' },
+    object: source,
     path: 'featureGates',
     message,
     fallback,
