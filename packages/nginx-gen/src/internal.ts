@@ -1,4 +1,4 @@
-// Wiring for ingress-ts. Nothing here is covered by the compatibility promise.
+// Wiring for ingress-ts and the offline tools. Nothing here is covered by the compatibility promise.
 
 export { admitRoute } from './admission/admit-route.ts'
 export { type EndpointQuery, parseEndpointName } from './destinations/endpoint-name.ts'
@@ -12,3 +12,4 @@ export { Pipeline } from './sync/pipeline.ts'
 export type { Quarantined } from './sync/quarantine.ts'
 export type { Accepted, ReloadRequest, SyncPort, SyncReport } from './sync/sync-port.ts'
 export { Synchronizer } from './sync/synchronizer.ts'
+export { compareIngresses } from './translate/select.ts'

@@ -1,8 +1,9 @@
 // What ingress-nginx does without being asked, found where it acts: whoever moves away must ask for it or lose it.
-// Source: ingress-nginx 1.15 defaults, controller and template; every entry reads the model, not the text of objects.
+// Source: ingress-nginx 1.15 defaults, controller and template.
 
-import type { ObjectRef } from '@kubewire/kube-model'
-import { backendsByName, catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
+import { groupBy, type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
+import { annotationOf } from '../lint/ingress-annotations.ts'
 
 /** A behaviour that nobody wrote down. */
 export interface HiddenBehaviour {
@@ -11,7 +12,7 @@ export interface HiddenBehaviour {
   /** How to have it with Gateway API; empty where only policies of implementations can. */
   readonly elsewhere: string
   /** The objects that it acts on. */
-  readonly find: (model: Model) => readonly ObjectRef[]
+  readonly find: (model: Model, served: readonly Ingress[]) => readonly ObjectRef[]
 }
 
 /** In the order of the report. */
@@ -45,7 +46,7 @@ export const hiddenBehaviours: readonly HiddenBehaviour[] = [
     name: 'hosts-shared-by-namespaces',
     summary: 'several namespaces add paths or canaries to one host; the oldest Ingress wins a conflict',
     elsewhere: 'Gateway: allowedRoutes says which namespaces may attach; conflicts go to the oldest route',
-    find: (model) => onServers(model, (server) => namespacesOf(server, model).size > 1),
+    find: (_, served) => sharingHosts(served),
   },
   {
     name: 'body-limit',
@@ -81,11 +82,21 @@ function onServers({ servers }: Model, holds: (server: Server) => boolean): Obje
   return servers.filter(holds).flatMap(ingressesOf)
 }
 
-function namespacesOf(server: Server, model: Model): ReadonlySet<string | undefined> {
-  const backends = backendsByName(model)
-  const canaries = server.locations.flatMap(({ route }) => backends.get(route.backend)?.alternatives ?? [])
-  const services = canaries.flatMap((name) => backends.get(name)?.service ?? [])
-  return new Set([...ingressesOf(server), ...services].map(({ namespace }) => namespace))
+/** The model lacks the paths and aliases that lose a conflict, so this reads the Ingresses. */
+function sharingHosts(served: readonly Ingress[]): ObjectRef[] {
+  const claims = served.flatMap((ingress) => {
+    const hosts = ingress.spec?.rules?.map(({ host }) => host || catchAllHost) ?? []
+    const aliases =
+      annotationOf(ingress, 'server-alias')
+        ?.toLowerCase()
+        .match(/[^\s,]+/g) ?? []
+    const names = [...(hosts.length === 0 ? [catchAllHost] : hosts), ...aliases]
+    return names.map((name) => ({ name, object: refOf(ingress, 'Ingress') }))
+  })
+  return [...groupBy(claims, ({ name }) => name).values()]
+    .map((same) => same.map(({ object }) => object))
+    .filter((objects) => objects.some(({ namespace }) => namespace !== objects[0]?.namespace))
+    .flat()
 }
 
 function ingressesOf({ locations }: Server): ObjectRef[] {

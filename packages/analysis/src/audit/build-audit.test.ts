@@ -73,6 +73,21 @@ test.each([
   ).toBe(isShared)
 })
 
+test.each([
+  ['the same path', ingress('other/next', spec)],
+  [
+    'an alias',
+    ingress(
+      'other/next',
+      { ...spec, rules: [{ host: 'b.test' }] },
+      { [`${prefix}server-alias`]: `c.test, ${spec.rules[0].host}` },
+    ),
+  ],
+])('%s in another namespace shares the host, although it loses', (_, other) => {
+  const shared = audit({}, other).filter(({ name }) => name === 'hosts-shared-by-namespaces')
+  expect(shared.map(({ object }) => object.namespace)).toEqual(['other', 'shop'])
+})
+
 test('what is done unasked is found where it acts', () => {
   const behaviours = (annotations: { readonly [name: string]: string }): string[] =>
     audit(annotations)

@@ -35,6 +35,7 @@ export function buildAudit(
   // Of several problems of one field, an error decides what happens.
   const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
   const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
+  const served = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
   const entries = [
     ...annotationEntries(snapshot, problemAt),
     ...settingEntries(snapshot, problemAt, configMap),
@@ -52,7 +53,7 @@ export function buildAudit(
         }),
       ),
     ...hiddenBehaviours.flatMap(({ name, summary, elsewhere, find }): AuditEntry[] => {
-      const unique = new Map(find(model).map((object) => [printRef(object), object]))
+      const unique = new Map(find(model, served).map((object) => [printRef(object), object]))
       return [...unique.values()].map((object) => ({
         kind: 'behaviour',
         name,

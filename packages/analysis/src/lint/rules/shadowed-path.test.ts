@@ -18,3 +18,9 @@ test('the later Ingress by name is named; a canary shares its path on purpose', 
     { object: { name: 'b' }, message: 'Ingress shop/a defines shop.example.org/tea too: only the older one is served' },
   ])
 })
+
+test('of Ingresses that were created in the same second, the last by name is served', () => {
+  const objects = ['shop/a', 'shop/b'].map((key) => ingress(key, rules('/tea')))
+  for (const { metadata } of objects) Object.assign(metadata, { creationTimestamp: '2026-01-01T00:00:00Z' })
+  expect(shadowedPath.check(snapshotOf(objects))).toMatchObject([{ object: { name: 'a' } }])
+})
