@@ -19,6 +19,8 @@ export const nginxProblemCodes = {
     'nginx would reject a directive: it is unknown, in the wrong context, duplicated, or has invalid arguments.',
   NGX_CONFIG_SYNTAX: 'The nginx configuration has a syntax error.',
   NGX_CONFLICT: 'Two Ingresses define the same host and path; the older one wins.',
+  NGX_DESTINATION:
+    'An ExternalName Service resolves to an address that tenants may not reach; the address is not used.',
   NGX_GATEWAY: 'A Gateway API object has a condition that reports trouble; the message gives its reason and effect.',
   NGX_INGRESS_REFUSED:
     'The Ingress was rejected: a host, path or Secret name is invalid, for example because it contains nginx directives.',

@@ -126,6 +126,7 @@ export const isolationScenarios = {
     )
     assert.equal(await get('socket.tenant.test'), '404')
     for (const at of targets.keys()) assert.equal(await get(`mirror${at}.tenant.test`), '200 tenant')
+    await until(() => eventsOf(lab, 'mirror0').includes('requests are not mirrored'))
     await until(() => lab.seen.victim.some(({ url, headers }) => url === '/copy' && headers.host === 'shadow.victim'))
     assert.deepEqual(lab.seen.sidecar, [])
   },
@@ -146,6 +147,9 @@ export const isolationScenarios = {
     )
     await until(() => get('good.tenant.test'), '200 tenant')
     for (const name of [...names, 'errors']) assert.equal(await get(`${name}.tenant.test`, '/healthz'), '503', name)
+    await until(() =>
+      eventsOf(lab, 'loop').includes('127.0.0.1 is a loopback or link-local address (see --allow-local'),
+    )
     await until(() => ask({ port: 9002 }), '200 tenant')
     assert.equal(await ask({ port: 9001 }), 'ECONNRESET')
     assert.deepEqual(lab.seen.sidecar, [])
@@ -182,6 +186,9 @@ export const isolationScenarios = {
     assert.equal(await get(long.spec.rules[0].host), '200 victim')
     assert.equal(await get('a.b.fine.test'), '200 tenant')
     await until(() => eventsOf(lab, 'alias').includes('can backtrack too long'))
+    await settle(lab, ingress('tenant', 'fine', { 'server-alias': '~^(.|.)*x$' }))
+    await until(() => eventsOf(lab, 'fine').includes('its last good version is served'))
+    assert.doesNotMatch(eventsOf(lab, 'alias'), /last good version/)
     lab.remove(fine)
   },
 

@@ -1,7 +1,7 @@
 // Turns the reports of the synchronizer into log lines, Events and metrics.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import { type KubeObject, type Problem, printProblem } from '@kubewire/kube-model'
+import { type KubeObject, keyOf, type Problem, printProblem } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/nginx-gen/internal'
 import { createExpiryReport } from '../certificates/expiry-report.ts'
@@ -137,17 +137,31 @@ function tellQuarantine({ log, events, flags }: Base, entry: Quarantined): void 
   }
 }
 
-function tellProblem({ log, events }: Base, { view }: Pipeline, problem: Problem): void {
-  const { object: ref, severity, code } = problem
+function tellProblem({ log, events }: Base, { view, outputs }: Pipeline, problem: Problem): void {
+  const { object: ref, severity } = problem
   log[severity === 'error' ? 'error' : 'warn'](printProblem(problem))
-  if (!isRejectedSetting(problem) && (ref.kind !== 'Ingress' || severity !== 'error')) return
+  const reason = eventReason(problem)
+  if (reason === undefined) return
+  const { ingresses, services } = view.snapshot()
+  const objects = ref.kind === 'Ingress' ? ingresses : ref.kind === 'Service' ? services : undefined
+  const object = objects?.get(ref.name, ref.namespace) ?? refObject(ref)
+  const served = ref.kind === 'Ingress' && severity === 'error' ? outputs.served.get(keyOf(object)) : undefined
+  const kept = served?.ingress === served?.wanted ? '' : '; its last good version is served'
   events.tell({
-    object:
-      (ref.kind === 'Ingress' ? view.snapshot().ingresses.get(ref.name, ref.namespace) : undefined) ?? refObject(ref),
+    object,
     type: 'Warning',
-    reason: code.startsWith('NGX_ANNOTATION') ? 'AnnotationParsingFailed' : 'Rejected',
-    message: `${problem.path}: ${problem.message}; ${problem.fallback}`,
+    reason,
+    message: `${problem.path}: ${problem.message}; ${problem.fallback}${kept}`,
   })
+}
+
+/** Tenants cannot read the log, so what they must fix gets an Event. */
+function eventReason(problem: Problem): string | undefined {
+  const { object, severity, code } = problem
+  if (isRejectedSetting(problem) || (object.kind === 'Ingress' && severity === 'error'))
+    return code.startsWith('NGX_ANNOTATION') ? 'AnnotationParsingFailed' : 'Rejected'
+  const isIgnored = code === 'NGX_CONFLICT' || code === 'NGX_DESTINATION'
+  return isIgnored || (object.kind === 'Ingress' && code === 'NGX_ANNOTATION_VALUE') ? 'Ignored' : undefined
 }
 
 function isRejectedSetting({ code, severity }: Problem): boolean {

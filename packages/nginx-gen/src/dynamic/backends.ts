@@ -2,6 +2,7 @@
 // routes by host. Changing it reloads nothing. The Lua side reads these names: lua/kubewire/backends.lua, certificates.lua
 // and routes.lua.
 
+import type { Problem } from '@kubewire/kube-model'
 import { whyForbidden } from '../destinations/policy.ts'
 import { type Backend, type Balancing, backendLabel, type CookieAffinity } from '../model/backend.ts'
 import { socketName } from '../model/gateway.ts'
@@ -114,6 +115,24 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
     changeOnFailure: affinity.changeOnFailure,
     locations: affinity.locations,
   }
+}
+
+/** A problem for each address that the name of an ExternalName Service resolves to, and that `backendTexts` omits. */
+export function forbiddenAddresses(
+  { service, endpoints }: Backend,
+  resolve: ResolveName,
+  options: ControllerOptions,
+): readonly Problem[] {
+  return endpoints.flatMap(({ address: name, port }) =>
+    (isAddress(name) ? [] : resolve(name)).flatMap((address): readonly Problem[] => {
+      const message = whyForbidden({ address, port, use: 'endpoint' }, options)
+      if (service === undefined || message === undefined) return []
+      const fallback = 'this address is not used'
+      return [
+        { code: 'NGX_DESTINATION', severity: 'warning', object: service, path: 'spec.externalName', message, fallback },
+      ]
+    }),
+  )
 }
 
 function resolved(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {

@@ -3,7 +3,7 @@
 import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
 import type { ConfigTree } from '../config/node.ts'
 import { printConfig } from '../config/print.ts'
-import { backendTexts, externalNames } from '../dynamic/backends.ts'
+import { backendTexts, externalNames, forbiddenAddresses } from '../dynamic/backends.ts'
 import type { DictionarySizes } from '../dynamic/dictionary-sizes.ts'
 import type { GatewayModel } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
@@ -74,6 +74,7 @@ export function addFrameStages(
     outputs.backends.put(name, backend)
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
       outputs.data.backends.put(key, text)
+    outputs.putProblems(forbiddenAddresses(backend, resolve, model.options))
     for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
   })
   outputs.onClaim = (name) => backendStage.dirty.add(name)

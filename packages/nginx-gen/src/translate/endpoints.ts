@@ -70,7 +70,7 @@ export function endpointsOf(
 
 function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {
   const written = service.spec?.externalName ?? ''
-  const name = written.replace(/\.$/, '')
+  const name = written.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
   const target = Number(port.targetPort ?? port.port)
   const number = Number.isInteger(target) && target > 0 ? target : port.port
   if (parseIp(name) !== undefined) {
@@ -79,7 +79,7 @@ function externalEndpoint(service: Service, port: ServicePort, options: Controll
   }
   const isName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/.test(name)
   // A final dot stays: it keeps the search list from applying.
-  return !isName || name === 'localhost' || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
+  return !isName || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
 }
 
 function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | 'UDP'): readonly number[] {
