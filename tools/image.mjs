@@ -16,19 +16,23 @@ const factsOf = (dir) => `${resolve(dir)}.json`
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [command, name = '', ...rest] = process.argv.slice(2)
-  if (command === 'build') await buildImage(name, rest[0] ?? '')
-  else if (command === 'run') process.exitCode = runImage(name, rest)
-  else throw new Error('usage: image.mjs build NAME DIR | image.mjs run DIR [--user U] [--env K=V]… [-- ARG…]')
+  if (command === 'build' && rest[0] !== undefined) await buildImage(name, rest[0])
+  else if (command === 'run' && name !== '') process.exitCode = runImage(name, rest)
+  else {
+    console.error('usage: pnpm image build NAME DIR\n       pnpm image run DIR [--user U] [--env K=V]… [-- ARG…]')
+    process.exitCode = command === '--help' ? 0 : 2
+  }
 }
 
 /** Makes the root file system of a daemon's image. */
 async function buildImage(name, dir) {
-  if (dir === '') throw new Error('usage: image.mjs build NAME DIR')
   installMissingPackages(console.error, imagePackages)
   const { buildImage: build, imageFacts, unpackImage } = await tsImport('./image/build-image.ts', import.meta.url)
+  console.error(`building ${name}; the first build takes several minutes`)
   const image = await build({ dockerfile: join(root, 'deploy', name, 'Dockerfile'), context: root })
   await unpackImage(image, resolve(dir))
   writeFileSync(factsOf(dir), JSON.stringify(await imageFacts(image), undefined, 2))
+  console.error(`its root file system is in ${dir}`)
 }
 
 /**
