@@ -53,6 +53,8 @@ export const ingressChart: readonly Scenario[] = [
       const geoip2 = 'load_module modules/ngx_http_geoip2_module.so; pid /tmp/test.pid; events {}'
       const test = 'cat > /tmp/test.conf && nginx -t -e stderr -c /tmp/test.conf'
       await shell.sh(`kubectl -n ingress-ts exec -i deployment/ingress-ts-controller -- sh -c '${test}'`, geoip2)
+      // The order of docs/gateway-api.md: the controller must still run to remove the finalizer of its class.
+      await shell.sh('kubectl delete gateway edge && kubectl delete gatewayclass kubewire --timeout 2m')
       await shell.sh('helm uninstall ingress-ts -n ingress-ts && kubectl delete -f -', listOf(gatewayApiDefinitions()))
     },
   },
