@@ -2,7 +2,7 @@
 // ConfigMaps, class and Services, and the Ingresses of well-known applications. Only the image is ours.
 
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -135,7 +135,9 @@ describe.skipIf(missing !== undefined)('an installation of ingress-nginx with ou
     writeFileSync(kubeconfig, api.kubeconfig().replace(api.url, 'https://127.0.0.1:6443'), { mode: 0o644 })
     const { runAsUser, runAsGroup } = container.securityContext
     const user = [`--reuid=${runAsUser}`, `--regid=${runAsGroup}`, '--clear-groups']
-    const main = await bundleDaemon('ingress-ts')
+    // That user may be unable to read the checkout, for example below /root.
+    cpSync(dirname(await bundleDaemon('ingress-ts')), join(dir, 'image'), { recursive: true })
+    const main = join(dir, 'image/main.js')
     // Of the two that a container has and a test has not: a service account, and a folder of its own below /run.
     const ours = [`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`]
     controller = netns.start({
