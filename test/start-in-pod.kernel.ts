@@ -2,11 +2,11 @@
 // client-node, whose part of the bundle is replaced by one that throws.
 
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { bundleEntry, executables } from '../tools/build/bundle-entry.mjs'
+import { bundleDaemon } from './harness/daemon.ts'
 import { createNetns, whyNoNetns } from './harness/netns.ts'
 
 const missing = whyNoNetns()
@@ -55,8 +55,7 @@ describe.skipIf(missing !== undefined).each([
   }
 
   it('reaches for the API server without client-node', { timeout: 60_000 }, async () => {
-    const { entry, lua } = executables[daemon]
-    await bundleEntry(entry, join(dir, daemon), lua)
+    cpSync(dirname(await bundleDaemon(daemon)), join(dir, daemon), { recursive: true })
     mkdirSync(join(dir, 'account'), { recursive: true })
     for (const file of ['token', 'ca.crt', 'namespace']) writeFileSync(join(dir, 'account', file), 'ns')
     writeFileSync(join(dir, 'Corefile'), '.:1053 {\n kubernetes cluster.local {\n  startup_timeout 1s\n }\n}\n')
@@ -64,7 +63,7 @@ describe.skipIf(missing !== undefined).each([
     const poisoned = readdirSync(chunks)
       .filter((file) => file.endsWith('.js'))
       .map((file) => join(chunks, file))
-      .filter((file) => readFileSync(file, 'utf8').includes('AdmissionregistrationV1Api'))
+      .filter((file) => readFileSync(file, 'utf8').includes('applyToFetchOptions'))
     expect(poisoned.length).toBeGreaterThan(0)
     for (const file of poisoned) writeFileSync(file, `throw new Error('${poison}')\n`)
     const text = await run(inPod)

@@ -6,8 +6,9 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
 import { bundledNotices, bundledPackages } from './bundled-packages.mjs'
+import { build } from './esbuild.mjs'
+import { rxjsModules, withoutApiClients } from './smaller-dependencies.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
@@ -63,7 +64,7 @@ export async function bundleEntry(entry, outDir, luaDir) {
     metafile: true,
     // Native and optional: found in node_modules where it is installed, absent elsewhere.
     external: ['koffi'],
-    plugins: [rxjsModules],
+    plugins: [rxjsModules, withoutApiClients],
     // CommonJS dependencies call `require`, which ESM does not have.
     banner: {
       js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);",
@@ -76,19 +77,6 @@ export async function bundleEntry(entry, outDir, luaDir) {
   chmodSync(main, 0o755)
   if (luaDir !== undefined) copyLua(join(root, luaDir), join(out, 'lua'))
   return main
-}
-
-// For Node, RxJS offers CommonJS alone, of which a bundle holds all; of its modules only what is used, a fifth.
-// A daemon starts 10 ms earlier.
-const rxjsModules = {
-  name: 'rxjs-modules',
-  setup({ onResolve, resolve }) {
-    onResolve({ filter: /^rxjs$/ }, async ({ path, pluginData, importer, kind, resolveDir }) => {
-      if (pluginData === rxjsModules) return undefined
-      const found = await resolve(path, { importer, kind, resolveDir, pluginData: rxjsModules })
-      return { ...found, path: found.path.replace('/dist/cjs/', '/dist/esm/'), sideEffects: false }
-    })
-  },
 }
 
 /**

@@ -39,7 +39,7 @@ function withoutTls(agent: Agent): Agent {
 }
 
 async function configOf(server: string, user: User, proxyUrl?: string): Promise<KubeConfig> {
-  const clientNode = await import('@kubernetes/client-node')
+  const clientNode = await import('@kubernetes/client-node/dist/config.js')
   const config = new clientNode.KubeConfig()
   config.loadFromClusterAndUser(
     { name: 'cluster', server, skipTLSVerify: false, ...(proxyUrl ? { proxyUrl } : {}) },

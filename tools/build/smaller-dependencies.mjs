@@ -1,0 +1,35 @@
+// esbuild plugins that keep the unused parts of large dependencies out of a bundle.
+
+/**
+ * For Node, RxJS offers only CommonJS, which is bundled whole. Its ES modules shrink to a fifth, and a daemon starts
+ * 10 ms earlier.
+ */
+export const rxjsModules = {
+  name: 'rxjs-modules',
+  setup({ onResolve, resolve }) {
+    onResolve({ filter: /^rxjs$/ }, async ({ path, pluginData, importer, kind, resolveDir }) => {
+      if (pluginData === rxjsModules) return undefined
+      const found = await resolve(path, { importer, kind, resolveDir, pluginData: rxjsModules })
+      return { ...found, path: found.path.replace('/dist/cjs/', '/dist/esm/'), sideEffects: false }
+    })
+  },
+}
+
+/**
+ * client-node's `KubeConfig` imports two names through the index of all generated API clients, which are 5 MB. This
+ * takes them from their own files. The build fails if another version of client-node imports a third name.
+ */
+export const withoutApiClients = {
+  name: 'without-api-clients',
+  setup({ onResolve, onLoad }) {
+    const namespace = withoutApiClients.name
+    onResolve({ filter: /^\.\/gen\/index\.js$/ }, ({ path, importer, resolveDir }) =>
+      /client-node[\\/]dist[\\/]config\.js$/.test(importer) ? { path, namespace, pluginData: resolveDir } : undefined,
+    )
+    onLoad({ filter: /./, namespace }, ({ pluginData }) => ({
+      resolveDir: pluginData,
+      contents: `export { createConfiguration } from './gen/configuration.js'
+        export { ServerConfiguration } from './gen/servers.js'`,
+    }))
+  },
+}
