@@ -21,7 +21,7 @@ catalog:
   "@biomejs/biome": 2.6.8
   knip: 6.44.2
   publint: 0.3.25
-  "@arethetypeswrong/cli": 0.18.5
+  "@arethetypeswrong/core": 0.18.5
   "@microsoft/api-extractor": 7.60.1
   typedoc: 0.28.20
   "@changesets/cli": 2.31.1

@@ -5,12 +5,11 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { bundleEntry } from '../tools/build/bundle-entry.mjs'
+import { bundleDaemon } from './harness/daemon.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'kwtest-limits-'))
 afterAll(() => rmSync(dir, { recursive: true }))
-writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
-const main = await bundleEntry('apps/kubewire/src/main.ts', join(dir, 'cli'))
+const main = await bundleDaemon('kubewire')
 
 const doubling = (value) =>
   `a0: &a0 {a: b}\n${Array.from({ length: 40 }, (_, i) => `a${i + 1}: &a${i + 1} ${value(`*a${i}`)}`).join('\n')}`

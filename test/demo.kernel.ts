@@ -14,10 +14,10 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { bundleEntry, executables } from '../tools/build/bundle-entry.mjs'
+import { bundleDaemon } from './harness/daemon.ts'
 import { whyNoNetns } from './harness/netns.ts'
 
 const reason = whyNoNetns()
@@ -32,10 +32,9 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'kubewire-demo-'))
   chmodSync(folder, 0o755)
   for (const app of ['coredns-ts', 'kube-proxy-ts', 'ingress-ts', 'kubewire'] as const) {
-    const executable: { readonly entry: string; readonly lua?: string } = executables[app]
-    const file = await bundleEntry(executable.entry, join(folder, app, 'dist'), executable.lua)
-    if (app === 'kubewire') main = file
+    cpSync(dirname(await bundleDaemon(app)), join(folder, app, 'dist'), { recursive: true })
   }
+  main = join(folder, 'kubewire/dist/main.js')
   shop = join(folder, 'shop')
   cpSync(fileURLToPath(new URL('../examples/shop', import.meta.url)), shop, { recursive: true })
 })

@@ -26,6 +26,12 @@ export function casesOfArea(area: Area): FoundCases {
   return { cases: found.flatMap((one) => one.cases), broken: found.flatMap((one) => one.broken) }
 }
 
+/** The cases of this checkout with these IDs, each `SUITE/NAME`. */
+export function casesNamed(ids: readonly string[]): FoundCases {
+  const paths = ids.map((id) => join(casesDir, `${id}.yaml`))
+  return readCases(paths, (path) => relative(casesDir, dirname(path)))
+}
+
 /** The cases below a folder of any name, or one file; subfolders are suites. */
 export function casesBelow(path: string): FoundCases {
   return /\.ya?ml$/.test(path) ? readCases([path], () => basename(dirname(path))) : casesIn(path)

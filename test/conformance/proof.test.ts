@@ -1,13 +1,11 @@
 // The areas prove themselves on real case files through the libraries: a right file passes, the same file with one
 // expectation made wrong fails, and a misspelt key anywhere is noticed.
 
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Area, CaseFile, ProbeResult } from './area.ts'
 import { loadArea } from './area-table.ts'
 import { casesOfArea } from './find-cases.ts'
 import { runCases } from './run-cases.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Per area a case that passes, and how one expectation of it becomes wrong. */
 const proofs: readonly {
@@ -33,10 +31,18 @@ async function outcomes(area: Area, file: CaseFile): Promise<readonly ProbeResul
   return results.flatMap(({ probes }) => probes.map(({ outcome }) => outcome))
 }
 
+const parsed = new Map<Area['name'], readonly CaseFile[]>()
+
+function casesOf(area: Area): readonly CaseFile[] {
+  const cases = parsed.get(area.name) ?? casesOfArea(area).cases
+  parsed.set(area.name, cases)
+  return cases
+}
+
 describe.each(proofs)('the area $area', ({ area: name, file: id, from, to }) => {
   const setUp = async (): Promise<{ area: Area; file: CaseFile }> => {
     const area = await loadArea(name)
-    const file = casesOfArea(area).cases.find((one) => `${one.suite}/${one.name}` === id)
+    const file = casesOf(area).find((one) => `${one.suite}/${one.name}` === id)
     if (file === undefined) throw new Error(`no case ${id}`)
     return { area, file }
   }
@@ -68,7 +74,7 @@ describe('files of all areas', () => {
   it('are claimed by their own area and by no other', async () => {
     const areas = await Promise.all(proofs.map(({ area }) => loadArea(area)))
     const wrong = areas.flatMap((owner) =>
-      casesOfArea(owner).cases.flatMap((file) => {
+      casesOf(owner).flatMap((file) => {
         const claims = areas.filter((area) => area.claims(file.data)).map(({ name }) => name)
         return claims.join() === owner.name ? [] : [`${file.suite}/${file.name}: ${claims.join() || 'nobody'}`]
       }),

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
 import type { Area } from './area.ts'
 import { loadArea } from './area-table.ts'
-import { casesOfArea } from './find-cases.ts'
+import { casesNamed } from './find-cases.ts'
 import { compareWithKnown, readKnownFailures } from './known-failures.ts'
 import { runCases } from './run-cases.ts'
 
@@ -57,7 +57,7 @@ describe.skipIf(reason !== undefined)('a sample of the cases on the real parts',
     '$area: every probe of the sample passes',
     async ({ area: name, files }) => {
       const area = await loadArea(name)
-      const cases = casesOfArea(area).cases.filter((file) => files.includes(`${file.suite}/${file.name}`))
+      const cases = casesNamed(files).cases
       expect(cases.map((file) => `${file.suite}/${file.name}`).sort()).toEqual([...files].sort())
       const results = await runCases(
         area,

@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import { packPackages, pnpmCommand } from '../../tools/release/pack-packages.mjs'
+import { pnpmCommand } from '../../tools/release/pack-packages.mjs'
+import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(dirname(here))
@@ -27,10 +28,8 @@ function run(program: string, args: readonly string[], cwd = dir): Ran {
 
 /** `@kubewire/kube-model` → the path of its tarball. */
 function tarballs(): Readonly<Record<string, string>> {
-  const build = run(join(root, 'node_modules/.bin/tsc'), ['-b', 'packages/testing', 'packages/daemon-kit'], root)
-  if (build.status !== 0) throw new Error(build.text)
   return Object.fromEntries(
-    packPackages(join(dir, 'tarballs')).map((path) => [
+    sharedTarballs().map((path) => [
       basename(path)
         .replace(/-\d+\.\d+\.\d+\.tgz$/, '')
         .replace(/^kubewire-/, '@kubewire/'),

@@ -4,9 +4,10 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { mustRun } from '../harness/process.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '')
@@ -62,8 +63,10 @@ describeRequests('a table', value, [['example.org/', '418', 'finds vitest']])
 `
 
 describe('the packed libraries', () => {
-  const packed = join(dir, 'packed')
-  beforeAll(() => run(root, 'npm', 'run', 'pack', '--', packed), timeoutMs)
+  let packed = ''
+  beforeAll(() => {
+    packed = dirname(sharedTarballs()[0])
+  }, timeoutMs)
 
   it.each([
     ['npm', ['npm', '--prefer-offline', '--no-audit', '--no-fund']],

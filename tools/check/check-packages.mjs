@@ -1,21 +1,21 @@
 // Holds the packed tarballs to what their users meet: publint on all of them, and on the libraries attw, which resolves
-// every entry as TypeScript would. `node tools/check/check-packages.mjs`; needs the builds.
+// every entry as TypeScript would. `node tools/check/check-packages.mjs`.
 
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { basename } from 'node:path'
+import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { packPackages } from '../release/pack-packages.mjs'
+import { sharedTarballs } from '../release/shared-tarballs.mjs'
 
-const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
-const attw = join(root, 'tools/node_modules/.bin/attw')
 const executables = /^kubewire-(?:\d|(?:coredns|kube-proxy|ingress)-ts-)/
 
-const tarballs = packPackages(join(root, 'node_modules/.cache/tarballs'))
+const tarballs = sharedTarballs()
+// Executables have no entries.
+const libraries = tarballs.filter((path) => !executables.test(basename(path)))
 const faults = (
-  await Promise.all([...tarballs.map(lintTarball), resolveEntries([...tarballs]), tarballs.flatMap(contentFaults)])
+  await Promise.all([...tarballs.map(lintTarball), ...libraries.map(resolveEntries), tarballs.flatMap(contentFaults)])
 ).flat()
 for (const fault of faults) console.log(fault)
 console.log(`${tarballs.length} tarballs, ${faults.length} faults`)
@@ -51,26 +51,11 @@ async function lintTarball(path) {
   )
 }
 
-/** Two at a time: each loads a compiler. Executables have no entries. */
-async function resolveEntries(paths) {
-  const queue = paths.filter((path) => !executables.test(basename(path)))
-  const found = []
-  const work = async () => {
-    for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
-      const { status, output } = await run(attw, [path, '--profile', 'esm-only', '--no-emoji', '--no-color'])
-      if (status !== 0) found.push(`${basename(path)}:\n${output}`)
-    }
-  }
-  await Promise.all([work(), work()])
-  return found
-}
-
-function run(program, args) {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk))
-    child.once('error', reject)
-    child.once('close', (status) => resolve({ status, output }))
-  })
+/** The packages are ES modules, so resolution as in Node 10 or from CommonJS does not count. */
+async function resolveEntries(path) {
+  const result = await checkPackage(createPackageFromTarballData(new Uint8Array(readFileSync(path))))
+  if (!result.types) return [`${basename(path)}: no type declarations`]
+  return result.problems
+    .filter(({ resolutionKind }) => resolutionKind !== 'node10' && resolutionKind !== 'node16-cjs')
+    .map((problem) => `${basename(path)}: ${JSON.stringify(problem)}`)
 }
