@@ -3,7 +3,8 @@
 //   npm test -- --require-programs   also gets the upstream programs; a skipped test is then a failure
 //   npm test -- PATH…                only the test files whose path contains one of these, and no checks
 
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { root, setUp } from './setup/set-up.mjs'
 import { systemPackages, testPackages } from './setup/system-packages.mjs'
 import { missingUpstreamPrograms, provideUpstreamPrograms, removeSubstitutes } from './setup/upstream-programs.mjs'
@@ -25,13 +26,15 @@ async function main() {
   // Runs beside the set-up and the checks.
   const upstream = requiresPrograms ? provideUpstreamPrograms() : undefined
   const { ok, missing } = setUp(console.log, new Map([...systemPackages, ...testPackages]))
-  if (ok && filters.length === 0) await runChecks()
-  await upstream
-  if (!ok) return fail('set-up: the dependencies could not be installed')
-  spawnSync('node_modules/.bin/tsx', ['tools/setup/kube-tools.ts'], { cwd: root, stdio: 'inherit' })
-  const lacking = [...missing, ...missingUpstreamPrograms()]
-  if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
-  const files = await runStages(filters)
+  if (!ok) {
+    await upstream
+    return fail('set-up: the dependencies could not be installed')
+  }
+  const programs = { name: 'programs', run: () => awaitPrograms(upstream, missing) }
+  const files = await runStages(
+    filters,
+    filters.length === 0 ? [programs, { name: 'checks', run: runChecks }] : [programs],
+  )
   files.forEach(add)
   console.log()
   for (const { file, failed, isRepeated } of files)
@@ -40,8 +43,15 @@ async function main() {
   reportSkips(files.filter(({ skipped }) => skipped > 0))
 }
 
+async function awaitPrograms(upstream, missingPackages) {
+  await upstream
+  await once(spawn('node_modules/.bin/tsx', ['tools/setup/kube-tools.ts'], { cwd: root, stdio: 'inherit' }), 'close')
+  const lacking = [...missingPackages, ...missingUpstreamPrograms()]
+  if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
+}
+
 async function runChecks() {
-  const { status, report } = await runCounted('checks', process.execPath, ['tools/check/check.mjs'])
+  const { status, report } = await runCounted('checks', ['tools/check/check.mjs'])
   if (report !== undefined) add(report)
   if (status !== 0 && !report?.failed) fail('checks: they ended without a report')
 }

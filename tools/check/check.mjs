@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { withoutExtraAuthorities } from '../setup/set-up.mjs'
 import { runInOrder } from '../test/run-in-order.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
@@ -48,6 +49,8 @@ const after = {
 const first = ['types', 'examples', 'bundles', 'api', 'released', 'licences', 'reference', 'exports', 'packages']
 const rank = ([name]) => (first.includes(name) ? first.indexOf(name) : first.length)
 
+const usingRegistry = ['audit', 'version', 'packages']
+
 const wanted = process.argv.slice(2)
 const unknown = wanted.find((name) => !checks.some(([known]) => known === name))
 if (unknown !== undefined) throw new Error(`no check ${unknown}; there are ${checks.map(([name]) => name).join(', ')}`)
@@ -65,7 +68,8 @@ process.exitCode = counts.failed > 0 ? 1 : 0
 async function runCheck([name, meaning, [program, ...args]]) {
   const startMs = Date.now()
   const [error, stdout, stderr] = await new Promise((resolve) => {
-    const options = { cwd: root, maxBuffer: 1e8, timeout: 900_000 }
+    const env = { ...process.env, ...(usingRegistry.includes(name) ? {} : withoutExtraAuthorities) }
+    const options = { cwd: root, env, maxBuffer: 1e8, timeout: 900_000 }
     execFile(program, args, options, (...result) => resolve(result)).stdin.end()
   })
   const seconds = ((Date.now() - startMs) / 1000).toFixed(1)

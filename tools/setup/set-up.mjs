@@ -16,6 +16,9 @@ export const pnpm = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 /** The environment for children: no questions, no colours, no dependence on a terminal. */
 export const quietEnv = { ...process.env, CI: 'true', NO_COLOR: '1', npm_config_yes: 'true' }
 
+/** For children that ask no registry. Node 20 parses the extra CA certificates at every start, which can take 100 ms. */
+export const withoutExtraAuthorities = { NODE_EXTRA_CA_CERTS: undefined }
+
 /**
  * Prepares the checkout.
  *

@@ -4,12 +4,16 @@ import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
-import { quietEnv, root } from '../setup/set-up.mjs'
+import { quietEnv, root, withoutExtraAuthorities } from '../setup/set-up.mjs'
+import { canHaveOwnNetwork } from './network-namespace.mjs'
 import { runInOrder } from './run-in-order.mjs'
 import { planStages } from './stages.mjs'
 
-const vitest = join(root, 'node_modules/.bin/vitest')
-/** Where test/harness/daemon.ts keeps each bundle for all files of this run. It removes those of dead processes. */
+// Not node_modules/.bin/vitest: packing runs `pnpm install`, which rewrites that file.
+const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+/** Where bundles find koffi, as when pnpm starts vitest. */
+const hoistedModules = join(root, 'node_modules/.pnpm/node_modules')
+/** The bundles and tarballs that all files of this run share. test/harness/daemon.ts removes those of dead processes. */
 const bundles = join(root, `node_modules/.cache/test-bundles/${process.pid}`)
 
 /**
@@ -17,22 +21,27 @@ const bundles = join(root, `node_modules/.cache/test-bundles/${process.pid}`)
  *
  * A file that fails in the company of others is run once more by itself, and that result counts.
  *
+ * @param {readonly string[]} filters
+ * @param {readonly { name: string, run: () => Promise<unknown> }[]} otherJobs - run beside the stages, which may wait for them
  * @returns {Promise<{ file: string, passed: number, failed: number, skipped: number, isRepeated?: boolean }[]>}
  */
-export async function runStages(filters) {
+export async function runStages(filters, otherJobs) {
   const read = (file) => readFileSync(join(root, file), 'utf8')
-  const stages = planStages(listFiles(filters), read, availableParallelism())
+  const stages = planStages(listFiles(filters), read, {
+    cores: availableParallelism(),
+    ownNetwork: canHaveOwnNetwork(),
+  })
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
   removeBundles()
   process.once('exit', removeBundles)
   const results = new Map()
   const jobs = stages.map((stage) => ({ ...stage, run: async () => results.set(stage, await runStage(stage)) }))
-  await runInOrder(jobs, stages.length)
+  await runInOrder([...otherJobs, ...jobs], Number.POSITIVE_INFINITY)
   const counts = []
   for (const [stage, files] of results) {
     const failed = files.filter((file) => file.failed > 0).map(({ file }) => file)
-    if (failed.length === 0 || stage.name === 'alone') {
+    if (failed.length === 0) {
       counts.push(...files)
       continue
     }
@@ -46,31 +55,39 @@ export async function runStages(filters) {
 }
 
 function listFiles(filters) {
-  const listing = execFileSync(vitest, ['list', ...filters, '--filesOnly', '--json'], { cwd: root, env: quietEnv })
+  const listing = execFileSync(process.execPath, [vitest, 'list', ...filters, '--filesOnly', '--json'], {
+    cwd: root,
+    env: quietEnv,
+  })
   const all = JSON.parse(listing)
   if (all.length === 0) throw new Error(`no test file matches ${filters.join(' ')}`)
   const of = (project) => all.filter((one) => one.projectName === project).map(({ file }) => relative(root, file))
   return { unit: of('unit'), kernel: of('kernel') }
 }
 
-async function runStage({ name, project, include, maxWorkers, isolate }) {
+async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry }) {
   if (include.length === 0) return []
-  const env = { KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, isolate }), KUBEWIRE_BUNDLES: bundles }
-  const { status, report } = await runCounted(name, vitest, ['run', '--project', project], env)
+  const stage = JSON.stringify({ include, maxWorkers, isolate, ownNetwork })
+  const env = { ...(usesRegistry ? {} : withoutExtraAuthorities), KUBEWIRE_STAGE: stage, NODE_PATH: hoistedModules }
+  const { status, report } = await runCounted(name, [vitest, 'run', '--project', project], env)
   const oneFailure = (file) => ({ file, passed: 0, failed: 1, skipped: 0 })
   const files = include.map((file) => report?.files.find((one) => one.file === file) ?? oneFailure(file))
   const isUnexplained = report?.errors > 0 || (status !== 0 && files.every(({ failed }) => failed === 0))
   return isUnexplained ? [...files, oneFailure(name)] : files
 }
 
-/** Runs a program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
-export async function runCounted(name, program, args, env = {}) {
+/** Runs a Node program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
+export async function runCounted(name, args, env = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'counts-'))
   const file = join(directory, 'counts.json')
   console.log(`\n== ${name}`)
   const startMs = Date.now()
   const stdio = ['ignore', 'inherit', 'inherit']
-  const child = spawn(program, args, { cwd: root, env: { ...quietEnv, ...env, KUBEWIRE_COUNTS: file }, stdio })
+  const child = spawn(process.execPath, args, {
+    cwd: root,
+    env: { ...quietEnv, ...env, KUBEWIRE_BUNDLES: bundles, KUBEWIRE_COUNTS: file },
+    stdio,
+  })
   const status = await new Promise((resolve) => child.once('close', resolve).once('error', resolve))
   const report = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined
   rmSync(directory, { recursive: true })

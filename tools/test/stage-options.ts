@@ -1,14 +1,18 @@
 // How vitest runs one stage of `npm test`, which tools/test.mjs describes in KUBEWIRE_STAGE. Without it, nothing changes.
 
-import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node'
+import { ownNetworkPool } from './own-network.ts'
 
 interface Stage {
   readonly include: string[]
   readonly maxWorkers: number
   readonly isolate: boolean
+  readonly ownNetwork: boolean
 }
 
-export const stageOptions: Partial<Stage> = JSON.parse(process.env['KUBEWIRE_STAGE'] ?? '{}')
+const { ownNetwork, ...stage }: Partial<Stage> = JSON.parse(process.env['KUBEWIRE_STAGE'] ?? '{}')
+
+export const stageOptions: ProjectConfig = ownNetwork ? { ...stage, pool: ownNetworkPool } : stage
 
 /** Starts files in the order of the stage. */
 export class GivenOrder extends BaseSequencer {

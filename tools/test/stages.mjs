@@ -1,82 +1,70 @@
 // Which test files of `npm test` may run side by side. Every file is in exactly one stage.
 
-/** These load the machine, or measure what happens within a time. Nothing runs beside them. */
-const alone = [
+/** These measure what happens within a time, so they need a machine that is not saturated. */
+const timed = [
   'test/soak/',
-  'test/start.kernel.ts',
   'test/dns/bounds.kernel.ts',
   'test/dns/connections.kernel.ts',
   'test/dns/udp-backends.kernel.ts',
   'test/ingress/reload.kernel.ts',
 ]
 
-/** These listen only in network namespaces of their own, or not at all. */
-const isolated = [
-  'test/ingress/',
-  'test/proxy/',
-  'test/harness/',
-  'test/kubectl/',
-  'test/deploy/chart',
-  'test/deploy/launch.kernel.ts',
-  'test/api/kubectl-twice.kernel.ts',
-  'test/api/real-clients.kernel.ts',
-  'test/start-in-pod.kernel.ts',
-]
-
 /** These start first, so that no long file is left to run by itself at the end. */
 const longest = [
-  'test/proxy/trouble',
-  'test/proxy/flat-layout',
-  'test/api/',
-  'test/proxy/',
-  'test/ingress/re',
-  'test/ingress/routes',
+  'test/soak/',
   'test/conformance/',
-  'test/fuzz/',
+  'test/demo',
+  'test/proxy/trouble',
+  'test/api/',
+  'test/informer/',
+  'test/ingress/boundary',
+  'test/ingress/forms',
+  'test/ingress/',
+  'test/proxy/',
   'test/',
 ]
-
-/** Unit tests here may share their modules, as in `pnpm test:quick`. */
-const sharing = ['packages/', 'apps/']
 
 /** A unit test with one of these changes or inspects the state of its process. */
 const processState = /\bvi\.|\bprocess\.|\bglobalThis\b|\bexpect\.extend\b|\/vitest(?:\.ts)?'/
 
 /**
- * The stages, each with the stages that must have ended before it.
+ * The stages, each with what must have ended before it: other stages, `checks`, or `programs` (the upstream programs).
  *
  * @param {{ unit: readonly string[], kernel: readonly string[] }} files - relative to the checkout
  * @param {(file: string) => string} read
- * @param {number} cores
+ * @param {{ cores: number, ownNetwork: boolean }} machine - `ownNetwork`: whether each file can have a network namespace
  */
-export function planStages({ unit, kernel }, read, cores) {
-  const under = (prefixes, file) => prefixes.some((prefix) => file.startsWith(prefix))
-  const stageOfUnit = (file) => (under(sharing, file) && !processState.test(read(file)) ? 'libraries' : 'unit')
+export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
+  const stageOfUnit = (file) => (processState.test(read(file)) ? 'unit' : 'libraries')
   const stageOfKernel = (file) => {
-    if (under(alone, file)) return 'alone'
-    if (file.startsWith('test/packages/')) return 'packages'
-    return under(isolated, file) ? 'namespaces' : 'loopback'
+    if (timed.some((prefix) => file.startsWith(prefix))) return 'timed'
+    return file.startsWith('test/packages/') ? 'packages' : 'kernel'
   }
   const rank = (file) => [...longest, ''].findIndex((prefix) => file.startsWith(prefix))
-  const stage = (name, project, maxWorkers, after) => ({
+  const stage = (name, project, options) => ({
     name,
     project,
-    after,
-    maxWorkers,
-    // These keep their modules from file to file: importing them takes longer than testing them.
-    isolate: name !== 'libraries',
+    maxWorkers: 1,
+    after: ['programs'],
+    ...options,
     include: (project === 'unit' ? unit : kernel)
       .filter((file) => (project === 'unit' ? stageOfUnit : stageOfKernel)(file) === name)
       .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b)),
   })
+  const half = Math.ceil(cores / 2)
   return [
-    stage('libraries', 'unit', cores, []),
-    stage('unit', 'unit', cores, ['libraries']),
-    // One at a time: packing rebuilds the bundles in the checkout.
-    stage('packages', 'kernel', 1, []),
-    stage('namespaces', 'kernel', Math.min(cores, 4), ['unit', 'packages']),
-    // One at a time: they choose a free port on this machine's loopback, and bind it later.
-    stage('loopback', 'kernel', 1, ['unit', 'packages']),
-    stage('alone', 'kernel', 1, ['namespaces', 'loopback']),
+    // These keep their modules from file to file: importing them takes longer than testing them.
+    stage('libraries', 'unit', { maxWorkers: half, isolate: false }),
+    stage('unit', 'unit', { maxWorkers: half }),
+    // Packing rebuilds the bundles that the checks read.
+    stage('packages', 'kernel', { after: ['programs', 'checks'], usesRegistry: true }),
+    // These wait for half of their time.
+    stage('kernel', 'kernel', { ownNetwork, maxWorkers: ownNetwork ? Math.min(2 * cores, 8) : 1 }),
+    // `packages` may still run: it takes one core at most.
+    stage('timed', 'kernel', {
+      ownNetwork,
+      maxWorkers: ownNetwork ? Math.min(cores, 2) : 1,
+      after: ['checks', 'libraries', 'unit', 'kernel'],
+    }),
   ]
 }

@@ -2,20 +2,26 @@ import { expect, it } from 'vitest'
 import { runInOrder } from './run-in-order.mjs'
 import { planStages } from './stages.mjs'
 
-it('puts every file into one stage, and an unknown kernel test among those that run one at a time', () => {
-  const unit = ['packages/a/src/pure.test.ts', 'packages/a/src/clock.test.ts', 'test/a.test.ts']
-  const kernel = ['new', 'ingress/a', 'proxy/trouble', 'ingress/reload', 'packages/a'].map(
-    (name) => `test/${name}.kernel.ts`,
-  )
-  const stages = planStages({ unit, kernel }, (file) => (file.includes('clock') ? 'vi.useFakeTimers()' : ''), 2)
+const unit = ['packages/a/src/pure.test.ts', 'packages/a/src/clock.test.ts', 'test/a.test.ts']
+const kernel = ['new', 'ingress/a', 'proxy/trouble', 'ingress/reload', 'packages/a'].map(
+  (name) => `test/${name}.kernel.ts`,
+)
+const read = (file) => (file.includes('clock') ? 'vi.useFakeTimers()' : '')
+
+it('puts every file into one stage', () => {
+  const stages = planStages({ unit, kernel }, read, { cores: 2, ownNetwork: true })
   expect(stages.map(({ name, maxWorkers, include }) => [name, maxWorkers, ...include])).toEqual([
-    ['libraries', 2, unit[0]],
-    ['unit', 2, unit[2], unit[1]],
+    ['libraries', 1, unit[2], unit[0]],
+    ['unit', 1, unit[1]],
     ['packages', 1, kernel[4]],
-    ['namespaces', 2, kernel[2], kernel[1]],
-    ['loopback', 1, kernel[0]],
-    ['alone', 1, kernel[3]],
+    ['kernel', 4, kernel[2], kernel[1], kernel[0]],
+    ['timed', 2, kernel[3]],
   ])
+})
+
+it('runs kernel tests one at a time where they share a network', () => {
+  const stages = planStages({ unit, kernel }, read, { cores: 8, ownNetwork: false })
+  expect(stages.find(({ name }) => name === 'kernel')).toMatchObject({ maxWorkers: 1, ownNetwork: false })
 })
 
 it('runs jobs up to the limit, and each after those it names', async () => {
