@@ -13,6 +13,9 @@ export default defineConfig({
       process.env['KUBEWIRE_COUNTS'] === undefined ? ['default'] : ['default', './tools/check/count-reporter.ts'],
     // Some suites mostly wait (for API servers, for clocks), so one worker more than there are cores.
     maxWorkers: availableParallelism() + 1,
+    // Limits for tests that hang, wide enough for a saturated machine. Speed is measured in bench/.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     sequence: { sequencer: GivenOrder },
     globalSetup: './tools/setup/known-programs.ts',
     coverage: {
@@ -25,9 +28,6 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'unit',
-          // Limits for tests that hang, wide enough for a busy machine. Speed is measured in bench/.
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
           include: [
             '{packages,apps}/*/src/**/*.test.ts',
             'test/**/*.test.ts',
@@ -45,8 +45,6 @@ export default defineConfig({
           include: ['test/**/*.kernel.ts'],
           pool: 'forks',
           maxWorkers: 1,
-          testTimeout: 60_000,
-          hookTimeout: 120_000,
           sequence: { groupOrder: 1 },
           ...stageOptions,
         },

@@ -123,7 +123,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(code).toBe(0)
     expect(leftNamespaces()).toEqual([])
     expect(existsSync(`/run/kubewire/${name}`)).toBe(false)
-  }, 180_000)
+  })
 
   it('runs the manifests of somebody’s own folder: endpoints, addresses and certificates are made', async () => {
     const own = join(folder, 'own')
@@ -134,7 +134,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(stdout).toMatch(/^ok \d+ - default\/web serves https:\/\/web\.example\.org\/: .* → 200/m)
     expect(stdout).not.toMatch(/^not ok/m)
     expect(code).toBe(0)
-  }, 60_000)
+  })
 
   it('ends on Ctrl-C with everything it made removed', async () => {
     const demo = start(['-f', shop, '--name', name])
@@ -144,7 +144,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(code).toBe(0)
     expect(stdout).toContain('tea.shop.svc.cluster.local A\n10.96.10.1\n')
     expect(leftNamespaces()).toEqual([])
-  }, 120_000)
+  })
 
   it('says without root what is missing, answers names on a high port and simulates the rest', async () => {
     const { code, stdout, stderr } = await start(['--once', '-f', shop], 65_534).ended
@@ -152,22 +152,18 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(stdout.split('\n').filter((line) => line.startsWith('not ok'))).toEqual([])
     expect(stdout).toMatch(/ok 1 - .*127\.0\.0\.1 -p \d+.* → 10\.96\.10\.1\n/)
     expect(code).toBe(0)
-  }, 60_000)
+  })
 
-  it.each(['SIGINT', 'SIGHUP'] as const)(
-    'without root %s, even twice, leaves nothing behind',
-    async (signal) => {
-      const temporary = join(folder, `temporary-${signal}`)
-      mkdirSync(temporary)
-      chownSync(temporary, 65_534, 65_534)
-      const demo = start(['-f', shop], 65_534, { ...process.env, TMPDIR: temporary })
-      await untilUp(demo.child, 'Until Ctrl-C')
-      demo.child.kill(signal)
-      demo.child.kill('SIGINT')
-      expect((await demo.ended).code).toBe(0)
-      expect(readdirSync(temporary)).toEqual([])
-      expect(spawnSync('pgrep', ['-f', temporary]).status).toBe(1)
-    },
-    60_000,
-  )
+  it.each(['SIGINT', 'SIGHUP'] as const)('without root %s, even twice, leaves nothing behind', async (signal) => {
+    const temporary = join(folder, `temporary-${signal}`)
+    mkdirSync(temporary)
+    chownSync(temporary, 65_534, 65_534)
+    const demo = start(['-f', shop], 65_534, { ...process.env, TMPDIR: temporary })
+    await untilUp(demo.child, 'Until Ctrl-C')
+    demo.child.kill(signal)
+    demo.child.kill('SIGINT')
+    expect((await demo.ended).code).toBe(0)
+    expect(readdirSync(temporary)).toEqual([])
+    expect(spawnSync('pgrep', ['-f', temporary]).status).toBe(1)
+  })
 })

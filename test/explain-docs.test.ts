@@ -20,7 +20,7 @@ it('docs/explain.md shows what its commands print', async () => {
   if (process.env['UPDATE_DOCS'] !== undefined) writeFileSync(page, after)
   expect(printed.size).toBe(5)
   expect(readFileSync(page, 'utf8')).toBe(after)
-}, 30_000)
+})
 
 async function run(command: string): Promise<string> {
   let data = ''

@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined).each([
     return text
   }
 
-  it('reaches for the API server without client-node', { timeout: 60_000 }, async () => {
+  it('reaches for the API server without client-node', async () => {
     cpSync(dirname(await bundleDaemon(daemon)), join(dir, daemon), { recursive: true })
     mkdirSync(join(dir, 'account'), { recursive: true })
     for (const file of ['token', 'ca.crt', 'namespace']) writeFileSync(join(dir, 'account', file), 'ns')
@@ -71,7 +71,7 @@ describe.skipIf(missing !== undefined).each([
     expect(text).not.toContain(poison)
   })
 
-  it('would be noticed if it did', { timeout: 30_000 }, async () => {
+  it('would be noticed if it did', async () => {
     writeFileSync(join(dir, 'rare'), rareLogin)
     const corefile = `.:1053 {\n kubernetes cluster.local {\n  startup_timeout 1s\n  kubeconfig ${join(dir, 'rare')}\n }\n}\n`
     writeFileSync(join(dir, 'Corefile'), corefile)

@@ -30,7 +30,7 @@ describe.skipIf(missing !== undefined).each([
     netns = await createNetns('start')
     file = await bundleDaemon(daemon)
     writeFileSync(join(dir, 'nobody'), nobodyListens)
-  }, 60_000)
+  })
   afterAll(async () => {
     await netns?.close()
     rmSync(dir, { recursive: true, force: true })
@@ -59,7 +59,7 @@ describe.skipIf(missing !== undefined).each([
     expect(text).toContain(`no kubeconfig found at ${dir}/absent`)
     expect(text).not.toContain('    at ')
     expect(code).toBe(1)
-  }, 20_000)
+  })
 
   it('SIGTERM while there is no API server ends it at once, and without a stack', async () => {
     const { code, text, afterMs } = await run(join(dir, 'nobody'), '127.0.0.1:1')
@@ -67,5 +67,5 @@ describe.skipIf(missing !== undefined).each([
     expect(text).not.toContain('Set sysctl')
     expect(code).toBe(0)
     expect(afterMs).toBeLessThan(5000)
-  }, 20_000)
+  })
 })

@@ -146,5 +146,5 @@ describe('hostile manifests', () => {
     ])
     expect(server.list('ConfigMap', 'many')).toHaveLength(20_000)
     expect(server.get('ConfigMap', 'good', 'shop')).toBeDefined()
-  }, 120_000)
+  })
 })

@@ -124,7 +124,7 @@ for (const which of ['mini', 'real']) {
       expect(findings.map(({ object }) => object.name)).toContain('idle')
     })
 
-    it('the example operator reconciles, repairs and hands over', { timeout: 180_000 }, async () => {
+    it('the example operator reconciles, repairs and hands over', async () => {
       await server.create(readFileSync(`${root}examples/operator/crd.yaml`, 'utf8'))
       const metadata = { name: 'hello', namespace: 'default' }
       const greeting = { apiVersion: 'example.org/v1', kind: 'Greeting', metadata, spec: { message: 'one' } }

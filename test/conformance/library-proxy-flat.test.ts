@@ -13,10 +13,6 @@ const run = await area.open({
   progress() {},
 })
 
-it.each(cases)(
-  '$suite/$name',
-  async (file) => {
-    expect((await run.runCase(file)).filter(({ outcome }) => outcome !== 'passed')).toEqual([])
-  },
-  60_000,
-)
+it.each(cases)('$suite/$name', async (file) => {
+  expect((await run.runCase(file)).filter(({ outcome }) => outcome !== 'passed')).toEqual([])
+})

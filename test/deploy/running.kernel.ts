@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined)('the daemons in a run with everything on'
     await program.waitUntil(isCounted, 8_000).catch(() => {})
     const wrote = () => daemons['ingress-ts'].rights.some((right) => right.verb === 'patch')
     await program.waitUntil(wrote, 12_000).catch(() => {})
-  }, 150_000)
+  })
   afterAll(() => run?.close())
 
   it('they select only by fields that the oldest supported API server knows', () => {

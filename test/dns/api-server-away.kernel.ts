@@ -72,7 +72,7 @@ describe('an API server that comes and goes', () => {
     ).toBe('10.96.4.4')
     expect(await eventually(readiness, (status) => status === 200, 20_000)).toBe(200)
     expect(await ask('nope')).toBe('NXDOMAIN')
-  }, 50_000)
+  })
 
   it('goes on answering while it is away', async () => {
     await api?.close()
@@ -89,5 +89,5 @@ describe('an API server that comes and goes', () => {
         30_000,
       ),
     ).toBe('10.96.5.5')
-  }, 40_000)
+  })
 })

@@ -69,7 +69,7 @@ describe('a daemon that serves a cluster', () => {
     const start = Date.now()
     await once(socket, 'close')
     expect(Date.now() - start).toBeLessThan(15_000)
-  }, 20_000)
+  })
 
   it('says OK on its health and ready ports', async () => {
     const [health = 0, ready = 0] = world.others
@@ -122,7 +122,7 @@ describe('a daemon whose Corefile changes', () => {
       (reply) => addresses(reply)[0] === '192.0.2.3',
     )
     expect(addresses(seen)).toEqual(['192.0.2.3'])
-  }, 30_000)
+  })
 
   it('keeps the old one when the new one is wrong', async () => {
     world = await startDaemonWorld(hosts('192.0.2.1'))

@@ -84,19 +84,15 @@ describe('a popular Corefile', () => {
   }
   const stop = (running: RunningProgram): Promise<void> => running.stop('SIGKILL')
 
-  it.each(popularCorefiles)(
-    'of $name starts unchanged and answers',
-    async (popular) => {
-      const ours = await answersOf([process.execPath, await bundleDaemon('coredns-ts')], popular)
-      if (popular.corefile.includes('kubernetes '))
-        expect(ours).toMatchObject([
-          ['NOERROR', [{}]],
-          ['NXDOMAIN', []],
-        ])
-      if (original !== undefined) expect(ours).toEqual(await answersOf([original], popular))
-    },
-    60_000,
-  )
+  it.each(popularCorefiles)('of $name starts unchanged and answers', async (popular) => {
+    const ours = await answersOf([process.execPath, await bundleDaemon('coredns-ts')], popular)
+    if (popular.corefile.includes('kubernetes '))
+      expect(ours).toMatchObject([
+        ['NOERROR', [{}]],
+        ['NXDOMAIN', []],
+      ])
+    if (original !== undefined) expect(ours).toEqual(await answersOf([original], popular))
+  })
 })
 
 function builtOriginal(): string | undefined {

@@ -41,5 +41,4 @@ it.skipIf(whyNoNetns() !== undefined).each(['dgram', 'batched'])(
       (await netns.run('dig', ['+short', '+tries=1', '+time=10', '@127.0.0.1', 'a.example'])).stdout
     await expect.poll(dig, { timeout: 30_000 }).toBe('192.0.2.7\n')
   },
-  90_000,
 )

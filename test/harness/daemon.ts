@@ -20,7 +20,7 @@ export interface DaemonOptions extends Omit<ProgramOptions, 'program'> {
   readonly netns?: Netns
   /** Asked every 25 ms until it says yes. Absent: ready at once. */
   readonly isReady?: (daemon: RunningProgram) => boolean | Promise<boolean>
-  /** Limit for that, 15 s when absent. */
+  /** Limit for that, 60 s when absent. */
   readonly readyLimitMs?: number
   /** Shell commands before it in the same mount namespace, which is its own where `netns` is given. */
   readonly prepare?: string

@@ -36,7 +36,7 @@ export interface RunningProgram {
   isRunning(): boolean
   /** Ends it: SIGTERM (or `signal`), and SIGKILL after `limitMs` (5 s). Settles when it is gone. */
   stop(signal?: NodeJS.Signals, limitMs?: number): Promise<void>
-  /** Waits until `isReady` says so; throws with the output when the program ends or `limitMs` (15 s) pass before. */
+  /** Waits until `isReady` says so; throws with the output when the program ends or `limitMs` (60 s) pass before. */
   waitUntil(isReady: () => boolean | Promise<boolean>, limitMs?: number): Promise<void>
 }
 
@@ -127,7 +127,7 @@ export function startProgram(options: ProgramOptions): RunningProgram {
       await ended
       clearTimeout(timer)
     },
-    async waitUntil(isReady, limitMs = 15_000) {
+    async waitUntil(isReady, limitMs = 60_000) {
       const endMs = Date.now() + limitMs
       while (!(await isReady())) {
         if (!isRunning) throw new Error(`${options.program} ended before it was ready\n${output}`)

@@ -135,7 +135,7 @@ describe('closing an informer', () => {
 })
 
 describe('two thousand reconnects', () => {
-  it('leave memory and connections as they were', { timeout: 300_000 }, async () => {
+  it('leave memory and connections as they were', async () => {
     const server = await createMiniServer()
     const world = await createWorld(server, { backoff: { next: () => 0, reset: () => undefined } })
     await world.settled()

@@ -31,7 +31,7 @@ describe.skipIf(missing !== undefined)('requests', () => {
         site('tea'),
       ],
     })
-  }, 60_000)
+  })
   afterAll(async () => {
     await world?.close()
   })
@@ -50,7 +50,7 @@ describe.skipIf(missing !== undefined)('requests', () => {
   it('are counted within some seconds, from the first one on', async () => {
     expect(await world.ask('tea.example.org')).toBe('200 one')
     await counts('tea.example.org', 1)
-  }, 20_000)
+  })
 
   it('are counted after a reload', async () => {
     await world.put(site('milk', { 'nginx.ingress.kubernetes.io/proxy-read-timeout': '13' }))
@@ -61,7 +61,7 @@ describe.skipIf(missing !== undefined)('requests', () => {
     const before = await counted('tea.example.org')
     for (let i = 0; i < 10; i++) await world.ask('tea.example.org')
     await counts('tea.example.org', before + 10)
-  }, 20_000)
+  })
 
   it('are counted after the workers were killed', async () => {
     const pids = (await world.netns.run('sh', ['-c', `ip netns pids ${world.netns.name}`])).stdout.split('\n')
@@ -73,5 +73,5 @@ describe.skipIf(missing !== undefined)('requests', () => {
     const before = await counted('milk.example.org')
     for (let i = 0; i < 10; i++) await world.ask('milk.example.org')
     await counts('milk.example.org', before + 10)
-  }, 20_000)
+  })
 })

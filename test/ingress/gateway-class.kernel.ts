@@ -68,7 +68,7 @@ describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayCl
     await create('/api/v1/namespaces/default/pods', { metadata: { name: 'edge-0' }, spec })
     await install()
     await start()
-  }, 180_000)
+  })
   afterAll(async () => {
     await controller?.stop()
     await api?.close()
@@ -94,7 +94,7 @@ describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayCl
     await finalizers().toEqual([finalizer])
     await api.request('DELETE', `${gateways}/b`)
     await finalizers().toBe('deleted')
-  }, 90_000)
+  })
 
   it('is removed when the last replica stops', async () => {
     await install()
@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayCl
     await finalizers().toEqual([])
     await start()
     await finalizers().toEqual([finalizer])
-  }, 90_000)
+  })
 
   it('does not hold up helm uninstall, and a new installation takes the class over', async () => {
     await run('helm', 'uninstall edge --wait --timeout 20s')
@@ -113,5 +113,5 @@ describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayCl
     await start()
     await api.request('DELETE', `${gateways}/a`)
     await finalizers().toEqual([])
-  }, 90_000)
+  })
 })

@@ -380,7 +380,7 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
         45_000,
       )
       await oldWorkersGone()
-    }, 120_000)
+    })
 
     answersAllCases()
 

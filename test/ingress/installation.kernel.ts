@@ -146,7 +146,7 @@ describe.skipIf(missing !== undefined)('an installation of ingress-nginx with ou
       env: { ...pod, ...Object.fromEntries(container.env.map(({ name, value = '' }) => [name, value])), ...pod },
     })
     await controller.waitUntil(async () => (await curl('http://127.0.0.1:10254/healthz')) === 'ok', 30_000)
-  }, 90_000)
+  })
 
   afterAll(async () => {
     await controller?.stop()

@@ -12,5 +12,5 @@ describe.skipIf(whyNoNetns() !== undefined)('between namespaces', () => {
   })
   afterAll(() => lab?.close())
 
-  it.each(Object.keys(isolationScenarios))('%s', (name) => lab.run(name), 150_000)
+  it.each(Object.keys(isolationScenarios))('%s', (name) => lab.run(name))
 })

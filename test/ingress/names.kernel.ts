@@ -57,7 +57,7 @@ describe.skipIf(missing !== undefined)('names in annotations', () => {
         (await world.netns.run('dig', ['+short', '+time=1', '+tries=1', '@127.0.0.1', 'auth.example.net'])).stdout !==
         '',
     })
-  }, 60_000)
+  })
   afterAll(async () => {
     await dns?.stop()
     await world?.close()
@@ -66,17 +66,17 @@ describe.skipIf(missing !== undefined)('names in annotations', () => {
   it('of a service of authentication are looked up at the name servers of the host', async () => {
     await world.until('200 one', 'asked.example.org')
     expect(await world.ask('asked.example.org')).toBe('200 one')
-  }, 20_000)
+  })
 
   it('of TCP services are looked up at each connection', async () => {
     const ask = async (port: number): Promise<string> =>
       (await world.netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/`])).stdout
     expect(await ask(9001)).toContain('"name":"two"')
     expect(await ask(9002)).toBe('')
-  }, 20_000)
+  })
 
   it('that do not exist close what they guard, and nothing else', async () => {
     expect(await world.ask('unknown.example.org')).toBe('500')
     expect(await world.ask('copied.example.org')).toBe('200 one')
-  }, 20_000)
+  })
 })

@@ -65,7 +65,7 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('OCSP answers wi
     const signer = ['-CA', file('ca.crt'), '-rkey', file('ca.key'), '-rsigner', file('ca.crt')]
     const words = ['ocsp', '-index', file('index'), '-port', '2560', ...signer]
     answering = startProgram({ program: 'ip', args: ['netns', 'exec', world.netns.name, 'openssl', ...words] })
-  }, 60_000)
+  })
   afterAll(async () => {
     await answering?.stop()
     await world?.close()
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('OCSP answers wi
   it('come with later handshakes', async () => {
     await world.daemon.waitUntil(async () => (await handshake(host)).includes('Cert Status: good'), 15_000)
     expect(await handshake(host)).toContain('OCSP Response Status: successful')
-  }, 20_000)
+  })
 
   it('are none for other names, which are served all the same', async () => {
     for (const name of ['unknown.example.org', `www.${host}`]) {
@@ -88,5 +88,5 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('OCSP answers wi
       expect(text).toContain('OCSP response: no response sent')
       expect(text).toContain('BEGIN CERTIFICATE')
     }
-  }, 20_000)
+  })
 })

@@ -69,7 +69,7 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('with routes as 
     const args = ['netns', 'exec', world.netns.name, 'node', '-e', gate]
     answering = startProgram({ program: 'ip', args })
     await world.until('200 one', 'kept.example.org', '/', '-H', 'X-Gate: 200')
-  }, 60_000)
+  })
   afterAll(async () => {
     await answering?.stop()
     await world?.close()
@@ -83,25 +83,21 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('with routes as 
     return { head, seen: body.startsWith('{') ? JSON.parse(body).headers : {} }
   }
 
-  it.each(['kept', 'shared'])(
-    '%s: many questions share a few connections',
-    async (host) => {
-      const before = Number((await ask(host, 200)).seen['x-connections'])
-      for (let i = 0; i < 20; i++) await ask(host, 200)
-      const { seen, head } = await ask(host, 200)
-      expect(Number(seen['x-connections']) - before).toBeLessThanOrEqual(4)
-      expect(seen['x-user']).toBe('ada')
-      expect(seen['x-asked']).toBe(`/check?from=${host}.example.org`)
-      expect(head).toMatch(/^HTTP\/1\.1 200.*set-cookie: gate=1/is)
-    },
-    30_000,
-  )
+  it.each(['kept', 'shared'])('%s: many questions share a few connections', async (host) => {
+    const before = Number((await ask(host, 200)).seen['x-connections'])
+    for (let i = 0; i < 20; i++) await ask(host, 200)
+    const { seen, head } = await ask(host, 200)
+    expect(Number(seen['x-connections']) - before).toBeLessThanOrEqual(4)
+    expect(seen['x-user']).toBe('ada')
+    expect(seen['x-asked']).toBe(`/check?from=${host}.example.org`)
+    expect(head).toMatch(/^HTTP\/1\.1 200.*set-cookie: gate=1/is)
+  })
 
   it('each question has a connection of its own without the annotation', async () => {
     const before = Number((await ask('each', 200)).seen['x-connections'])
     for (let i = 0; i < 9; i++) await ask('each', 200)
     expect(Number((await ask('each', 200)).seen['x-connections']) - before).toBe(10)
-  }, 30_000)
+  })
 
   it.each([
     ['shared', 401, /^HTTP\/1\.1 401/],
@@ -144,5 +140,5 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('with routes as 
       'copied 5',
       'deep 6',
     ])
-  }, 30_000)
+  })
 })

@@ -83,7 +83,7 @@ describe.skipIf(missing !== undefined)('the ingress daemon goes on serving', () 
       ],
     })
     await world.until('200 one', host('tea'))
-  }, 60_000)
+  })
 
   afterAll(async () => {
     await world?.close()

@@ -32,7 +32,7 @@ it('planRouteChange leads to the routes of a full rendering', () => {
     // Only a full rendering removes the targets that no rule names.
     expect(Object.keys(running.data.routes).filter((key) => !(key in wanted) && !key.startsWith('S'))).toEqual([])
   }
-}, 60_000)
+})
 
 it('createRegexAudit reports the regexes that nginx rejects', async () => {
   const routes = ['/g.od', '/b.d'].map((value, at) =>

@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined)('a controller that may read named Secrets
       env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'shop' },
     })
     await daemon.waitUntil(async () => (await served()) === 'first', 20_000)
-  }, 120_000)
+  })
 
   afterAll(async () => {
     await daemon?.stop()

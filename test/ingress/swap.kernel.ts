@@ -12,5 +12,5 @@ describe.skipIf(whyNoNetns() !== undefined)('after the swap', () => {
   })
   afterAll(() => lab?.close())
 
-  it.each(Object.keys(swapScenarios))('%s', (name) => lab.run(name), 150_000)
+  it.each(Object.keys(swapScenarios))('%s', (name) => lab.run(name))
 })

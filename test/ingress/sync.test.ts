@@ -67,7 +67,7 @@ describe('after any changes', () => {
       for (const { uri, headers, name } of requests)
         expect(simulateGateway(model, { host: manyHost, path: uri, headers }).rules[0]?.route.name, uri).toBe(name)
     }
-  }, 60_000)
+  })
 
   const step = fc.oneof(
     { weight: 6, arbitrary: change(anyObject(true)) },

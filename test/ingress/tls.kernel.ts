@@ -60,7 +60,7 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
       ],
     })
     await world.daemon.waitUntil(async () => (await subject('-servername', 'tea.example.org')) === 'tea', 10_000)
-  }, 60_000)
+  })
   afterAll(async () => {
     await world?.close()
   })

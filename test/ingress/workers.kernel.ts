@@ -47,7 +47,7 @@ describe.skipIf(missing !== undefined)('worker processes', () => {
       prepare: granted,
     })
     await world.until('200 one', 'tea.example.org')
-  }, 60_000)
+  })
   afterAll(async () => {
     await world?.close()
   })
@@ -84,5 +84,5 @@ describe.skipIf(missing !== undefined)('worker processes', () => {
     await client.stop('SIGKILL')
     await world.daemon.waitUntil(async () => (await reloads()) === before + 2, 10_000)
     await world.daemon.waitUntil(async () => (await workers()).length === 1, 5000)
-  }, 40_000)
+  })
 })

@@ -14,7 +14,7 @@ const families = {
 // The bundle finds koffi only through NODE_PATH.
 const withKoffi = new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url).pathname
 
-describe.skipIf(whyNoNetns() !== undefined)('stale UDP conntrack entries', { timeout: 180_000 }, () => {
+describe.skipIf(whyNoNetns() !== undefined)('stale UDP conntrack entries', () => {
   it.each([
     ['IPv4', 'netlink'],
     ['IPv6', 'netlink'],

@@ -21,29 +21,25 @@ describe.skipIf(reason !== undefined).each(['nft', 'legacy'])('packets on the ke
   beforeAll(async () => {
     const settings = { backend, pace: 'fast' }
     driver = await createRealDriver({ target: 'ours', api: 'mini', via: 'real', settings, progress: () => {} })
-  }, 60_000)
+  })
   afterAll(() => driver?.close())
 
-  it.each(packetTables)(
-    '$title',
-    async ({ setup, rows }) => {
-      const config: CaseConfig = {
-        nodeName: setup.node,
-        nodeIPs: [nodeAddress],
-        clusterCIDR: '10.244.0.0/16',
-        mode: 'iptables',
-      }
-      await driver.begin(config, setup.objects as unknown as readonly Manifest[])
-      try {
-        const found = []
-        for (const row of rows) found.push([row[4], fateOf(await driver.flow(flowOf(row)))])
-        expect(found).toEqual(rows.map((row) => [row[4], `${landing(row[2])}${row[3] ? ' rewritten' : ''}`]))
-      } finally {
-        await driver.end()
-      }
-    },
-    90_000,
-  )
+  it.each(packetTables)('$title', async ({ setup, rows }) => {
+    const config: CaseConfig = {
+      nodeName: setup.node,
+      nodeIPs: [nodeAddress],
+      clusterCIDR: '10.244.0.0/16',
+      mode: 'iptables',
+    }
+    await driver.begin(config, setup.objects as unknown as readonly Manifest[])
+    try {
+      const found = []
+      for (const row of rows) found.push([row[4], fateOf(await driver.flow(flowOf(row)))])
+      expect(found).toEqual(rows.map((row) => [row[4], `${landing(row[2])}${row[3] ? ' rewritten' : ''}`]))
+    } finally {
+      await driver.end()
+    }
+  })
 })
 
 const nodeAddress = '192.0.2.11'

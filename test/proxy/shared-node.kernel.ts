@@ -72,7 +72,7 @@ const oldKubeProxy = `iptables-restore <<END
 COMMIT
 END`
 
-describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', { timeout: 120_000 }, () => {
+describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', () => {
   it.each(['--cleanup', '--proxy-mode=nftables', '--proxy-mode=iptables'])(
     'removes what IPVS mode left with %s',
     async (flag) => {

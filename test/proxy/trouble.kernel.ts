@@ -146,24 +146,20 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
       ['a chain emptied', (chain: string) => `flush chain ${ours} ${chain}`],
       ['an element taken out of a map', () => `delete element ${ours} service-ips { 10.96.4.4 . tcp . 80 }`],
       ['the table deleted', () => `delete table ${ours}`],
-    ] as const)(
-      '%s',
-      async (_what, change) => {
-        await netns.run('nft', ['delete', 'table', 'ip', 'kube-proxy'])
-        const running = await start({}, 'nftables')
-        const listing = async (): Promise<string> =>
-          (await netns.run('nft', ['-s', 'list', 'table', 'ip', 'kube-proxy'])).stdout
-        const before = await listing()
-        await netns.mustRun('nft', change(/goto (service-\S+)/.exec(before)?.[1] ?? '').split(' '))
-        expect(await listing()).not.toBe(before)
-        await running.waitUntil(async () => (await listing()) === before, 12_000)
-        expect(count(running.output(), 'Another process modified the installed rules')).toBe(1)
-        expect(
-          readMetrics(await metrics(), 'kubewire_proxy_foreign_changes_total').get('found_by="audit",ip_family="IPv4"'),
-        ).toBe(1)
-      },
-      30_000,
-    )
+    ] as const)('%s', async (_what, change) => {
+      await netns.run('nft', ['delete', 'table', 'ip', 'kube-proxy'])
+      const running = await start({}, 'nftables')
+      const listing = async (): Promise<string> =>
+        (await netns.run('nft', ['-s', 'list', 'table', 'ip', 'kube-proxy'])).stdout
+      const before = await listing()
+      await netns.mustRun('nft', change(/goto (service-\S+)/.exec(before)?.[1] ?? '').split(' '))
+      expect(await listing()).not.toBe(before)
+      await running.waitUntil(async () => (await listing()) === before, 12_000)
+      expect(count(running.output(), 'Another process modified the installed rules')).toBe(1)
+      expect(
+        readMetrics(await metrics(), 'kubewire_proxy_foreign_changes_total').get('found_by="audit",ip_family="IPv4"'),
+      ).toBe(1)
+    })
 
     it('not what clients did: affinity outlives a restart, which writes nothing', async () => {
       await netns.run('nft', ['delete', 'table', 'ip', 'kube-proxy'])
@@ -189,7 +185,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
       await running.stop('SIGKILL')
       daemon = undefined
       await netns.run('nft', ['delete', 'table', 'ip', 'kube-proxy'])
-    }, 30_000)
+    })
   })
 
   it(`waits through a lock that another process holds for ${lockSeconds} s, and tells of each failure`, async () => {
@@ -214,7 +210,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     expect(count(running.output(), 'Failed to sync iptables rules')).toBeGreaterThanOrEqual(failures)
     expect(failures).toBeGreaterThan(0)
     expect(running.output()).toMatch(/Failed to sync iptables rules.*xtables lock/)
-  }, 90_000)
+  })
 
   it('keeps its rules while the API server is away, says so, and follows it when it is back', async () => {
     const running = await start()
@@ -226,7 +222,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     expect(rulesOf(await save())).toEqual(rulesOf(before))
     await cluster.put(endpoints('10.244.1.88'))
     await running.waitUntil(async () => (await save()).includes('10.244.1.88:8080'), 45_000)
-  }, 90_000)
+  })
 
   it('follows an API server that was put back to an older state', async () => {
     const { server } = cluster
@@ -238,7 +234,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     await running.waitUntil(async () => (await save()).includes('10.244.1.5:8080'), 45_000)
     expect(await save()).not.toContain('10.244.1.7:8080')
     expect(running.output()).toMatch(/went from .* back to/)
-  }, 90_000)
+  })
 
   it.each([
     [

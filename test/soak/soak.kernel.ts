@@ -9,9 +9,7 @@ const missing = whyNoNetns()
 if (missing !== undefined) console.log(`soak.kernel.ts is skipped: ${missing}`)
 
 describe.skipIf(missing !== undefined)('all three daemons under changes and faults', () => {
-  it('answer right, fail only where a fault explains it, and end as if made from nothing', {
-    timeout: 180_000,
-  }, async () => {
+  it('answer right, fail only where a fault explains it, and end as if made from nothing', async () => {
     const progress = (): void => {}
     const sizes = { services: 100, probed: 6, changesPerSecond: 40 }
     const result = await runSoak({ ...sizes, minutes: 0.9, faultEverySeconds: 1.5, seed: 3, progress })

@@ -97,5 +97,5 @@ describe('the admission webhook', () => {
   it('shows a renewed certificate to the next connection', async () => {
     const fingerprint = await renew()
     await vi.waitFor(async () => expect((await ask('{}')).fingerprint).toBe(fingerprint), 10_000)
-  }, 15_000)
+  })
 })

@@ -7,7 +7,7 @@ import { printCompletion } from './completion.ts'
 let script = ''
 beforeAll(async () => {
   script = await printCompletion('bash', commands)
-}, 60_000)
+})
 
 test.each([
   ['the first word is a command or an area', ['p'], 'proxy'],

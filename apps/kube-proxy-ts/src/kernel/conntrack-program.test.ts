@@ -114,4 +114,4 @@ it('lists and deletes a million entries, 150 MB of output each time', async () =
   expect(flows).toMatchObject([{ replySource: '10.244.1.5', count: 1_000_000 }])
   await conntrack.remove(4, flows)
   expect(verbs).toEqual(['-L', '-D'])
-}, 120_000)
+})

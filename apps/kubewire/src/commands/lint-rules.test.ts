@@ -188,7 +188,7 @@ test('no rule throws when a line of an example is missing', async () => {
       }
     }
   }
-}, 60_000)
+})
 
 function ruleOf(file: string): (typeof lintRules)[number] {
   const rule = lintRules.find(({ id }) => file === `rules/${id}`)

@@ -60,7 +60,6 @@ describe('a builder that is told what changed', () => {
         { numRuns: layout === 'flat' ? 15 : 40 },
       )
     },
-    60_000,
   )
 
   it('knows nothing of tables that it did not make last, and of other options', () => {

@@ -74,7 +74,7 @@ describe('the flat layout', () => {
     }
     expect(new Set(text.match(/^\w+ \w+/gm))).toEqual(new Set(['add element', 'delete element']))
     expect(text).not.toMatch(/goto|jump/)
-  }, 60_000)
+  })
 
   it.each(['None', 'ClientIP'] as const)(
     'gives a shared address wholly to the last Service, with affinity %s on the first',
@@ -98,5 +98,5 @@ describe('the flat layout', () => {
     for (const text of texts) applyNftLoad(batched, text)
     applyNftLoad(whole, planNftLoad(undefined, table))
     expect(printNftLoadModel(batched)).toBe(printNftLoadModel(whole))
-  }, 60_000)
+  })
 })

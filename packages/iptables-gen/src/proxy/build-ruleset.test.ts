@@ -51,7 +51,7 @@ describe('a builder that is told what changed', () => {
       }),
       { numRuns: 60 },
     )
-  }, 60_000)
+  })
 
   it('looks at no other service, and keeps the facts of all that it did not have to touch', () => {
     const cluster = new ChangingCluster()
@@ -99,7 +99,7 @@ describe('a plan', () => {
       }),
       { numRuns: 40 },
     )
-  }, 60_000)
+  })
 })
 
 // The kernel after one transaction with everything; order within a chain that lists services is free.

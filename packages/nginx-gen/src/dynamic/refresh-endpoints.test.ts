@@ -48,7 +48,7 @@ describe('new endpoints without a translation', () => {
   const addresses = fc.subarray(['10.1.0.1', '10.1.0.2', '10.1.0.3'])
   const some = fc.array(addresses, { minLength: 3, maxLength: 3 })
 
-  it('give the same model, text and data as a translation', { timeout: 30_000 }, () => {
+  it('give the same model, text and data as a translation', () => {
     fc.assert(
       fc.property(some, some, fc.subarray(names), (before, after, changed) => {
         const old = cluster(names.map((name, at) => slice(name, before[at] ?? [])))

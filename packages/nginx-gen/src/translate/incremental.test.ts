@@ -109,7 +109,7 @@ describe('A translator and a renderer with a memory', () => {
       }),
       { numRuns: 60 },
     )
-  }, 60_000)
+  })
 
   it('leave the servers of other hosts the same objects', () => {
     const hosted = (name: string, host: string, timeout: string): KubeObject =>

@@ -103,4 +103,4 @@ it('a corrupted response is relayed only if that changes nothing', async () => {
     },
   )
   await fc.assert(property, { seed: 1, numRuns: 1500 })
-}, 60_000)
+})
