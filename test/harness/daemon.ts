@@ -36,7 +36,7 @@ const bundles = new Map<string, Promise<string>>()
  * @throws Error with the output when it ends, or is not ready in time
  */
 export async function startDaemon(options: DaemonOptions): Promise<RunningProgram> {
-  const { daemon, netns, isReady, readyLimitMs, prepare, ...rest } = options
+  const { daemon, netns, isReady, readyLimitMs = 60_000, prepare, ...rest } = options
   const file = await bundleDaemon(daemon)
   const words = [process.execPath, '--enable-source-maps', file, ...(options.args ?? [])]
   const all = prepare === undefined ? words : ['sh', '-c', `${prepare}; exec "$0" "$@"`, ...words]

@@ -36,7 +36,7 @@ export interface RunningProgram {
   isRunning(): boolean
   /** Ends it: SIGTERM (or `signal`), and SIGKILL after `limitMs` (5 s). Settles when it is gone. */
   stop(signal?: NodeJS.Signals, limitMs?: number): Promise<void>
-  /** Waits until `isReady` says so; throws with the output when the program ends or `limitMs` (60 s) pass before. */
+  /** Waits until `isReady` says so; throws with the output when the program ends or `limitMs` (25 s) pass before. */
   waitUntil(isReady: () => boolean | Promise<boolean>, limitMs?: number): Promise<void>
 }
 
@@ -127,7 +127,8 @@ export function startProgram(options: ProgramOptions): RunningProgram {
       await ended
       clearTimeout(timer)
     },
-    async waitUntil(isReady, limitMs = 60_000) {
+    // Less than the proxy's sync period, whose full sync would hide a missed change.
+    async waitUntil(isReady, limitMs = 25_000) {
       const endMs = Date.now() + limitMs
       while (!(await isReady())) {
         if (!isRunning) throw new Error(`${options.program} ended before it was ready\n${output}`)
