@@ -133,11 +133,12 @@ export const isolationScenarios = {
 
   'endpoints, ExternalNames, error backends and TCP services reach no local port': async (lab: Lab) => {
     lab.dns.records.set('loop.example', ['127.0.0.1']).set('own.example', [addresses.tenant])
-    const names = ['loop', 'own', 'health', 'front']
+    const names = ['loop', 'own', 'literal', 'health', 'front']
     await settle(
       lab,
       externalName('tenant', 'loop', 'loop.example'),
       externalName('tenant', 'own', 'own.example', 10254),
+      externalName('tenant', 'literal', '127.0.0.2'),
       externalName('tenant', 'good', 'own.example'),
       ...service('tenant', 'health', [addresses.tenant], 10254),
       ...service('tenant', 'front', [addresses.tenant], 80),
@@ -150,6 +151,7 @@ export const isolationScenarios = {
     await until(() =>
       eventsOf(lab, 'loop').includes('127.0.0.1 is a loopback or link-local address (see --allow-local'),
     )
+    await until(() => eventsOf(lab, 'literal').includes('127.0.0.2 is a loopback'))
     await until(() => ask({ port: 9002 }), '200 tenant')
     assert.equal(await ask({ port: 9001 }), 'ECONNRESET')
     assert.deepEqual(lab.seen.sidecar, [])
@@ -302,6 +304,19 @@ export const isolationScenarios = {
       await until(() => get('moving.victim.test'), `200 ${name}`, 15_000)
     }
     lab.remove(...silent.flat())
+  },
+
+  'a newer Ingress does not take a path, and gets an Event': async (lab: Lab) => {
+    const [first, second] = ['victim', 'tenant'].map((namespace) =>
+      ingress(namespace, `${namespace}-path`, {}, { host: 'path.victim.test' }),
+    )
+    await settle(lab, first)
+    // Creation times have whole seconds.
+    await sleep(1000)
+    await settle(lab, second)
+    await until(() => eventsOf(lab, 'tenant-path').includes('belongs to the older Ingress victim/victim-path'))
+    assert.equal(await get('path.victim.test'), '200 victim')
+    lab.remove(first, second)
   },
 
   'a newer Gateway of another namespace does not take a host': async (lab: Lab) => {

@@ -117,14 +117,14 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
   }
 }
 
-/** A problem for each address that the name of an ExternalName Service resolves to, and that `backendTexts` omits. */
+/** A problem for each forbidden address that an ExternalName Service names or resolves to. */
 export function forbiddenAddresses(
-  { service, endpoints }: Backend,
+  { service, endpoints }: Pick<Backend, 'service' | 'endpoints'>,
   resolve: ResolveName,
   options: ControllerOptions,
 ): readonly Problem[] {
   return endpoints.flatMap(({ address: name, port }) =>
-    (isAddress(name) ? [] : resolve(name)).flatMap((address): readonly Problem[] => {
+    (isAddress(name) ? [name] : resolve(name)).flatMap((address): readonly Problem[] => {
       const message = whyForbidden({ address, port, use: 'endpoint' }, options)
       if (service === undefined || message === undefined) return []
       const fallback = 'this address is not used'

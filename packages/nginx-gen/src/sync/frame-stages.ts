@@ -13,7 +13,7 @@ import { createRenderer } from '../render/render.ts'
 import { renderFrame, withClasses } from '../routes/frame.ts'
 import { routingOf } from '../routes/routing.ts'
 import type { SettingsClass } from '../routes/settings-class.ts'
-import { defaultBackend, withEndpoints } from '../translate/backends.ts'
+import { defaultBackend, externalTargets, withEndpoints } from '../translate/backends.ts'
 import { type Hosts, modelOf } from '../translate/model-parts.ts'
 import { compareAges } from '../translate/select.ts'
 import { streamServices } from '../translate/stream.ts'
@@ -74,7 +74,9 @@ export function addFrameStages(
     outputs.backends.put(name, backend)
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
       outputs.data.backends.put(key, text)
-    outputs.putProblems(forbiddenAddresses(backend, resolve, model.options))
+    outputs.putProblems(
+      forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
+    )
     for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
   })
   outputs.onClaim = (name) => backendStage.dirty.add(name)

@@ -17,7 +17,7 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { addAuthBackends } from './auth-backends.ts'
 import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
-import { endpointsOf, findServicePort, type SlicesOf } from './endpoints.ts'
+import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
 
 /** The backends that Ingresses mention by name, after `fallback`, the default backend. */
@@ -128,13 +128,30 @@ function serviceEndpoints(
 ): readonly BackendEndpoint[] {
   if (service.spec?.type === 'ExternalName') {
     if (options.disableExternalName) return []
-    const number = Number(port)
-    const listed = findServicePort(service, port)
-    const found = listed ?? (number > 0 ? { port: number, targetPort: number } : undefined)
+    const found = externalPort(service, port)
     return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
   }
   const found = findServicePort(service, port)
   return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
+}
+
+/** An ExternalName Service need not list the port. */
+function externalPort(service: Service, port: string): ServicePort | undefined {
+  const number = Number(port)
+  return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
+}
+
+/** What the backend points to if its Service is an ExternalName, before forbidden addresses are removed. */
+export function externalTargets(
+  backend: Backend,
+  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
+): readonly BackendEndpoint[] {
+  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
+  if (service?.spec?.type !== 'ExternalName' || options.disableExternalName) return []
+  if (backend.endpoints.length > 0) return backend.endpoints
+  // A default backend uses the first port.
+  const port = backend.servicePort ?? externalPort(service, backend.port) ?? service.spec.ports?.[0]
+  return port === undefined ? [] : externalTarget(service, port)
 }
 
 /** The backend with the endpoints that its Service has now. */

@@ -69,14 +69,18 @@ export function endpointsOf(
 }
 
 function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {
+  return externalTarget(service, port).filter(
+    (one) => parseIp(one.address) === undefined || whyForbidden({ ...one, use: 'endpoint' }, options) === undefined,
+  )
+}
+
+/** The name or address that an ExternalName Service points to, even if it is forbidden; none if it is malformed. */
+export function externalTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
   const written = service.spec?.externalName ?? ''
   const name = written.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
   const target = Number(port.targetPort ?? port.port)
   const number = Number.isInteger(target) && target > 0 ? target : port.port
-  if (parseIp(name) !== undefined) {
-    const endpoint = { address: name, port: number }
-    return whyForbidden({ ...endpoint, use: 'endpoint' }, options) === undefined ? [endpoint] : []
-  }
+  if (parseIp(name) !== undefined) return [{ address: name, port: number }]
   const isName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/.test(name)
   // A final dot stays: it keeps the search list from applying.
   return !isName || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
