@@ -76,6 +76,8 @@ export async function startRealServer(): Promise<RealServer> {
     startApi: async () => {
       api = start('kube-apiserver', [
         ...['--etcd-servers', etcdUrl, '--secure-port', String(apiPort), '--bind-address', '127.0.0.1'],
+        // Without a default route, kube-apiserver finds no address of its own.
+        ...['--advertise-address', '192.0.2.10'],
         ...['--endpoint-reconciler-type', 'none', '--cert-dir', join(directory, 'certs')],
         ...['--token-auth-file', join(directory, 'tokens.csv'), '--authorization-mode', 'RBAC'],
         ...[
