@@ -41,7 +41,8 @@ export async function runStages(filters, otherJobs) {
   const counts = []
   for (const [stage, files] of results) {
     const failed = files.filter((file) => file.failed > 0).map(({ file }) => file)
-    if (failed.length === 0) {
+    // A failure under faults or load may be real although it does not recur.
+    if (failed.length === 0 || stage.name === 'timed') {
       counts.push(...files)
       continue
     }
