@@ -105,6 +105,35 @@ describe('a running watch', () => {
     await watch.close()
   })
 
+  it('is current one delay after a long outage, although its version has expired', async () => {
+    const source = scriptedSource<KubeObject>([fruit('fig')])
+    const { clock, told, watch } = run(source)
+    await clock.advance(20_000)
+    source.refuse('list', new WatchError({ code: 'INF_CONNECT', step: 'list', message: 'refused' }), 7)
+    source.drop(new WatchError({ code: 'INF_CONNECT', step: 'watch', message: 'reset' }))
+    source.expire()
+    await clock.advance(800 + 1600 + 3200 + 6400 + 12_800 + 25_600)
+    expect(told.at(-1)).toBe('INF_CONNECT 30000')
+    source.add(fruit('pear'))
+    await clock.advance(30_000)
+    expect(told.slice(-5)).toEqual(['INF_EXPIRED', 'init', 'initApply fig', 'initApply pear', 'initDone'])
+    await watch.close()
+  })
+
+  it('lists once per delay at most when a server refuses and expires in turn', async () => {
+    const source = scriptedSource<KubeObject>([fruit('fig')])
+    for (let round = 0; round < 20; round += 1) {
+      source.refuse('watch', new WatchError({ code: 'INF_CONNECT', step: 'watch', message: 'refused' }))
+      source.expire()
+    }
+    const { clock, told, watch } = run(source)
+    await clock.advance(800 + 1600 + 3200)
+    expect(told.filter((line) => line === 'initDone' || line.startsWith('INF_CONNECT'))).toEqual(
+      [800, 1600, 3200, 6400].flatMap((delayMs) => ['initDone', `INF_CONNECT ${delayMs}`]),
+    )
+    await watch.close()
+  })
+
   it('waits at least as long as the server asks, with jitter on top', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     source.refuse('list', { code: 429, retryAfterSeconds: 5 })

@@ -11,7 +11,8 @@ export const streamingIdleMs = 10_000
 export function beginState<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
-  return canStream ? beginStreaming(state, context) : beginList(state, context)
+  const next: WatchState = { ...state, hasWaited: false }
+  return canStream ? beginStreaming(next, context) : beginList(next, context)
 }
 
 function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTransition<T> {

@@ -558,6 +558,58 @@ describe('following changes', () => {
       elapsed       → list resourceVersion=7`,
     ],
     [
+      'a version that expired during the backoff is listed at once, and the next expiry waits',
+      `
+      ${watching}
+      refused       → disconnect; INF_CONNECT; wait
+      elapsed
+      page 9 fig@5  → watch from 7
+      opened
+      error expired → disconnect; INF_EXPIRED; list resourceVersion=7
+      opened
+      page 9 fig@5  → initDone 9; watch from 9
+      opened
+      error expired → disconnect; INF_EXPIRED; wait`,
+    ],
+    [
+      'a watch that is refused as expired after the backoff is listed at once',
+      `
+      ${watching}
+      refused        → disconnect; INF_CONNECT; wait
+      elapsed
+      page 9 fig@5   → watch from 7
+      failed expired → disconnect; INF_EXPIRED; list resourceVersion=7`,
+    ],
+    [
+      'a landmark that is gone after the backoff is looked for at once',
+      `
+      ${watching}
+      refused → disconnect; INF_CONNECT; wait
+      elapsed
+      page 9  → list resourceVersion=7
+      opened  → init?`,
+    ],
+    [
+      'a backoff no longer counts once the watch has delivered a frame',
+      `
+      ${watching}
+      refused       → disconnect; INF_CONNECT; wait
+      elapsed
+      page 9 fig@5  → watch from 7
+      opened
+      bookmark 9
+      error expired → disconnect; INF_EXPIRED; wait`,
+    ],
+    [
+      'a server error after the backoff waits again',
+      `
+      ${watching}
+      refused            → disconnect; INF_CONNECT; wait
+      elapsed
+      page 9 fig@5       → watch from 7
+      failed serverError → disconnect; INF_SERVER; wait`,
+    ],
+    [
       'an error frame with 429 waits and resumes',
       `
       ${watching}

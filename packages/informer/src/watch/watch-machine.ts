@@ -57,8 +57,9 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 }
 
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  if (state.resumeWith === 'watch') return beginWatch(state, context)
-  return state.resumeWith === 'probe' ? beginProbe(state, context) : beginState(state, context)
+  if (state.resumeWith === 'state') return beginState(state, context)
+  const waited: WatchState = { ...state, hasWaited: true }
+  return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
 
 function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
@@ -103,6 +104,7 @@ function signOfLife(state: WatchState, connection: Connection, isBookmark: boole
     ...state,
     connection: { ...connection, lastFrameAtMs: nowMs, hasBookmark },
     consecutiveFailures: 0,
+    hasWaited: false,
   }
   return state.phase === 'streaming' ? { ...alive, deadlineMs: nowMs + streamingIdleMs } : watchDeadline(alive, context)
 }
@@ -179,6 +181,7 @@ function probeDone<T>(
   if (landmark === undefined || landmark.uid === found?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
   // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours: the watch cache can tell, after a back-off.
+  if (state.hasWaited) return beginState({ ...state, isLandmarkGone: true }, context)
   const waiting: WatchState = {
     ...state,
     phase: 'waiting',

@@ -21,6 +21,8 @@ const timeoutSlackMs = 5000
 
 /** The step after an outage, in whatever phase it came. */
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
+  if (state.hasWaited && outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED')
+    return expiredWhileWaiting(state, outage.error, context)
   switch (state.phase) {
     case 'listing':
       return outage.kind === 'ended'
@@ -39,6 +41,12 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
     default:
       return stay(state)
   }
+}
+
+// A restarted server has no history. The delay that just ended has spread its clients, so the list needs no second one.
+function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
+  const list = beginState<T>(state, context)
+  return disconnected({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
 // A server that is behind the version asked for keeps the request waiting before it says so; perhaps longer than we do.

@@ -54,6 +54,8 @@ export interface WatchState {
   readonly isVersionUnavailable: boolean
   /** The probe did not find the landmark: the next list may belong to another history. */
   readonly isLandmarkGone?: boolean
+  /** A backoff delay has passed, and no list has begun and no frame has come since. */
+  readonly hasWaited?: boolean
   /** This server cuts even its cached lists into pages. */
   readonly isPaginated: boolean
   /** Until then a streamed initial list is not tried again. */
