@@ -1,6 +1,6 @@
 // The cluster of the soak: three namespaces, our API server in this process, the three daemons, endpoints that answer.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
@@ -32,6 +32,8 @@ export interface SoakWorld {
 /** Builds it; the objects must be in `api` before `startDaemons` is called. */
 export async function createSoakWorld(probed: number, prepare: (api: MiniApiServer) => void): Promise<SoakWorld> {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-soak-'))
+  // nginx's workers run as another user, and must reach the sockets in the run directory.
+  chmodSync(dir, 0o755)
   const closers: (() => Promise<void> | void)[] = [() => rmSync(dir, { recursive: true, force: true })]
   const [node, client, ends] = [await createNetns('node'), await createNetns('client'), await createNetns('ends')]
   closers.push(
