@@ -38,7 +38,9 @@ async function siteAfter(change) {
     }`
   writeFileSync(join(dir, 'nginx.conf'), config)
   const args = ['-p', dir, '-c', 'nginx.conf', '-e', 'stderr', '-g', 'daemon off; pid nginx.pid;']
-  const { stdout, stderr } = await runProgram({ program: 'nginx', args })
+  // Debian installs nginx outside the PATH of ordinary users.
+  const env = { PATH: `${process.env['PATH']}:/usr/sbin` }
+  const { stdout, stderr } = await runProgram({ program: 'nginx', args, env })
   return stdout + stderr
 }
 
