@@ -6,8 +6,6 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
-// The first command loads the libraries of all areas.
-
 let dir = ''
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), 'kubewire-test-'))

@@ -180,7 +180,7 @@ function probeDone<T>(
     return beginState({ ...state, isVersionUnavailable: true }, context)
   if (landmark === undefined || landmark.uid === found?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
-  // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours: the watch cache can tell, after a back-off.
+  // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours: the watch cache can tell, after one delay.
   if (state.hasWaited) return beginState({ ...state, isLandmarkGone: true }, context)
   const waiting: WatchState = {
     ...state,
