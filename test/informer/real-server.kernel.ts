@@ -59,6 +59,21 @@ describe.skipIf(noRealServer !== undefined)('an informer of the real API server'
     world.checkEvents()
   })
 
+  it('relists without a second delay when its version expired during a restart', async () => {
+    await server.write('fig', 'before the restart')
+    await world.settled(20_000)
+    await world.proxy.refuse()
+    await server.write('kiwi', 'during the restart')
+    await server.killApi()
+    await server.startApi()
+    world.errors.length = 0
+    await world.proxy.listenAgain()
+    await world.settled(30_000)
+    const expiries = world.errors.filter(({ code }) => code === 'INF_EXPIRED')
+    expect(expiries.map(({ retryInMs }) => retryInMs)).toEqual([undefined])
+    world.checkEvents()
+  })
+
   it('notices that its storage was wiped and versions began anew, says so and equals it again', async () => {
     // Far enough ahead that the new counter stays behind for the whole test.
     for (let i = 0; i < 400; i++) await server.write('fig', `write ${i}`)

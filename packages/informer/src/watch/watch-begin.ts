@@ -33,10 +33,13 @@ export function beginList<T>(state: WatchState, context: WatchContext, isFull = 
   const first = settings.listSemantics === 'any' ? '0' : ''
   const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? first)
   // A list at a real version is answered from the watch cache only without a limit (client-go `Reflector.list`).
-  const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || version === '' || version === '0')
+  const isRealVersion = version !== '' && version !== '0'
+  const isPaged = !isFull && (settings.isPageSizeExplicit || state.isPaginated || !isRealVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),
+    // With a limit, the default is exactly that version, from which a watch would expire again.
+    ...(isPaged && isRealVersion ? { resourceVersionMatch: 'NotOlderThan' } : {}),
   }
   const next: WatchState = {
     ...state,

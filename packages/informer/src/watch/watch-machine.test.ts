@@ -287,7 +287,7 @@ describe('obtaining the state', () => {
       opened
       page 7
       failed expired
-      elapsed → list limit=500&resourceVersion=7`,
+      elapsed → list limit=500&resourceVersion=7&resourceVersionMatch=NotOlderThan`,
       paged,
     ],
     [
@@ -297,7 +297,7 @@ describe('obtaining the state', () => {
       opened
       page 7
       failed expired
-      elapsed → list limit=20&resourceVersion=7`,
+      elapsed → list limit=20&resourceVersion=7&resourceVersionMatch=NotOlderThan`,
       { ...paged, pageSize: 20, isPageSizeExplicit: true },
     ],
     [
