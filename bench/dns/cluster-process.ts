@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { pod } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
-import { clusterOf, sliceAt } from './objects.ts'
+import { clusterOf, ingressAt, sliceAt } from './objects.ts'
 
 const [kubeconfig = '', count = '10000'] = process.argv.slice(2)
 const services = Number(count)
@@ -18,7 +18,8 @@ const server = await createMiniApiServer({
 })
 for (const object of clusterOf(services)) server.apply(object)
 // The client of the load, whose search list `autopath` needs.
-server.apply(pod('team-1/client', ['127.0.0.1']))
+server.apply({ ...pod('team-1/client', ['127.0.0.1']), spec: { containers: [{ name: 'client', image: 'client' }] } })
+for (let i = 0; i < services / 10; i++) server.apply(ingressAt(i))
 writeFileSync(kubeconfig, server.kubeconfig())
 console.log('ready')
 

@@ -68,7 +68,9 @@ export async function startServer(
   const [port = 0] = ports
   const [corefile, hostsFile] = [join(dir, `Corefile-${port}`), join(dir, 'NodeHosts')]
   writeFileSync(hostsFile, '192.0.2.1 node-1\n')
-  writeFileSync(corefile, platformCorefile(platform, { ports, kubeconfig, upstream, hostsFile }))
+  // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
+  const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
+  writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
   const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, await bundleDaemon('coredns-ts')]
   const env = { NODE_OPTIONS: await imageOptions(node) }
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)

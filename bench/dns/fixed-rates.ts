@@ -55,8 +55,11 @@ const rows: readonly Row[] = [
   { name: 'upstream is silent, 2,000/s', ...together, seconds: 6, loss: 1 },
   ...(['EKS', 'k3s', 'OpenShift'] as const).map((platform) => ({ name: '2,000/s', ...usual, platform, goal: 2 })),
   { name: '2,000/s', ...usual, platform: 'autopath', mode: 'autopath', goal: 2 },
+  { name: '2,000/s', perSecond: 2000, seconds: 10, platform: 'k8s_gateway', goal: 2.2 },
 ]
 const warmUp: RateLoad = { perSecond: 10_000, seconds: 5 }
+/** As many lookups a second as `warmUp`, each with a third of the queries. */
+const autopathWarmUp: RateLoad = { perSecond: 3300, seconds: 5, mode: 'autopath' }
 
 const pair = (values: readonly number[], digits = 0): string => values.map((value) => value.toFixed(digits)).join(' / ')
 const titleOf = ({ platform = 'kubeadm', name }: Row): string => `${platform}, ${name}`
@@ -76,7 +79,7 @@ export async function compareRates(scene: RateScene, only: RegExp, command: (lin
     await withServers(scene, platform, async (servers, upstream) => {
       if (platform === 'kubeadm' && showsIdle) notes.push(await measureIdle(servers))
       const own = wanted.filter((row) => (row.platform ?? 'kubeadm') === platform)
-      const firstLoad: RateLoad = platform === 'autopath' ? { ...warmUp, mode: 'autopath' } : warmUp
+      const firstLoad: RateLoad = platform === 'autopath' ? autopathWarmUp : warmUp
       if (own.length > 0) for (const server of servers) await sendLoad(server, firstLoad, 0, scene)
       for (const row of own) {
         Object.assign(upstream, { delayMs: row.delayMs ?? 1, loss: row.loss ?? 0 })

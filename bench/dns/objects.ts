@@ -1,6 +1,6 @@
 // The cluster of the DNS benchmarks and the questions about it: Services with five endpoints each, one in ten headless.
 
-import type { EndpointSlice, KubeObject, Service } from '@kubewire/kube-model'
+import type { EndpointSlice, Ingress, KubeObject, Service } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 
 const endpointsPerService = 5
@@ -36,7 +36,20 @@ export function sliceAt(i: number, round = 0): EndpointSlice {
   return endpointSlice(keyOfService(i), endpoints)
 }
 
-/** All objects. */
+/** An Ingress of a Service, with a host under `example.org` and an address. */
+export function ingressAt(i: number): Ingress {
+  const [namespace = '', name = ''] = keyOfService(i).split('/')
+  const backend = { service: { name, port: { number: 80 } } }
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { namespace, name },
+    spec: { rules: [{ host: `${name}.example.org`, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }] },
+    status: { loadBalancer: { ingress: [{ ip: '192.0.2.80' }] } },
+  }
+}
+
+/** All Namespaces, Services and EndpointSlices. */
 export function* clusterOf(services: number): Iterable<KubeObject> {
   for (let i = 0; i < namespaces; i++) yield namespace(`team-${i}`)
   for (let i = 0; i < services; i++) yield serviceAt(i)

@@ -1,4 +1,4 @@
-// The default Corefiles of four platforms and one with `autopath`, with ports and an upstream of the benchmark's own.
+// The default Corefiles of four platforms and two with more plugins, with ports and an upstream of the benchmark's own.
 
 /** Where a server listens and what it talks to. */
 export interface Wiring {
@@ -9,7 +9,7 @@ export interface Wiring {
   readonly hostsFile: string
 }
 
-export type Platform = 'kubeadm' | 'EKS' | 'k3s' | 'OpenShift' | 'autopath'
+export type Platform = 'kubeadm' | 'EKS' | 'k3s' | 'OpenShift' | 'autopath' | 'k8s_gateway'
 
 /** The text of a platform's Corefile. */
 export function platformCorefile(platform: Platform, { ports, kubeconfig, upstream, hostsFile }: Wiring): string {
@@ -24,14 +24,16 @@ export function platformCorefile(platform: Platform, { ports, kubeconfig, upstre
       ...more,
     )
   const usual = [kubernetes(), `forward . ${upstream}`, 'cache 30', 'loop', 'loadbalance']
+  const kubeadm = [
+    kubernetes('ttl 30'),
+    block(`forward . ${upstream}`, 'max_concurrent 1000'),
+    block('cache 30', 'disable success cluster.local', 'disable denial cluster.local'),
+    'loop',
+    'loadbalance',
+  ]
   const own = {
-    kubeadm: [
-      kubernetes('ttl 30'),
-      block(`forward . ${upstream}`, 'max_concurrent 1000'),
-      block('cache 30', 'disable success cluster.local', 'disable denial cluster.local'),
-      'loop',
-      'loadbalance',
-    ],
+    kubeadm,
+    k8s_gateway: [...kubeadm, 'k8s_gateway example.org'],
     EKS: usual,
     autopath: [...usual, 'autopath @kubernetes'],
     k3s: [...usual, block(`hosts ${hostsFile}`, 'ttl 60', 'reload 15s', 'fallthrough')],

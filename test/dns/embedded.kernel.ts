@@ -1,7 +1,7 @@
 // The server inside another program.
 
 import { Resolver } from 'node:dns/promises'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startDnsServer } from '@kubewire/coredns-ts'
@@ -65,6 +65,14 @@ it('leaves the process alone, and frees its port', async () => {
   expect([await ask('a.test'), handlers()]).toEqual(['192.0.2.7', before])
   await close()
   expect(await ask('b.test')).toBe('ECONNREFUSED')
+})
+
+it('leaves no more descriptors open after ten servers than after one', async () => {
+  const open = () => readdirSync('/proc/self/fd').length
+  await (await start('whoami')).close()
+  const afterOne = open()
+  for (let i = 0; i < 9; i++) await (await start('whoami')).close()
+  await expect.poll(open, patiently).toBeLessThanOrEqual(afterOne)
 })
 
 it('closes the server, not the program, on a forwarding loop', async () => {

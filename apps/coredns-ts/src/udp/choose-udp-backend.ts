@@ -5,6 +5,9 @@ import { createBatchedBackend } from './batched-backend.ts'
 import { dgramBackend } from './dgram-backend.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
+/** Its epoll set stays open, so all servers of a process share one. */
+let batched: UdpBackend | undefined
+
 /**
  * The back end of a name: `dgram`, `batched`, or `auto`, which is batched where that is possible. Throws an Error in one
  * line where it is not, and for any other name.
@@ -15,7 +18,8 @@ export function chooseUdpBackend(name: string): UdpBackend {
     throw new Error(`invalid value "${name}" for flag -udp-backend: expected auto, dgram or batched`)
   }
   try {
-    return createBatchedBackend(loadLibc())
+    batched ??= createBatchedBackend(loadLibc())
+    return batched
   } catch (cause) {
     if (name === 'auto') return dgramBackend
     const reason = cause instanceof Error ? cause.message : String(cause)

@@ -41,6 +41,7 @@ export function composeChain(plugins: readonly NamedPlugin[]): Chain {
       next: asNext,
       hasNext: index + 1 < steps.length,
       acceptsEncoded,
+      isObserved: context.observe !== undefined,
       lookup,
       server,
       metadata,

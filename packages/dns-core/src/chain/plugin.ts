@@ -141,6 +141,8 @@ export interface Context {
   readonly hasNext: boolean
   /** Whether the caller, and every plugin that will see the reply, handles `Reply.encoded`. */
   readonly acceptsEncoded?: boolean
+  /** Whether somebody follows the query's steps, as `dns explain` does. No step may be left out then. */
+  readonly isObserved?: boolean
   /** Resolves a query through the whole server, starting with the choice of the block; `undefined` if it is dropped. */
   lookup(query: Query): Eventually<Reply | undefined>
   readonly server: ServerFacts
@@ -193,6 +195,8 @@ export interface ServerFacts {
     readonly zones: readonly Name[]
     readonly skipped?: SkippedPlugins
   }
+  /** In a block with `autopath`: what `hot` would be for the queries that it passes on. */
+  readonly searched?: ServerFacts['hot']
   /** Set where replies of the cache reach the asker unchanged but for their order. */
   readonly cached?: { readonly isShuffled: boolean; readonly skipped?: SkippedPlugins }
 }

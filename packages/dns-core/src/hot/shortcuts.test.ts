@@ -1,7 +1,7 @@
 // Two servers get the same queries while the cluster, a hosts file, upstream answers and the time change. One uses every
 // shortcut, the other none. Their responses and logs must be equal.
 
-import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
+import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { addressRecord, nameRecord } from '../message/record.ts'
@@ -31,6 +31,16 @@ const corefiles = {
   'k8s_gateway without a cache': `${kubernetes()}\n${gateway}`,
   'half a cache': `${kubernetes()}\ncache 30 {\ndisable success\nprefetch 2 1m 50%\nserve_stale\n}`,
 }
+const verified = (lines = '') => `kubernetes cluster.local in-addr.arpa ip6.arpa {\npods verified\n${lines}\n}`
+const searching = {
+  'a cache': `${verified()}\ncache 30\nloadbalance`,
+  'no cache': verified('ignore empty_service'),
+  hosts: `${verified()}\nhosts /hosts {\nreload 1s\nfallthrough\n}\ncache 30`,
+  fallthrough: verified('fallthrough'),
+  template: `${verified()}\ntemplate IN A example.svc.cluster.local {\nanswer "{{ .Name }} 5 IN A 192.0.2.99"\n}`,
+  acl: `${verified()}\nacl example.cluster.local {\nfilter\n}`,
+  k8s_gateway: `${verified()}\n${gateway}\ncache 30`,
+}
 const services = ['shop/a', 'shop/b', 'data/a']
 const nameOf = (key: string) => `${key.split('/').reverse().join('.')}.svc.cluster.local.`
 const outside = ['x.example.', 'y.example.']
@@ -41,12 +51,18 @@ const names = [
   'A.Shop.svc.cluster.local.',
   'shop.svc.cluster.local.',
 ]
+const searchedNames = ['a.', 'b.', 'a.data.', 'A.Data.', nameOf('data/a'), 'absent.', ...outside].flatMap((name) =>
+  ['shop', 'data'].map((own) => `${name}${own}.svc.cluster.local.`),
+)
 const reverseNames = [
   '1.0.96.10.in-addr.arpa.',
   '1.0.20.10.in-addr.arpa.',
   `1.0.0.0.0.6.a.0.f.f.f.f.${'0.'.repeat(20)}ip6.arpa.`,
 ]
 const soa = parseRecord('example. 20 IN SOA ns.example. admin.example. 1 1 1 1 20')
+
+/** No step of an observed query is left out. */
+const observer = { enter() {}, leave() {} }
 
 function createWorld() {
   return { nowMs: 1_000_000, hosts: '', upstream: 1 }
@@ -111,7 +127,7 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
         self.shortcuts++
         hot.logger?.(query)
       } else {
-        const answer = await server.listeners[0].answer(query, undefined, hasShortcuts)
+        const answer = await server.listeners[0].answer(query, hasShortcuts ? undefined : observer, hasShortcuts)
         hot.learn(query, answer)
         response = encodeReply(query, answer.reply)
       }
@@ -125,69 +141,104 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
   return self
 }
 
+const client = { address: '10.20.0.9', port: 40_000 }
+const seeds = [0, 1, 2].map((i) => 1 + ((Number(process.env.KUBEWIRE_SEED ?? 0) + i) % 200_000))
+
+/** Returns the server with shortcuts. */
+async function compare(lines: string, seed: number, asked: readonly string[]) {
+  let state = seed * 7919
+  const below = (count: number) => {
+    state = (state * 48_271) % 2_147_483_647
+    return state % count
+  }
+  const pick = (list) => list[below(list.length)]
+  const world = createWorld()
+  const both = [start(lines, world, true), start(lines, world, false)]
+  const apply = (kind, key, object) => {
+    for (const server of both) server.apply(kind, key, object)
+  }
+  const changeService = (key = pick(services)) => {
+    const spec = pick([
+      { clusterIPs: [`10.96.0.${1 + below(2)}`] },
+      { clusterIPs: ['None'] },
+      { type: 'ExternalName', externalName: pick([...services.map(nameOf), ...outside]) },
+      undefined,
+    ])
+    apply('Service', key, spec && service(key, spec))
+  }
+  const changeIngress = () => {
+    const status = {
+      loadBalancer: { ingress: [pick([{ ip: `203.0.113.${below(3)}` }, { hostname: nameOf('shop/a') }])] },
+    }
+    const spec = { rules: [{ host: pick([...outside, '*.example']) }] }
+    apply('Ingress', pick(services), below(3) === 0 ? undefined : { spec, status })
+  }
+  const changeClient = () => {
+    const now = pick(['shop', 'shop', 'data', 'nowhere'])
+    for (const own of ['shop', 'data'])
+      apply('Pod', `${own}/client`, own === now ? pod(`${own}/client`, [client.address]) : undefined)
+  }
+  const changes = [
+    ...(lines.includes(gateway) ? [changeIngress, changeIngress] : []),
+    ...(lines.includes('autopath') ? [changeClient] : []),
+    changeService,
+    changeService,
+    (key = pick(services)) =>
+      apply('EndpointSlice', key, pick([undefined, endpointSlice(key, ['10.20.0.1', '10.20.0.2'].slice(below(2)))])),
+    () => below(4) === 0 && apply('Namespace', 'data', below(3) === 0 ? undefined : namespace('data')),
+    () => Object.assign(world, { nowMs: world.nowMs + pick([300, 1000, 1000, 4000]) }),
+    () => Object.assign(world, { upstream: 1 + below(6) }),
+    () => below(3) === 0 && Object.assign(world, { hosts: `198.51.100.1 ${pick([...asked, '*.cluster.local', ''])}` }),
+  ]
+  // A few queries are popular at a time, so that they repeat across changes.
+  const makeQuery = () => {
+    const edns = pick(
+      [undefined, 512, 4096].map((udpSize) => udpSize && { udpSize, version: 0, dnssecOk: false, options: [] }),
+    )
+    const [name, type] =
+      below(8) === 0
+        ? [pick(reverseNames), rrType.PTR]
+        : [pick(asked), pick([rrType.A, rrType.A, rrType.A, rrType.AAAA, rrType.SRV, rrType.TXT])]
+    return queryOf(name, type, { client, checkingDisabled: below(8) === 0, ...(edns && { edns }) })
+  }
+  const popular = Array.from({ length: 12 }, makeQuery)
+  for (let step = 0; step < 1500; step++) {
+    if (below(6) === 0) {
+      pick(changes)()
+      popular[below(popular.length)] = makeQuery()
+      for (const server of both) await server.runTimers()
+    }
+    const query = pick(popular)
+    expect(await both[0].ask(query), `step ${step}: ${query.name} ${query.type}`).toEqual(await both[1].ask(query))
+  }
+  return both[0]
+}
+
+describe.each(Object.entries(searching))('autopath with %s', (_name, lines) => {
+  it.each(seeds.slice(0, process.env.KUBEWIRE_THOROUGH ? 3 : 1))('leaves out only search list entries that do not exist, seed %i', async (seed) => {
+    await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
+  })
+})
+
+it('autopath asks the cache only for the name that can exist', async () => {
+  const counted = []
+  const server = testServer(`. {\n${searching['a cache']}\nautopath @kubernetes\n}`, {
+    objects: [
+      namespace('shop'),
+      namespace('data'),
+      pod('shop/client', [client.address]),
+      service('data/a', { clusterIPs: ['10.96.0.1'] }),
+    ],
+    ports: { metrics: { add: (name) => counted.push(name), set() {}, observe() {}, counter: () => ({ value: 0 }) } },
+  })
+  const answer = await server.listeners[0].answer(queryOf('a.data.shop.svc.cluster.local.', rrType.A, { client }))
+  expect([answer.plugin, answer.reply.answer.length]).toEqual(['autopath', 2])
+  expect(counted.filter((name) => name === 'coredns_cache_requests_total')).toHaveLength(1)
+})
+
 describe.each(Object.entries(corefiles))('shortcuts with the Corefile %s', (_name, lines) => {
-  it.each([1, 2, 3])('change no response, seed %i', async (seed) => {
-    let state = seed * 7919
-    const below = (count: number) => {
-      state = (state * 48_271) % 2_147_483_647
-      return state % count
-    }
-    const pick = (list) => list[below(list.length)]
-    const world = createWorld()
-    const both = [start(lines, world, true), start(lines, world, false)]
-    const apply = (kind, key, object) => {
-      for (const server of both) server.apply(kind, key, object)
-    }
-    const changeService = (key = pick(services)) => {
-      const spec = pick([
-        { clusterIPs: [`10.96.0.${1 + below(2)}`] },
-        { clusterIPs: ['None'] },
-        { type: 'ExternalName', externalName: pick([...services.map(nameOf), ...outside]) },
-        undefined,
-      ])
-      apply('Service', key, spec && service(key, spec))
-    }
-    const changeIngress = () => {
-      const status = {
-        loadBalancer: { ingress: [pick([{ ip: `203.0.113.${below(3)}` }, { hostname: nameOf('shop/a') }])] },
-      }
-      const spec = { rules: [{ host: pick([...outside, '*.example']) }] }
-      apply('Ingress', pick(services), below(3) === 0 ? undefined : { spec, status })
-    }
-    const changes = [
-      ...(lines.includes(gateway) ? [changeIngress, changeIngress] : []),
-      changeService,
-      changeService,
-      (key = pick(services)) =>
-        apply('EndpointSlice', key, pick([undefined, endpointSlice(key, ['10.20.0.1', '10.20.0.2'].slice(below(2)))])),
-      () => below(4) === 0 && apply('Namespace', 'data', below(3) === 0 ? undefined : namespace('data')),
-      () => Object.assign(world, { nowMs: world.nowMs + pick([300, 1000, 1000, 4000]) }),
-      () => Object.assign(world, { upstream: 1 + below(6) }),
-      () =>
-        below(3) === 0 && Object.assign(world, { hosts: `198.51.100.1 ${pick([...names, '*.cluster.local', ''])}` }),
-    ]
-    // A few queries are popular at a time, so that they repeat across changes.
-    const makeQuery = () => {
-      const edns = pick(
-        [undefined, 512, 4096].map((udpSize) => udpSize && { udpSize, version: 0, dnssecOk: false, options: [] }),
-      )
-      const [name, type] =
-        below(8) === 0
-          ? [pick(reverseNames), rrType.PTR]
-          : [pick(names), pick([rrType.A, rrType.A, rrType.A, rrType.AAAA, rrType.SRV, rrType.TXT])]
-      return queryOf(name, type, { checkingDisabled: below(8) === 0, ...(edns && { edns }) })
-    }
-    const popular = Array.from({ length: 12 }, makeQuery)
-    for (let step = 0; step < 1500; step++) {
-      if (below(6) === 0) {
-        pick(changes)()
-        popular[below(popular.length)] = makeQuery()
-        for (const server of both) await server.runTimers()
-      }
-      const query = pick(popular)
-      expect(await both[0].ask(query), `step ${step}: ${query.name} ${query.type}`).toEqual(await both[1].ask(query))
-    }
-    expect(both[0].shortcuts).toBeGreaterThan(200)
+  it.each(seeds)('change no response, seed %i', async (seed) => {
+    expect((await compare(lines, seed, names)).shortcuts).toBeGreaterThan(200)
   })
 
   it('answer for an ExternalName as soon as its target exists', async () => {

@@ -1,5 +1,6 @@
 // Walks the search path of a pod on its behalf, so that it gets its answer to the first question.
 
+import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import { type Context, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
 import { foldName, isUnder, joinName, longestZone, type Name } from '../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
@@ -56,6 +57,8 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
       if (first === name) return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${first}`)
       const base = query.name.slice(0, query.name.length - first.length).replace(/\.$/, '')
       return whenReady(walk(query, context, base, path), (outcome) => {
+        // CoreDNS's metrics name the plugin that writes the response.
+        context.answeredBy.plugin = 'autopath'
         if (outcome.isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
         return outcome.outcome
       })
@@ -71,16 +74,24 @@ interface Walked {
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<Walked> {
   const step = (index: number, first: Outcome | undefined): Eventually<Walked> => {
     const entry = path[index]
-    if (entry === undefined) return { outcome: first ?? failed(rcode.SERVFAIL), isHit: false }
+    // After the last entry, the client gets the answer for the name that it asked.
+    if (entry === undefined) return whenReady(first ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
     const candidate = joinName(base, entry === '' ? '.' : entry)
+    if (isKnownAbsent(candidate, query.type, context)) return step(index + 1, first)
     return whenReady(context.next({ ...query, name: candidate }), (outcome) => {
       if (outcome.kind === 'fail' && outcome.error !== undefined) return { outcome, isHit: false }
       const isMiss = outcome.kind !== 'reply' || outcome.reply.rcode === rcode.NXDOMAIN
-      if (isMiss) return step(index + 1, first ?? outcome)
+      if (isMiss) return step(index + 1, index === 0 ? outcome : first)
       return { outcome: replied(withAlias(outcome.reply, query.name)), isHit: true }
     })
   }
   return step(0, undefined)
+}
+
+/** Whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or Service. */
+function isKnownAbsent(name: Name, type: number, { server, isObserved }: Context): boolean {
+  if (server.searched === undefined || isObserved) return false
+  return coveringAncestorOf(foldName(name), type, server.searched) !== undefined
 }
 
 /** Puts a CNAME from the asked name to the owner of the first record that has another owner in front. */

@@ -20,7 +20,7 @@ import type { ServerPlan } from '../plan/server-plans.ts'
 import { negotiateOpt } from '../wire/edns.ts'
 import { truncateReply } from '../wire/writer.ts'
 import { createErrorBoundary, type ErrorBoundary } from './error-boundary.ts'
-import { cacheSourceOf, clusterSourceOf } from './hot-sources.ts'
+import { cacheSourceOf, clusterSourceOf, searchSourceOf } from './hot-sources.ts'
 import { groupByAddress, type ListenerGroup } from './listener-groups.ts'
 
 /** What the server sends for a query: one response, the messages of a zone transfer, or nothing. */
@@ -133,6 +133,7 @@ function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, 
       view,
       isMeasured: plugins.some(({ name }) => name === 'prometheus'),
       ...(hasViews ? {} : { ...clusterSourceOf(plugins, zones, () => ports.nowMs()), ...cacheSourceOf(plugins) }),
+      ...searchSourceOf(plugins, () => ports.nowMs()),
     }
     return {
       zone,

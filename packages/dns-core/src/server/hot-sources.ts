@@ -28,6 +28,14 @@ export function clusterSourceOf(
   return { hot: { index: source.index, options, isShuffled: shuffles(steps), nowMs, zones, skipped } }
 }
 
+/** What `autopath` and the cache may assume about the names that a search list makes. */
+export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
+  const at = plugins.findIndex(({ name }) => name === 'autopath')
+  // These queries stay in their server block, whatever zones the others have.
+  const { hot } = at < 0 ? {} : clusterSourceOf(plugins.slice(at + 1), [], nowMs)
+  return hot === undefined ? {} : { searched: hot }
+}
+
 /** Repetition of replies from the cache. */
 export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')

@@ -59,8 +59,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
       // Search lists make endless names below a few absent ones. They would only push useful denials out.
-      const { hot } = context.server
-      const isSearchMiss = hot !== undefined && coveringAncestorOf(name, query.type, hot) !== undefined
+      const source = context.server.hot ?? context.server.searched
+      const isSearchMiss = source !== undefined && coveringAncestorOf(name, query.type, source) !== undefined
       const staleMs = config.stale?.upToMs ?? 0
       const item = isSearchMiss ? undefined : store.get(key, ports.nowMs(), staleMs, config.prefersPositive)
       const reply = item && unpackReply(item.packed)
