@@ -13,11 +13,12 @@ import { printReport, scoreOf } from './mutate/report.mjs'
 import { selectFiles } from './mutate/select-files.mjs'
 import { quietEnv, root, withoutExtraAuthorities } from './setup/set-up.mjs'
 
-const usage = `usage: pnpm mutate PATH… [--tests PATH]… [--workers N] [--min PERCENT]
+const usage = `usage: pnpm mutate PATH… [--tests PATH]… [--workers N] [--seconds N] [--min PERCENT]
 
 PATH           a directory or a file; FILE:10-40 mutates only these lines
 --tests PATH   test files to run (default: those beside the source)
 --workers N    test processes (default: one for each core)
+--seconds N    test time for each mutant, quick tests first; unnoticed by then, it survives (default: 3)
 --min PERCENT  exit 1 below this score (default: 85)`
 
 process.exitCode = await main().catch((error) => {
@@ -31,6 +32,7 @@ async function main() {
     options: {
       tests: { type: 'string', multiple: true, default: [] },
       workers: { type: 'string', default: String(availableParallelism()) },
+      seconds: { type: 'string', default: '3' },
       min: { type: 'string', default: '85' },
     },
   })
@@ -41,7 +43,8 @@ async function main() {
   const copy = mkdtempSync(join(tmpdir(), 'mutate-'))
   try {
     copyCheckout(root, files, copy)
-    const report = await runStryker(stryker, copy, { sources, tests, workers: Number(values.workers) })
+    const limits = { workers: Number(values.workers), seconds: Number(values.seconds) }
+    const report = await runStryker(stryker, copy, { sources, tests, ...limits })
     console.log(printReport(report))
     return scoreOf(Object.values(report.files).flatMap(({ mutants }) => mutants)).percent >= Number(values.min) ? 0 : 1
   } finally {
@@ -49,12 +52,12 @@ async function main() {
   }
 }
 
-async function runStryker({ program, plugin }, directory, { sources, tests, workers }) {
+async function runStryker(program, directory, { sources, tests, workers, seconds }) {
   const reportFile = join(directory, 'mutation.json')
   const config = {
-    testRunner: 'vitest',
-    plugins: [plugin],
-    vitest: { configFile: 'tools/mutate/vitest.config.ts', related: false },
+    testRunner: 'kubewire',
+    plugins: [join(directory, 'tools/mutate/stryker-plugin.mjs')],
+    coverageAnalysis: 'perTest',
     // Stryker's own sandbox would leave imports between the packages pointing at the unchanged source.
     inPlace: true,
     allowConsoleColors: false,
@@ -62,7 +65,8 @@ async function runStryker({ program, plugin }, directory, { sources, tests, work
     mutate: sources,
     concurrency: workers,
     // A mutant that times out counts as killed, so a busy machine must not be enough for that.
-    timeoutMS: 20_000,
+    timeoutMS: 45_000 + 15_000 * seconds,
+    timeoutFactor: 0,
     dryRunTimeoutMinutes: 20,
     reporters: ['json', 'progress-append-only'],
     jsonReporter: { fileName: reportFile },
@@ -70,7 +74,12 @@ async function runStryker({ program, plugin }, directory, { sources, tests, work
   writeFileSync(join(directory, 'stryker.conf.json'), JSON.stringify(config))
   const child = spawn(process.execPath, [program, 'run'], {
     cwd: directory,
-    env: { ...quietEnv, ...withoutExtraAuthorities, KUBEWIRE_MUTATE_TESTS: JSON.stringify(tests) },
+    env: {
+      ...quietEnv,
+      ...withoutExtraAuthorities,
+      KUBEWIRE_MUTATE_TESTS: JSON.stringify(tests),
+      KUBEWIRE_MUTATE_SECONDS: String(seconds),
+    },
     stdio: ['ignore', 2, 2],
   })
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal))

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { chooseTests } from './choose-tests.ts'
 import { printReport, scoreOf } from './report.mjs'
 import { selectFiles } from './select-files.mjs'
 
@@ -32,4 +33,13 @@ it('shows the code that a survivor replaced', () => {
   const mutants = [{ status: 'Survived', replacement: 'true', location }]
   const report = printReport({ files: { 'a.ts': { source: '\nif (a &&\n  b) deny()', mutants } } })
   expect(report).toContain('a.ts:2 survived: a && b → true')
+})
+
+it.each([
+  ['the quickest first', [], 1000, ['quick', 'middle', 'slow']],
+  ['first the one that noticed a mutant nearby', [{ test: 'middle', line: 11 }], 1000, ['middle', 'quick', 'slow']],
+  ['only those that fit into the time', [], 100, ['quick', 'middle']],
+])('runs %s', (_, kills, budgetMs, ids) => {
+  const tests = Object.entries({ slow: 500, quick: 5, middle: 50 }).map(([id, ms]) => ({ id, ms }))
+  expect(chooseTests(tests, 10, kills, budgetMs).map(({ id }) => id)).toEqual(ids)
 })
