@@ -29,7 +29,7 @@ export const setHeader = (name: string, value: string): RouteFilter => ({
   requestHeaderModifier: { set: [{ name, value }] },
 })
 const hostile = '$host ${uri}"; } \\ #'
-const passwords: Secret = {
+export const passwords: Secret = {
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { namespace: 'shop', name: 'users' },

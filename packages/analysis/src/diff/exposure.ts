@@ -192,10 +192,19 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
   if (routesOf(snapshot).length === 0) return []
   const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => {
-    const { isInternal, ranges } = gatewayAccess(
+    const { isInternal, allowed, denied, ...access } = gatewayAccess(
       snapshot,
       snapshot.gateways?.get(object.metadata?.name ?? '', object.metadata?.namespace) ?? object,
     )
+    // Both lists apply, so the narrower one stands for them.
+    const ranges =
+      allowed.length === 0 || (admitsMore(allowed, access.ranges) && !admitsMore(access.ranges, allowed))
+        ? access.ranges
+        : allowed
+    const ofGateway = [
+      ...access.authentication.map((key) => `${key} of the Gateway`),
+      ...denied.map((range) => `the Gateway's denial of ${range}`),
+    ].map((name) => [name, 'applies'] as const)
     const streams = servedStreams({ listeners }, assumed.has(keyOf(object))).map(
       ({ route, listener: { object: listener }, port: number, hostname, backend }) => {
         const port = number === undefined ? `listener ${listener.name}` : `port ${number}/${listener.protocol}`
@@ -205,7 +214,7 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
           how: `${printRef(route)}${isInternal ? ' (internal)' : ''}`,
           isInternal,
           ranges,
-          guards: new Map(),
+          guards: new Map(ofGateway),
         }
       },
     )
@@ -221,6 +230,7 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
           'applies',
         ]),
       )
+      for (const [name, value] of ofGateway) guards.set(name, value)
       if (listener.object.protocol === 'HTTPS' || assumed.has(keyOf(object))) guards.set('TLS', 'configured')
       return {
         subject: `host ${hostname}`,

@@ -97,11 +97,11 @@ function viaGateway(side: Side, request: SimulatedRequest): Routed | undefined {
     isGateway: true,
     isUncertain:
       traced.isUncertain || (isForeign && (hasRivalRegex || branches.some((one) => one.target?.isUnsupported))),
-    shares: branches.map(({ probability, trace, features }) => ({
+    shares: branches.map(({ probability, trace, features, target }) => ({
       probability,
       trace,
       backend: backendsByName(model).get(trace.variables['proxy_upstream_name'] ?? ''),
-      protections: features && protectionsOf(model, features, trace.variables['location_path'] ?? ''),
+      protections: features && protectionsOf(model, features, trace.variables['location_path'] ?? '', target),
     })),
     guards: commonGuards(
       model,
@@ -116,9 +116,17 @@ function viaGateway(side: Side, request: SimulatedRequest): Routed | undefined {
         .flatMap((ms) => (ms ? printGoDuration(ms) : []))
         .join(),
       mirrors: target?.filters.mirrors.map(({ backend }) => keyOf(backend.service)).join(),
+      compression: port.policy?.compression && printCompression(port.policy.compression),
+      'headers to the authentication service': target?.filters.externalAuth?.requestHeaders.join(),
       'also routed, at another address, by': others.map(printRef).join(', '),
     },
   }
+}
+
+function printCompression(settings: object): string {
+  return Object.entries(settings)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(', ')
 }
 
 function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) => Routed {
@@ -181,8 +189,14 @@ function commonGuards(model: Model, verifiesClients: boolean, traces: readonly T
   return [
     ...(verifiesClients ? ['client certificate'] : []),
     ...(isEncrypted ? ['TLS to the backend'] : []),
+    ...(isEncrypted && proxied.every(verifiesBackend) ? ["verification of the backend's certificate"] : []),
     ...(traces.some((trace) => isInspected(model, trace)) ? ['ModSecurity'] : []),
   ]
+}
+
+function verifiesBackend({ server, location }: Trace): boolean {
+  const nodes = [server ?? [], location].flat().flatMap(({ children }) => children)
+  return nodes.findLast(({ name }) => /^(?:proxy|grpc)_ssl_verify$/.test(name))?.args[0] === 'on'
 }
 
 const knownSettings = new WeakMap<object, Observation['details']>()

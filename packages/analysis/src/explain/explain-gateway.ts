@@ -56,6 +56,15 @@ export function explainGateway(
         what: `${listener.object.name} (port ${port.port}, hostname ${listener.hostname})`,
         origin: [listener.ref],
       },
+      ...(port.policy === undefined
+        ? []
+        : [
+            {
+              where: 'Gateway',
+              what: `parametersRef applies ${port.policy.source}: ${extensionKeys(model, port.policy.source.replace('ConfigMap ', '')).join(', ')}`,
+              origin: [port.gateway],
+            },
+          ]),
       ...notes.filter((note) => note !== false),
       ...(rules.length === 0 ? [{ where: 'rule', what: "no rule of this listener's routes matches" }] : []),
       ...rules.slice(0, 4).map(({ route, rule, match }, at) => ({
@@ -109,7 +118,7 @@ function printBranch({ trace: { outcome }, target }: GatewayBranch): string {
 function branchSteps(
   model: Model,
   request: SimulatedRequest,
-  { trace, target }: GatewayBranch,
+  { trace, target, isExempt }: GatewayBranch,
 ): readonly Explanation[] {
   if (target === undefined) return []
   const failure = model.gateway?.denied ?? target.failure
@@ -121,7 +130,25 @@ function branchSteps(
     { ...trace, steps: inClass.filter(({ phase }) => phase !== 'content') },
     model,
   )
+  const { externalAuth } = target.filters
+  const tls = target.backend?.tls
   return [
+    ...(isExempt
+      ? [
+          {
+            where: 'ACME',
+            what: "the rule only answers challenges, so it passes allow lists and the Gateway's authentication",
+          },
+        ]
+      : []),
+    ...(externalAuth === undefined
+      ? []
+      : [
+          {
+            where: 'filter',
+            what: `ExternalAuth asks ${printBackend(externalAuth.backend)} for ${externalAuth.pathPrefix}${request.path ?? '/'}; only 200 lets the request pass`,
+          },
+        ]),
     ...target.filters.extensions.map(({ name }) => ({
       where: 'filter',
       what: `ExtensionRef applies ConfigMap ${name}: ${extensionKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
@@ -130,9 +157,16 @@ function branchSteps(
       where: 'filter',
       what: `${printPercent(fraction)} is mirrored to ${printBackend(backend)}`,
     })),
-    ...(target.backend?.tls === undefined
+    ...(tls === undefined
       ? []
-      : [{ where: 'TLS', what: `the backend must have a certificate for ${target.backend.tls.hostname}` }]),
+      : [
+          {
+            where: 'TLS',
+            what: tls.isUnverified
+              ? 'the certificate of the backend is not verified'
+              : `the backend must have a certificate for ${tls.hostname}`,
+          },
+        ]),
     ...steps,
   ]
 }

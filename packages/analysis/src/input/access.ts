@@ -19,16 +19,36 @@ export function hasInternalAnnotation(annotations: { readonly [key: string]: str
 export const isRangeKey = (key: string): boolean =>
   /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
 
+/** Who can reach the routes of a Gateway. Empty lists bar nobody. */
+interface GatewayAccess {
+  readonly isInternal: boolean
+  /** Those of its load balancer. */
+  readonly ranges: readonly string[]
+  /** The lists that nginx applies. */
+  readonly allowed: readonly string[]
+  readonly denied: readonly string[]
+  /** The keys of its parameters that ask for authentication. */
+  readonly authentication: readonly string[]
+  readonly satisfiesAny: boolean
+}
+
+const listOf = (text: unknown = ''): readonly string[] =>
+  String(text)
+    .split(/[\s,]+/)
+    .filter(Boolean)
+
 /** Who can connect to a Gateway, by its names, its annotations and the parameters that ingress-ts reads. */
-export function gatewayAccess(
-  snapshot: GatewaySnapshot,
-  { metadata, spec }: Gateway,
-): { readonly isInternal: boolean; readonly ranges: readonly string[] } {
+export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
   const ofClass = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
-  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...dataOf(parametersRef, metadata?.namespace) }
+  const {
+    'whitelist-source-range': alias,
+    'allowlist-source-range': allowed = alias,
+    ...own
+  } = dataOf(parametersRef, metadata?.namespace)
+  const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...own }
   return {
     isInternal:
       [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
@@ -36,10 +56,10 @@ export function gatewayAccess(
       parameters['service-type'] === 'ClusterIP',
     ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
       .filter(([key]) => isRangeKey(key))
-      .flatMap(([, value]) =>
-        String(value)
-          .split(/[\s,]+/)
-          .filter(Boolean),
-      ),
+      .flatMap(([, value]) => listOf(value)),
+    allowed: listOf(allowed),
+    denied: listOf(own['denylist-source-range']),
+    authentication: ['auth-url', 'auth-type'].filter((key) => key in own),
+    satisfiesAny: own['satisfy'] === 'any',
   }
 }

@@ -50,6 +50,15 @@ export function printRoutes({ objects, snapshot: given, skipped = [] }: Input): 
       )
     },
   )
+  const extensions = routesOf(snapshot).flatMap(({ metadata, spec }) =>
+    (spec?.rules ?? [])
+      .flatMap((rule) => [rule, ...(rule.backendRefs ?? [])])
+      .flatMap(({ filters = [] }) => filters)
+      .flatMap(
+        ({ extensionRef }) =>
+          (extensionRef?.kind === 'ConfigMap' && snapshot.configMaps.get(extensionRef.name, metadata?.namespace)) || [],
+      ),
+  )
   const services = new Map(objects.filter(({ kind }) => kind === 'Service').map((one) => [nameOfObject(one), one]))
   const sections: readonly Section[] = [
     ...sortedObjects(snapshot.ingresses).map(ingressSection),
@@ -57,7 +66,7 @@ export function printRoutes({ objects, snapshot: given, skipped = [] }: Input): 
       (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...faultsOf(route)]],
     ),
     ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(written),
-    ...[...new Set([...controllerConfigMaps(snapshot), ...parameters])].map(written),
+    ...[...new Set([...controllerConfigMaps(snapshot), ...parameters, ...extensions])].map(written),
     ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(written),
     ...[...services.values()].flatMap(serviceSections),
     ...hostSections(objects),

@@ -72,12 +72,15 @@ function targetFault({ snapshot }: Scope, policy: ObjectRef, target: GatewayRefe
   return { reason: 'TargetNotFound', message: `Service ${keyOf(service)} has no port named ${target.sectionName}` }
 }
 
-/** The Service port that a route refers to. */
+const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
+
+/** The Service port that a route refers to. `skipsVerification` asks for TLS where no policy does, and weakens no policy. */
 export function resolveBackend(
   scope: Scope,
   { byTarget }: TlsPolicies,
   route: ObjectRef,
   reference: GatewayReference,
+  skipsVerification = false,
 ): ServiceBackend | Fault {
   const to = referent(route, reference, 'Service')
   if (!isCoreKind(reference, 'Service'))
@@ -93,7 +96,10 @@ export function resolveBackend(
     (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
   if (port === undefined)
     return { reason: 'BackendNotFound', message: `${printRef(to)} has no ${transport} port ${reference.port}` }
-  const tls = byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ?? byTarget.get(`${keyOf(service)}/`)
+  const tls =
+    byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
+    byTarget.get(`${keyOf(service)}/`) ??
+    (skipsVerification ? unverified : undefined)
   if (tls !== undefined && route.kind === 'TCPRoute')
     return { reason: 'UnsupportedProtocol', message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(to)}` }
   if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }

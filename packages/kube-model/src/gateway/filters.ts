@@ -4,8 +4,9 @@ import type { GatewayReference } from '../objects/gateway.ts'
 import type { HeaderModifier, RouteFilter, UrlRewrite } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
 import { type Fault, unsupported } from './conditions.ts'
+import { whyInvalidAuth } from './external-auth.ts'
 import { httpToken } from './matches.ts'
-import type { HeaderChange, ResolvedFilters, ResolvedMatch, ServiceBackend } from './resolution.ts'
+import type { HeaderChange, ResolvedFilters, ResolvedMatch, ResolveOptions, ServiceBackend } from './resolution.ts'
 
 const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
   ['RequestHeaderModifier', 'requestHeaderModifier'],
@@ -15,11 +16,12 @@ const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
   ['RequestMirror', 'requestMirror'],
   ['CORS', 'cors'],
   ['ExtensionRef', 'extensionRef'],
+  ['ExternalAuth', 'externalAuth'],
 ])
 
 /** Whether a filter may restrict access, so that its rule must never be skipped. */
 export function mayProtect({ type }: RouteFilter): boolean {
-  return type === 'ExtensionRef' || !fieldOfType.has(type)
+  return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldOfType.has(type)
 }
 
 /** Why a list of filters cannot be applied. */
@@ -27,9 +29,10 @@ export function filtersFault(
   filters: readonly RouteFilter[],
   matches: readonly ResolvedMatch[],
   field: string,
+  options: ResolveOptions,
 ): Fault | undefined {
   for (const [at, filter] of filters.entries()) {
-    const why = whyInvalid(filter, matches)
+    const why = whyInvalid(filter, matches, options)
     if (why !== undefined) return unsupported(`${field}[${at}]`, why)
   }
   if (filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite).length <= 1) return undefined
@@ -40,11 +43,17 @@ export function filtersFault(
   }
 }
 
-function whyInvalid(filter: RouteFilter, matches: readonly ResolvedMatch[]): string | undefined {
+function whyInvalid(
+  filter: RouteFilter,
+  matches: readonly ResolvedMatch[],
+  options: ResolveOptions,
+): string | undefined {
   const own = fieldOfType.get(filter.type)
-  if (own === undefined) return `filter type ${quoteFound(filter.type)} is not supported`
+  if (own === undefined || (own === 'externalAuth' && !options.asksExternalAuth))
+    return `filter type ${quoteFound(filter.type)} is not supported`
   if ([...fieldOfType.values()].some((field) => (filter[field] !== undefined) !== (field === own)))
     return `a filter of type ${filter.type} needs the field ${own} and no other`
+  if (filter.externalAuth !== undefined) return whyInvalidAuth(filter.externalAuth)
   for (const { name, value = '' } of changesOf(filter.requestHeaderModifier ?? filter.responseHeaderModifier)) {
     if (!httpToken.test(name)) return `${quoteFound(name)} is not a valid header name`
     if (/^(content-length|transfer-encoding)$/i.test(name)) return `${name} frames the message and cannot be changed`
@@ -76,7 +85,7 @@ function hasControl(text: string): boolean {
   return /[\0-\x08\n-\x1f\x7f\p{Surrogate}]/u.test(text)
 }
 
-/** The effect of valid filters, in order. A mirror whose backend does not resolve is dropped. */
+/** The effect of valid filters but ExternalAuth, in order. A mirror whose backend does not resolve is dropped. */
 export function combineFilters(
   filters: readonly RouteFilter[],
   mirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,

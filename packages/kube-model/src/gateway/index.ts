@@ -14,6 +14,7 @@ export {
 } from '../objects/gateway.ts'
 export type {
   CorsFilter,
+  ExternalAuthFilter,
   GatewayRoute,
   HeaderModifier,
   RequestRedirect,
@@ -41,6 +42,7 @@ export type {
   GatewayResolution,
   HeaderChange,
   Resolved,
+  ResolvedAuth,
   ResolvedFilters,
   ResolvedGateway,
   ResolvedListener,

@@ -32,6 +32,10 @@ export interface ResolveOptions {
   readonly checkRegex?: (pattern: string) => string | undefined
   /** Checks the ExtensionRef filters of one backend of a rule. Default: none resolves. */
   readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
+  /** Whether valid ExtensionRef filters ask for TLS without verification, to a backend that has no BackendTLSPolicy. */
+  readonly skipsVerification?: (namespace: string, references: readonly GatewayReference[]) => boolean
+  /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. Default: false. */
+  readonly asksExternalAuth?: boolean
   /** Checks the size of a route. `copies` counts the pairs of a listener and a hostname that it attaches to. */
   readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
   /** Whether TLS passthrough, TCP and UDP listeners are supported. Default: false. */
@@ -138,6 +142,18 @@ export interface ResolvedFilters {
   readonly cors: CorsFilter | undefined
   readonly mirrors: readonly { readonly backend: ServiceBackend; readonly fraction: number }[]
   readonly extensions: readonly GatewayReference[]
+  readonly externalAuth?: ResolvedAuth
+}
+
+/** An ExternalAuth filter with its defaults. */
+export interface ResolvedAuth {
+  readonly backend: ServiceBackend
+  /** Stands before the client's path, and has no trailing slash. */
+  readonly pathPrefix: string
+  /** Sent besides `Host` and `Authorization`. */
+  readonly requestHeaders: readonly string[]
+  /** Copied from the response to the backend request; empty for all. */
+  readonly responseHeaders: readonly string[]
 }
 
 /** One change to a header. */
@@ -159,6 +175,8 @@ export interface ServiceBackend {
 export interface BackendTls {
   readonly hostname: string
   readonly caBundles: readonly ConfigMap[]
+  /** Set where a route asks for TLS without a policy. Any certificate is then accepted, and the hostname is empty. */
+  readonly isUnverified?: boolean
 }
 
 /** A BackendTLSPolicy. */

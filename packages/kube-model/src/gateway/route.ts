@@ -28,16 +28,18 @@ export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
   return Array.isArray(spec?.hostnames) && spec.hostnames.length > 0 ? spec.hostnames : [anyHostname]
 }
 
-/** The Services that a well-formed route names, as backends or as mirrors. */
+/** The Services that a well-formed route names, as backends, mirrors or authentication services. */
 export function routeServices(route: GatewayRoute): readonly (ObjectRef & { readonly port: number | undefined })[] {
   return (route.spec?.rules ?? []).flatMap(({ filters = [], backendRefs = [] }) => {
-    const mirrors = [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(
-      ({ requestMirror }) => requestMirror?.backendRef ?? [],
+    const ofFilters = [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(
+      ({ requestMirror, externalAuth }) => (requestMirror ?? externalAuth)?.backendRef ?? [],
     )
-    return [...backendRefs, ...mirrors].map((reference) => ({
-      ...referent(refOf(route), reference, 'Service'),
-      port: reference.port,
-    }))
+    return [...backendRefs, ...ofFilters]
+      .filter(({ name }) => name !== undefined)
+      .map((reference) => ({
+        ...referent(refOf(route), reference, 'Service'),
+        port: reference.port,
+      }))
   })
 }
 
@@ -89,7 +91,10 @@ function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
   const { checkExtensions = () => ({ reason: 'InvalidKind', message: 'ExtensionRef filters are not supported' }) } =
     scope.options
   return {
-    backend: (reference) => resolveBackend(scope, scope.policies, route, reference),
+    backend: (reference, extensions = []) => {
+      const isUnverified = extensions.length > 0 && scope.options.skipsVerification?.(route.namespace ?? '', extensions)
+      return resolveBackend(scope, scope.policies, route, reference, isUnverified)
+    },
     extensions: (references) => checkExtensions(route.namespace ?? '', references),
   }
 }

@@ -5,6 +5,7 @@ import type { GatewayReference } from '../objects/gateway.ts'
 import type { RouteFilter, RouteRule } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
 import { type Fault, isFault, unsupported } from './conditions.ts'
+import { resolveAuth } from './external-auth.ts'
 import { combineFilters, filtersFault, mayProtect } from './filters.ts'
 import { resolveMatch } from './matches.ts'
 import type {
@@ -18,7 +19,8 @@ import type {
 
 /** Everything outside the route that its rules depend on. */
 export interface RuleLookups {
-  backend(reference: GatewayReference): ServiceBackend | Fault
+  /** `extensions` are the ExtensionRef filters that apply to the backend. */
+  backend(reference: GatewayReference, extensions?: readonly GatewayReference[]): ServiceBackend | Fault
   extensions(references: readonly GatewayReference[]): Fault | undefined
 }
 
@@ -102,8 +104,9 @@ function ruleFault(
   rule: RouteRule,
   matches: readonly ResolvedMatch[],
   field: string,
-  { retryCodes }: ResolveOptions,
+  options: ResolveOptions,
 ): Fault | undefined {
+  const { retryCodes } = options
   const { filters = [], backendRefs = [], timeouts, retry } = rule
   const duration = [timeouts?.request, timeouts?.backendRequest].find(
     (text) => text !== undefined && !/^(\d{1,5}(h|m|s|ms)){1,4}$/.test(text),
@@ -114,10 +117,19 @@ function ruleFault(
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
+  const asksTwice = [{ filters: [] }, ...backendRefs].some(
+    (one) => [...filters, ...(one.filters ?? [])].filter(({ externalAuth }) => externalAuth).length > 1,
+  )
+  if (asksTwice)
+    return {
+      reason: 'IncompatibleFilters',
+      path: field,
+      message: 'only one ExternalAuth filter can apply to a request',
+    }
   return (
-    filtersFault(filters, matches, `${field}.filters`) ??
+    filtersFault(filters, matches, `${field}.filters`, options) ??
     backendRefs
-      .map((one, at) => filtersFault(one.filters ?? [], matches, `${field}.backendRefs[${at}].filters`))
+      .map((one, at) => filtersFault(one.filters ?? [], matches, `${field}.backendRefs[${at}].filters`, options))
       .find(isFault)
   )
 }
@@ -138,9 +150,17 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     )
     return undefined
   }
-  let shared: ResolvedFilters | undefined
-  const ruleFilters = (): ResolvedFilters => {
-    shared ??= rule.filters?.length ? combineFilters(rule.filters, mirrorBackend) : noFilters
+  const resolveFilters = (written: readonly RouteFilter[]): ResolvedFilters | Fault => {
+    const filters = combineFilters(written, mirrorBackend)
+    const fault = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
+    const filter = written.find((one) => one.externalAuth)?.externalAuth
+    if (fault !== undefined || filter === undefined) return fault ?? filters
+    const externalAuth = resolveAuth(filter, lookups.backend)
+    return isFault(externalAuth) ? externalAuth : { ...filters, externalAuth }
+  }
+  let shared: ResolvedFilters | Fault | undefined
+  const ruleFilters = (): ResolvedFilters | Fault => {
+    shared ??= rule.filters?.length ? resolveFilters(rule.filters) : noFilters
     return shared
   }
   const target = (
@@ -148,14 +168,17 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     own: readonly RouteFilter[],
     outcome: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
-    const filters = own.length === 0 ? ruleFilters() : combineFilters([...(rule.filters ?? []), ...own], mirrorBackend)
-    const fault = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
-    if (fault !== undefined) return { weight, filters: noFilters, ...report(fault, 'filters') }
+    const filters = own.length === 0 ? ruleFilters() : resolveFilters([...(rule.filters ?? []), ...own])
+    if (isFault(filters)) return { weight, filters: noFilters, ...report(filters, 'filters') }
     return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }
   }
   const targets = (rule.backendRefs ?? [])
     .map((reference, at) => {
-      const backend = lookups.backend(reference)
+      const written = [...(rule.filters ?? []), ...(reference.filters ?? [])]
+      const backend = lookups.backend(
+        reference,
+        written.flatMap(({ extensionRef }) => extensionRef ?? []),
+      )
       return target(
         reference.weight ?? 1,
         reference.filters ?? [],

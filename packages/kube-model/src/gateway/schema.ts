@@ -66,7 +66,14 @@ const filter: Shape = {
     maxAge: 'integer',
   },
   extensionRef: typedReference,
-  externalAuth: 'any',
+  // Nothing is required here: a malformed route is dropped, but a rule with an incomplete filter denies.
+  externalAuth: {
+    protocol: 'string',
+    backendRef: { group: 'string', kind: 'string', namespace: 'string', name: 'string', port: 'integer' },
+    grpc: 'any',
+    http: { path: 'string', allowedHeaders: ['string', 64], allowedResponseHeaders: ['string', 64] },
+    forwardBody: { maxSize: 'integer' },
+  },
 }
 
 function route(match: Shape): Shape {

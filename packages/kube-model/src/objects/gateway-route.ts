@@ -56,6 +56,19 @@ export interface RouteFilter {
   }
   readonly cors?: CorsFilter
   readonly extensionRef?: GatewayReference
+  readonly externalAuth?: ExternalAuthFilter
+}
+
+/** The ExternalAuth filter (experimental channel). */
+export interface ExternalAuthFilter {
+  readonly protocol?: string
+  readonly backendRef?: GatewayReference
+  readonly http?: {
+    readonly path?: string
+    readonly allowedHeaders?: readonly string[]
+    readonly allowedResponseHeaders?: readonly string[]
+  }
+  readonly forwardBody?: { readonly maxSize?: number }
 }
 
 /** Changes to request or response headers. */

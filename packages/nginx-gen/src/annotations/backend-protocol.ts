@@ -31,7 +31,8 @@ const backendProtocol = defineAnnotation({
   fallback: 'HTTP',
   summary: 'protocol towards the backend',
   tier: 1,
-  gatewayApi: 'Service: appProtocol; BackendTLSPolicy for TLS; GRPCRoute for gRPC',
+  gatewayApi:
+    'Service: appProtocol; GRPCRoute for gRPC; for TLS a BackendTLSPolicy, or an ExtensionRef of ingress-ts with backend-protocol and proxy-ssl-verify: "off"',
 })
 
 const upstreamVhost = defineAnnotation({

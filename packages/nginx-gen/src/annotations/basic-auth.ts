@@ -23,6 +23,8 @@ export interface BasicAuth {
   readonly realm: string
   /** Name of a file in `Model.files`. */
   readonly file: string
+  /** Set where `no-auth-locations` does not apply. */
+  readonly isMandatory?: boolean
 }
 
 const authType = defineAnnotation({
@@ -80,10 +82,10 @@ const authRealm = defineAnnotation({
 export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   name: 'basic-auth',
   annotations: [authType, authSecret, authSecretType, authRealm],
-  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
+  gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
   protections: (value, { isExempt, readFile }) =>
-    value === undefined || isExempt ? {} : { basicAuth: hashText(readFile(value.file)) },
+    value === undefined || (isExempt && !value.isMandatory) ? {} : { basicAuth: hashText(readFile(value.file)) },
   resolve: (read, context) => {
     const type = read(authType)
     if (type === undefined) return undefined
@@ -103,7 +105,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   },
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
-    if (value === undefined || isExempt) return []
+    if (value === undefined || (isExempt && !value.isMandatory)) return []
     const placed: Placed[] = [
       at(
         'auth',

@@ -27,6 +27,8 @@ export interface ExternalAuth {
   readonly alwaysSetCookie: boolean
   readonly snippet: string | undefined
   readonly keepalive: AuthKeepalive | undefined
+  /** Set where `no-auth-locations` does not apply. */
+  readonly isMandatory?: boolean
 }
 
 /** Where answers are remembered; written once in http. */
@@ -36,7 +38,7 @@ const cacheZone = 'auth_cache'
 export function renderExternalAuth(value: ExternalAuth | undefined, context: RenderContext): readonly Placed[] {
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
-  if (value === undefined || isExempt) return []
+  if (value === undefined || (isExempt && !value.isMandatory)) return []
   const pass = renderSubrequest(subrequestOf(value, context), context)
   const body = [...renderQuestion(value, context), ...pass.location]
   const path = `/_external-auth-${hashText(JSON.stringify(body))}`

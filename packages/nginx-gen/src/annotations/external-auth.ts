@@ -29,6 +29,8 @@ import { allowed } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
 
 const common = { group: 'access', scope: 'location' } as const
+const asFilter =
+  "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
 
 const authUrl = defineAnnotation({
   ...common,
@@ -40,6 +42,7 @@ const authUrl = defineAnnotation({
   fallback: 'no external authentication',
   summary: 'URL of the auth subrequest: 2xx allows the request, 401 and 403 deny it',
   tier: 1,
+  gatewayApi: asFilter,
 })
 const authMethod = defineAnnotation({
   ...common,
@@ -117,6 +120,7 @@ const authResponseHeaders = defineAnnotation({
   fallback: 'none',
   summary: 'headers copied from the auth response to the backend request',
   tier: 1,
+  gatewayApi: asFilter,
 })
 const authProxySetHeaders = defineAnnotation({
   ...common,
@@ -161,7 +165,6 @@ const enableGlobalAuth = defineAnnotation({
   fallback: 'true',
   summary: 'set to false to exempt this Ingress from global-auth-url',
   tier: 2,
-  gatewayApi: '',
 })
 
 /** See the file header; `undefined` where nobody is asked. */
@@ -182,10 +185,10 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
     authAlwaysSetCookie,
     enableGlobalAuth,
   ],
-  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts, or the ExternalAuth filter (experimental) elsewhere',
+  gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
   protections: (value, { isExempt }) =>
-    value === undefined || isExempt
+    value === undefined || (isExempt && !value.isMandatory)
       ? {}
       : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
   resolve: (read, context): ExternalAuth | undefined => {

@@ -74,6 +74,7 @@ const proxySslVerify = defineAnnotation({
   fallback: 'off',
   summary: 'verifies the certificate of the backend',
   tier: 2,
+  gatewayApi: 'on: BackendTLSPolicy; off: an ExtensionRef of ingress-ts, together with backend-protocol',
 })
 
 const proxySslVerifyDepth = defineAnnotation({

@@ -56,7 +56,7 @@ const satisfyAnnotation = defineAnnotation({
 export const sourceRanges: BuiltInFamily<SourceRanges> = {
   name: 'source-ranges',
   annotations: [allowlistSourceRange, denylistSourceRange, satisfyAnnotation],
-  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
+  gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
   protections: ({ allowed, denied, satisfy }, { settings }) => ({
     allowed,

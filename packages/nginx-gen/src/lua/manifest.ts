@@ -17,6 +17,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/external_auth.lua',
   'kubewire/failover.lua',
   'kubewire/gateway_action.lua',
+  'kubewire/gateway_auth.lua',
   'kubewire/gateway_cors.lua',
   'kubewire/gateway_match.lua',
   'kubewire/hash_key.lua',

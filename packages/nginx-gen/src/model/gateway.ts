@@ -8,7 +8,9 @@ import type {
   ResolvedRoute,
   ServiceBackend,
 } from '@kubewire/kube-model/gateway'
+import type { SourceRanges } from '../annotations/source-ranges.ts'
 import { hashText } from '../encoding/hash.ts'
+import type { CompressionSettings } from '../settings/compression.ts'
 import type { FeatureValues } from './location.ts'
 import { oncePerObject } from './once-per-object.ts'
 import type { StreamTarget } from './stream.ts'
@@ -44,6 +46,16 @@ export interface GatewayPort {
   /** Name of the file with the certificate that is presented to backends. */
   readonly clientPairFile: string | undefined
   readonly parameters?: GatewayParameters
+  readonly policy?: GatewayPolicy | undefined
+}
+
+/** What the `parametersRef` of a Gateway sets for all its routes. */
+export interface GatewayPolicy {
+  /** The ConfigMap, as messages call it. */
+  readonly source: string
+  readonly features: FeatureValues
+  /** Absent where the controller's ConfigMap decides. */
+  readonly compression: CompressionSettings | undefined
 }
 
 /** What `parametersRef` sets for a Gateway that has its own Service. */
@@ -64,6 +76,8 @@ export interface GatewayStream {
   readonly protocol: string
   readonly localPort: number
   readonly parameters: GatewayParameters
+  /** Those of the Gateway; absent where it sets nothing for its routes. */
+  readonly sourceRanges?: SourceRanges
   /** By server name; `*` takes all others. Connections to a name without targets are closed. */
   readonly hosts: readonly {
     readonly hostname: string
@@ -80,6 +94,14 @@ export function socketName({ localPort, scheme }: GatewayPort): string {
 /** The key of a target's ExtensionRef filters; empty if it has none. */
 export function extensionKey(namespace: string | undefined, references: readonly GatewayReference[]): string {
   return references.length === 0 ? '' : `${namespace}/${references.map(({ name }) => name).join()}`
+}
+
+/** The entry of a route's settings that lists the annotations which an ExtensionRef or a Gateway has set. */
+export const givenKeys = 'given-keys'
+
+/** Whether settings have one of these annotations from their own ConfigMap, and not from the controller's. */
+export function isGiven(features: FeatureValues, ...names: readonly string[]): boolean {
+  return (features[givenKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
 }
 
 /** The name of a route's backend. No Kubernetes name has an underscore, so it never stands for another Service. */

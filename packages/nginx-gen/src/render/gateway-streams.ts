@@ -34,7 +34,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model): readon
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
-    ...renderSourceRanges(model),
+    ...renderSourceRanges(stream, model),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
     ...renderSessionLimits(protocol === 'UDP', model),
     ...(protocol === 'UDP' ? [] : [directive('proxy_half_close', 'on')]),
@@ -48,12 +48,11 @@ export function renderGatewayStream(stream: GatewayStream, model: Model): readon
   ]
 }
 
-function renderSourceRanges({ settings }: Model): readonly ConfigNode[] {
-  const allowed = settings['whitelist-source-range']
+function renderSourceRanges({ sourceRanges }: GatewayStream, { settings }: Model): readonly ConfigNode[] {
+  const { allowed = settings['whitelist-source-range'], denied = settings['denylist-source-range'] } =
+    sourceRanges ?? {}
   return [
-    ...[...settings['block-cidrs'], ...settings['denylist-source-range']].map((range) =>
-      directive('deny', literal(range)),
-    ),
+    ...[...settings['block-cidrs'], ...denied].map((range) => directive('deny', literal(range))),
     ...allowed.map((range) => directive('allow', literal(range))),
     ...(allowed.length > 0 ? [directive('deny', 'all')] : []),
   ]

@@ -1,15 +1,16 @@
 // The filters, timeouts and retries of a rule as data for Lua. Values never pass through nginx's configuration syntax.
 
-import type { CorsFilter, HeaderChange, ResolvedRule, RuleTarget, UrlRewrite } from '@kubewire/kube-model/gateway'
+import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../encoding/escape-path.ts'
 import { gatewayBackendName, wholeMatch } from '../model/gateway.ts'
 import type { RequestHeader } from '../render/request-headers.ts'
-import type { ActionEntry, CorsEntry } from './gateway-entry.ts'
+import type { ActionEntry, AuthEntry, CorsEntry } from './gateway-entry.ts'
+import type { ServedTarget } from './target-features.ts'
 
 /** The action of a target; `undefined` if it only forwards. `managed` are the headers that nginx sets itself. */
 export function actionOf(
   rule: ResolvedRule,
-  { backend, filters, failure }: RuleTarget,
+  { target: { backend, filters, failure }, isExempt }: ServedTarget,
   isGrpc: boolean,
   managed: readonly RequestHeader[],
 ): ActionEntry | undefined {
@@ -37,10 +38,21 @@ export function actionOf(
     backendTimeout: secondsOf(rule.backendTimeoutMs),
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
+    auth: filters.externalAuth && authOf(filters.externalAuth, managed),
+    isChallenge: isExempt || undefined,
   }
   return Object.values(action).every((value) => value === undefined)
     ? undefined
     : { ...action, isHttp2: backend?.isHttp2 }
+}
+
+function authOf({ backend, pathPrefix, responseHeaders }: ResolvedAuth, managed: readonly RequestHeader[]): AuthEntry {
+  return {
+    backend: gatewayBackendName(backend),
+    pathPrefix,
+    copied: unlessEmpty(responseHeaders.map((name) => name.toLowerCase())),
+    variables: Object.fromEntries(managed.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
+  }
 }
 
 /** The variable through which a filter changes a header that nginx sets itself. */

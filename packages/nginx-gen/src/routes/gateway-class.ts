@@ -5,27 +5,18 @@ import { upstreaming } from '../annotations/backend-protocol.ts'
 import { withoutModsecurity } from '../annotations/modsecurity.ts'
 import { proxy } from '../annotations/proxy.ts'
 import { sourceRanges } from '../annotations/source-ranges.ts'
-import {
-  type ArgumentLike,
-  block,
-  type ConfigNode,
-  type Directive,
-  directive,
-  type LuaBlock,
-  literal,
-  lua,
-  word,
-} from '../config/node.ts'
+import { block, type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../config/node.ts'
 import { hashText } from '../encoding/hash.ts'
-import { luaUpstream } from '../lua/directives.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { FeatureValues, Location, Route } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { locationSettings } from '../render/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../render/render-model.ts'
-import { renderKeepalive } from '../render/upstreams.ts'
+import { type CompressionSettings, renderOwnCompression } from '../settings/compression.ts'
 import { managedVariable } from './gateway-action.ts'
-import { snippetControlsAccess, snippetGrpcSettings } from './gateway-snippets.ts'
+import { type AuthTransport, renderAuth } from './gateway-auth.ts'
+import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
+import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 
@@ -37,9 +28,10 @@ export interface Transport {
   readonly mirrorSlots: number
   /** Set where Lua counts the tries. */
   readonly retryCodes?: readonly number[] | undefined
-  readonly tls?:
-    | { readonly hostname: string; readonly caFile: string | undefined; readonly pairFile: string | undefined }
-    | undefined
+  readonly tls?: UpstreamTls | undefined
+  readonly auth?: AuthTransport | undefined
+  /** That of the Gateway. */
+  readonly compression?: CompressionSettings | undefined
 }
 
 /** The slots for some mirrors, in steps, so that the usual numbers share a class. */
@@ -102,19 +94,25 @@ const overHttp2 = oncePerObject(
   }),
 )
 
+const nothing: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
+
 function withTransport(
   common: RenderedSettings,
   transport: Transport,
   features: FeatureValues,
   render: RenderModel,
 ): RenderedSettings {
-  const { isHttp2, hasAction, retryCodes, tls } = transport
+  const { isHttp2, hasAction, retryCodes, tls, compression } = transport
   const { settings } = render.model
   const module = isHttp2 ? 'grpc' : 'proxy'
   const pool = renderPool(module, tls, render)
   const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
   const mirrors = renderMirrors(transport.mirrorSlots, common.body, render)
+  const { bufferSize } = featureOf(withHeaderBuffer(features, render), proxy)
+  const auth = transport.auth === undefined ? nothing : renderAuth(transport.auth, bufferSize, render)
   const replacements = [
+    ...auth.body,
+    ...(compression === undefined ? [] : renderOwnCompression(compression, render.model.options.modules)),
     ...(hasAction
       ? renderHooks(featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
       : []),
@@ -138,8 +136,8 @@ function withTransport(
     ...(tls === undefined ? [] : renderBackendTls(module, tls, render)),
     directive(`${module}_pass`, `${scheme}://${pool.name}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
   ]
-  const replaced = new Set(replacements.map(({ name }) => name))
-  const leftToSnippet = snippetGrpcSettings(settings)
+  const replaced = new Set(replacements.flatMap((node) => ('name' in node ? node.name : [])))
+  const leftToSnippet = snippetSettings(settings)
   return {
     redirects: [],
     body: [
@@ -150,8 +148,8 @@ function withTransport(
       ...common.body.filter((node) => !('name' in node && replaced.has(node.name))),
       ...replacements,
     ].filter((node) => !('name' in node && leftToSnippet.includes(node.name))),
-    server: [...common.server, ...mirrors.server],
-    http: [...common.http, ...mirrors.http, pool.node],
+    server: [...common.server, ...mirrors.server, ...auth.server],
+    http: [...common.http, ...mirrors.http, ...auth.http, pool.node],
   }
 }
 
@@ -176,17 +174,6 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
   return isDefault && !/(?:proxy|grpc)_(?:bu|temp_file|max_temp)/.test(snippets.join())
 }
 
-/** nginx reuses a connection by its address alone, so each protocol and TLS identity gets an upstream of its own. */
-function renderPool(
-  module: string,
-  tls: Transport['tls'],
-  { model }: RenderModel,
-): { readonly name: string; readonly node: ConfigNode } {
-  const keepalive = renderKeepalive(model)
-  const name = `gateway_${module}_${hashText(JSON.stringify([tls, keepalive]))}`
-  return { name, node: block('upstream', [name], [...luaUpstream(), ...keepalive]) }
-}
-
 /** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */
 function renderHooks(leavesAccessPhase: boolean): readonly (Directive | LuaBlock)[] {
   return [
@@ -202,31 +189,12 @@ function renderHooks(leavesAccessPhase: boolean): readonly (Directive | LuaBlock
   ]
 }
 
-function renderBackendTls(
-  module: string,
-  { hostname, caFile, pairFile }: NonNullable<Transport['tls']>,
-  { filePath }: RenderModel,
-): readonly Directive[] {
-  const ssl = (name: string, ...args: readonly ArgumentLike[]): Directive => directive(`${module}_ssl_${name}`, ...args)
-  return [
-    ssl('verify', 'on'),
-    ssl('verify_depth', 5),
-    ssl('trusted_certificate', literal(caFile === undefined ? '/etc/ssl/certs/ca-certificates.crt' : filePath(caFile))),
-    ssl('server_name', 'on'),
-    ssl('name', literal(hostname)),
-    ssl('protocols', 'TLSv1.2', 'TLSv1.3'),
-    ...(pairFile === undefined
-      ? []
-      : ['certificate', 'certificate_key'].map((name) => ssl(name, literal(filePath(pairFile))))),
-  ]
-}
-
 function renderMirrors(
   slots: number,
   body: readonly ConfigNode[],
   render: RenderModel,
 ): Omit<RenderedSettings, 'redirects'> {
-  if (slots === 0) return { body: [], server: [], http: [] }
+  if (slots === 0) return nothing
   const { model } = render
   const pool = renderPool('proxy', undefined, render)
   const headers = body.flatMap((node) =>

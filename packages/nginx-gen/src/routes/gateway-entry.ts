@@ -90,6 +90,19 @@ export interface ActionEntry {
   /** A try that times out after it has connected is not repeated. */
   readonly endsOnTimeout?: boolean | undefined
   readonly isHttp2?: boolean | undefined
+  readonly auth?: AuthEntry | undefined
+  /** The rule is exempt from a protection, so it takes only what an ACME server sends. */
+  readonly isChallenge?: boolean | undefined
+}
+
+/** An ExternalAuth filter, for lua/kubewire/gateway_auth.lua. Header names are in lower case. */
+export interface AuthEntry {
+  readonly backend: string
+  readonly pathPrefix: string
+  /** The headers that the backend gets from the authentication service and never from the client; absent for all that it sends. */
+  readonly copied?: readonly string[] | undefined
+  /** The variables of the headers that nginx sets itself. */
+  readonly variables: { readonly [header: string]: string }
 }
 
 /** A CORS filter; lists are header values. */

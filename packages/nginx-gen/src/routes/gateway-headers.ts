@@ -85,7 +85,13 @@ export function printReserved(
   action: ActionEntry | undefined,
 ): string {
   const changed = [...managed, ...(action?.request ?? [])].map(({ name }) => name)
-  const names = ['Content-Length', 'Transfer-Encoding', ...changed, ...namesSetBy(settingsClass)]
+  const names = [
+    'Content-Length',
+    'Transfer-Encoding',
+    ...changed,
+    ...(action?.auth?.copied ?? []),
+    ...namesSetBy(settingsClass),
+  ]
   const entries = names.map((name) => name.toLowerCase()).map((name) => [name.replaceAll('_', '-'), name])
   // Nested, because Lua adds fields such as `version` to an entry of the table.
   return JSON.stringify({ names: Object.fromEntries(entries.sort()) })

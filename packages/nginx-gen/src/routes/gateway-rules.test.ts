@@ -18,7 +18,7 @@ function readsOfManagedHeaders(matchCount) {
   const { render, splitTarget: split } = routingOf(model, defaultConfigPaths)
   let reads = 0
   const headers = new Proxy(render.headers, { get: (all, key) => ++reads && all[key] })
-  const rendered = renderRoute(model.gateway.resolution.routes[0], { gateway: model.gateway, headers, split })
+  const rendered = renderRoute(model.gateway.resolution.routes[0], { ...model, headers, split })
   expect(rendered.matches.length).toBe(matchCount)
   return reads
 }

@@ -2,18 +2,25 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type {
+  BackendTls,
   ResolvedMatch,
   ResolvedRoute,
   ResolvedRule,
-  RuleTarget,
   ServiceBackend,
   ValueMatch,
 } from '@kubewire/kube-model/gateway'
 import { rewrite } from '../annotations/rewrite.ts'
 import { featureOf } from '../model/annotation.ts'
-import { caBundleFile, type GatewayModel, gatewayBackendName, wholeMatch } from '../model/gateway.ts'
+import {
+  caBundleFile,
+  type GatewayModel,
+  type GatewayPolicy,
+  gatewayBackendName,
+  wholeMatch,
+} from '../model/gateway.ts'
 import type { FeatureValues, Route } from '../model/location.ts'
 import type { RequestHeader } from '../render/request-headers.ts'
+import type { Settings } from '../settings/registry.ts'
 import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
 import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
 import {
@@ -28,9 +35,9 @@ import {
 import { printReserved } from './gateway-headers.ts'
 import type { RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { targetFeatures } from './target-features.ts'
+import { type ServedTarget, serveTarget } from './target-features.ts'
 
-/** A rendered route. It does not depend on the hostname or the listener. */
+/** A rendered route. It depends on the Gateway, but not on the hostname or the listener. */
 export interface RenderedRoute {
   readonly matches: readonly (StoredMatch & { readonly match: ResolvedMatch })[]
   /** Its actions and targets by `sharedKey`. */
@@ -42,6 +49,8 @@ export interface RenderedRoute {
 export interface RulesContext {
   readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
   readonly clientPairFile: string | undefined
+  readonly policy: GatewayPolicy | undefined
+  readonly settings: Settings
   readonly headers: readonly RequestHeader[]
   readonly split: SplitTarget
 }
@@ -72,12 +81,14 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
     if (!reserved.has(id)) reserved.set(id, store(printReserved(settingsClass, context.headers, action)))
     return reserved.get(id) as string
   }
+  const targetContext = { ...context, features: context.gateway.features }
   const matches = rules.flatMap((rule) => {
-    const ofTargets = actionsOf(ref, rule, context)
+    const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
+    const ofTargets = actionsOf(ref, rule, served, context)
     for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
     return rule.matches.map((match) => {
       const conditions = conditionsOf(match)
-      const targets = rule.targets.map((target, at) => {
+      const targets = served.map((target, at) => {
         const { action, key } = ofTargets[at] as StoredAction
         const entryFor = (change: Partial<Transport>): RouteEntry & { readonly reserved: string } => {
           const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context, change)
@@ -88,7 +99,7 @@ export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext
           )
           return { ...route, set, reserved: reservedOf(settingsClass, ofTargets[at] as StoredAction) }
         }
-        const { backend, weight } = target
+        const { backend, weight } = target.target
         return {
           ...entryFor({}),
           ...{ weight, backend: backend && gatewayBackendName(backend), action: key },
@@ -114,16 +125,22 @@ interface StoredAction {
 }
 
 /** The action of each target. Targets without filters of their own share one. */
-function actionsOf(ref: ObjectRef, rule: ResolvedRule, { gateway, headers }: RulesContext): readonly StoredAction[] {
+function actionsOf(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  served: readonly ServedTarget[],
+  { gateway, headers }: RulesContext,
+): readonly StoredAction[] {
   const all: StoredAction[] = []
-  for (const target of rule.targets) {
-    const same = rule.targets.findIndex(
-      ({ filters, failure, backend }) =>
+  for (const one of served) {
+    const { target } = one
+    const same = served.findIndex(
+      ({ target: { filters, failure, backend } }) =>
         filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
     )
     const create = (): StoredAction => {
       const action =
-        gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', headers) : { status: 503 }
+        gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', headers) : { status: 503 }
       const text = JSON.stringify(action ?? null)
       return { action, text, key: action && sharedKey(text) }
     }
@@ -159,23 +176,26 @@ function splitTarget(
   ref: ObjectRef,
   rule: ResolvedRule,
   match: ResolvedMatch,
-  { backend, filters }: RuleTarget,
+  { target: { backend, filters }, features }: ServedTarget,
   action: ActionEntry | undefined,
-  { gateway, clientPairFile, split }: RulesContext,
+  { clientPairFile, policy, split }: RulesContext,
   change: Partial<Transport>,
 ): ReturnType<SplitTarget> {
-  const features = targetFeatures(gateway, ref.namespace, rule, { filters })
-  const tls = backend?.tls
+  const tlsOf = (tls: BackendTls | undefined): Transport['tls'] => {
+    if (tls === undefined) return undefined
+    if (tls.isUnverified) return 'unverified'
+    const caFile = tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name
+    return { hostname: tls.hostname, caFile, pairFile: clientPairFile }
+  }
+  const auth = action?.auth && filters.externalAuth
   return split(routeOf(ref, match, backend, featureOf(features, rewrite).target !== undefined), features, {
     isHttp2: backend?.isHttp2 ?? false,
     hasAction: action !== undefined,
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
     retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
-    tls: tls && {
-      hostname: tls.hostname,
-      caFile: tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name,
-      pairFile: clientPairFile,
-    },
+    tls: tlsOf(backend?.tls),
+    auth: auth && { headers: auth.requestHeaders, tls: tlsOf(auth.backend.tls) },
+    compression: policy?.compression,
     ...change,
   })
 }

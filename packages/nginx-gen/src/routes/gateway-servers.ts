@@ -46,11 +46,12 @@ export function renderGatewayHttp(
     ]
     return gatewayServer(head, classes, luaRoute('route_gateway'), render)
   })
-  const variables = ['action', 'prefix', 'port', 'target', 'mirror_target'].map((name) =>
+  const state = ['action', 'prefix', 'port', 'auth_answer']
+  const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host'].map((name) =>
     block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
   // Lua can set only variables that some directive reads.
-  const reader = block('map', [interpolated('$gateway_action$gateway_prefix$gateway_port'), '$gateway_state'], [])
+  const reader = block('map', [interpolated(state.map((name) => `$gateway_${name}`).join('')), '$gateway_state'], [])
   return [...variables, reader, ...servers]
 }
 

@@ -34,14 +34,17 @@ export function whyNoGateways({ options, settings }: Model): string | undefined 
 
 /** Whether a snippet controls the access phase, so that a class must add nothing to it. */
 export function snippetControlsAccess(settings: Settings): boolean {
-  return snippetKeys.some((key) =>
-    inheritedNames(settings, key).some((name) => /^(?:satisfy$|access_by_lua)/.test(name)),
-  )
+  return snippetsHave(settings, /^(?:satisfy$|access_by_lua)/)
 }
 
-/** The gRPC settings of the `location-snippet`. nginx would reject a class that repeats one. */
-export function snippetGrpcSettings(settings: Settings): readonly string[] {
+/** Whether routes inherit such a directive from a snippet. */
+export function snippetsHave(settings: Settings, pattern: RegExp): boolean {
+  return snippetKeys.some((key) => inheritedNames(settings, key).some((name) => pattern.test(name)))
+}
+
+/** The gRPC and compression settings of the `location-snippet`. nginx would reject a class that repeats one. */
+export function snippetSettings(settings: Settings): readonly string[] {
   return inheritedNames(settings, 'location-snippet').filter((name) =>
-    /^grpc_(?:\w+_timeout|next_upstream_tries)$/.test(name),
+    /^(?:grpc_(?:\w+_timeout|next_upstream_tries)|(?:gzip|brotli)\w*)$/.test(name),
   )
 }

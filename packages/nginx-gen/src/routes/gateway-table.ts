@@ -8,7 +8,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { type GatewayModel, socketName } from '../model/gateway.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
-import type { RequestHeader } from '../render/request-headers.ts'
+import type { RenderModel } from '../render/render-model.ts'
 import type { SplitTarget } from './gateway-class.ts'
 import { listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
@@ -23,14 +23,15 @@ export interface GatewayTable {
 /** Renders the listeners and the routes that they have. */
 export function renderGatewayTable(
   gateway: GatewayModel,
-  headers: readonly RequestHeader[],
+  { headers, model: { settings } }: RenderModel,
   split: SplitTarget,
 ): GatewayTable {
   const entries = new Map<string, string>()
   const classes = new Map(commonClasses(gateway, split).map((one) => [one.name, one]))
   for (const port of gateway.ports) {
+    const { clientPairFile, policy } = port
     const rendered = oncePerObject((route: ResolvedRoute) => {
-      const result = renderRoute(route, { gateway, clientPairFile: port.clientPairFile, headers, split })
+      const result = renderRoute(route, { gateway, clientPairFile, policy, settings, headers, split })
       for (const [key, text] of result.shared) entries.set(key, text)
       for (const one of result.classes) classes.set(one.name, one)
       return result

@@ -7,6 +7,7 @@ import type { RenderedSettings, RenderModel } from '../render/render-model.ts'
 import { type IndexedPath, indexPaths } from './path-index.ts'
 import type { HostMoved, HostRoutes, RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
+import { solverPaths } from './solver-paths.ts'
 import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 import { parseTemplate } from './template.ts'
 
@@ -37,6 +38,7 @@ export function hostRoutes(
     const route = numbers[at] ?? 0
     return match === 'regex' ? patternOf(location, route) : { match, path, route }
   })
+  const challenges = solverPaths(server)
   return {
     locations,
     classes: [...new Set(locations.map(({ settingsClass }) => settingsClass))],
@@ -46,6 +48,7 @@ export function hostRoutes(
       redirects: redirectsOf(locations),
       ...indexPaths(paths),
       routes,
+      ...(challenges && { challenges }),
     },
   }
 }

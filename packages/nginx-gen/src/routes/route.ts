@@ -23,6 +23,8 @@ export interface HostRoutes {
   /** Expressions in order of the file; the first that matches has it. */
   readonly patterns: readonly PathPattern[]
   readonly routes: readonly RouteEntry[]
+  /** Set if the host has only ACME challenges: their paths. */
+  readonly challenges?: readonly string[]
 }
 
 /** Another name of a host. */

@@ -62,7 +62,7 @@ export function routesOf(
     for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)
     return { server, entry: withOddPaths(entry, own) }
   })
-  const gateways = model.gateway && renderGatewayTable(model.gateway, render.headers, splitTarget)
+  const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
   for (const one of gateways?.classes ?? []) used.set(one.name, one)
   const moved = redirects.map((one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const)
   return { table: routeTable(entries, moved, gateways?.entries), used }

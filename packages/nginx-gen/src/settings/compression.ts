@@ -24,6 +24,13 @@ const textTypes = [
   'application/xml font/opentype image/svg+xml image/x-icon text/css text/javascript text/plain text/x-component',
 ].join(' ')
 
+const gzipOn = [
+  directive('gzip', 'on'),
+  directive('gzip_http_version', '1.1'),
+  directive('gzip_proxied', 'any'),
+  directive('gzip_vary', 'on'),
+]
+
 /** The keys of this area. */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
@@ -31,15 +38,7 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
     fallback: false,
     summary: 'compresses responses with gzip',
     place: 'http',
-    render: (on) =>
-      on
-        ? [
-            directive('gzip', 'on'),
-            directive('gzip_http_version', '1.1'),
-            directive('gzip_proxied', 'any'),
-            directive('gzip_vary', 'on'),
-          ]
-        : [],
+    render: (on) => (on ? gzipOn : []),
   },
   'gzip-level': plain(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9'),
   'gzip-min-length': plain(integerFrom(0), 256, 'shortest response that is compressed, bytes'),
@@ -62,6 +61,18 @@ export function renderCompression(
   modules: InstalledModules,
 ): ReturnType<typeof directive>[] {
   return [...renderGzip(settings), ...(modules.brotli ? renderBrotli(settings) : [])]
+}
+
+/** The directives of a location whose compression does not follow that of `http`. */
+export function renderOwnCompression(
+  settings: CompressionSettings,
+  modules: InstalledModules,
+): ReturnType<typeof directive>[] {
+  return [
+    ...(settings['use-gzip'] ? gzipOn : [directive('gzip', 'off')]),
+    ...(modules.brotli && !settings['enable-brotli'] ? [directive('brotli', 'off')] : []),
+    ...renderCompression(settings, modules),
+  ]
 }
 
 function renderBrotli(settings: CompressionSettings): ReturnType<typeof directive>[] {

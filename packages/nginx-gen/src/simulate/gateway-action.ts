@@ -1,4 +1,4 @@
-// The pure twin of lua/kubewire/gateway_action.lua and gateway_cors.lua.
+// The pure twin of lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../encoding/escape-path.ts'
@@ -19,6 +19,14 @@ export function beginAction(
   const { request, values } = state
   const { status, redirect, cors, path } = action
   if (status !== undefined) return { kind: 'answer', status, what: 'the rule cannot be served' }
+  if (action.isChallenge && (!['GET', 'HEAD'].includes(request.method) || request.target !== state.uri))
+    return {
+      kind: 'answer',
+      status: 403,
+      what: 'only a plain GET of an ACME challenge is exempt from the access rules',
+    }
+  if (action.auth !== undefined && hasDotSegment(request.target.replace(/\?.*/s, '')))
+    return { kind: 'answer', status: 400, what: 'the ExternalAuth filter takes no path with a dot segment' }
   if (cors !== undefined && isPreflight(request))
     return { kind: 'answer', status: 204, what: 'the CORS filter answers the preflight' }
   const target = changedTarget(path, prefix, state)
@@ -34,7 +42,7 @@ export function beginAction(
     }
   }
   if (path !== undefined) values.set('gateway_target', target)
-  for (const change of action.request ?? [])
+  for (const change of requestChanges(action))
     if (change.variable !== undefined) values.set(change.variable, changedValue(values.get(change.variable), change))
   return undefined
 }
@@ -53,7 +61,7 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
     return headers
   }
   const { outcome } = trace
-  const unmanaged = (action.request ?? []).filter(({ variable }) => variable === undefined)
+  const unmanaged = requestChanges(action).filter(({ variable }) => variable === undefined)
   return {
     ...trace,
     responseHeaders: apply(
@@ -71,6 +79,14 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
   }
 }
 
+/** The simulated authentication service admits the request, and sends no header. */
+function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
+  const cleared = (auth?.copied ?? []).map(
+    (name) => ({ action: 'remove', name, variable: auth?.variables[name] }) as const,
+  )
+  return [...cleared, ...request]
+}
+
 function changedValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {
   return action === 'add' && old ? `${old}${/^cookie$/i.test(name) ? '; ' : ','}${value}` : value
 }
@@ -78,10 +94,14 @@ function changedValue(old: string | undefined, { action, name, value = '' }: Hea
 function changedTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
   const [, raw = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []
   if (!change?.isPrefix) return (change?.value ?? raw) + query
-  const keepsEncoding = `${raw}/`.startsWith(`${prefix}/`) && !/(\/|%2f)(\.|%2e){1,2}(\/|%2f|$)/i.test(raw)
+  const keepsEncoding = `${raw}/`.startsWith(`${prefix}/`) && !hasDotSegment(raw)
   return (
     (change.value + (keepsEncoding ? raw.slice(prefix.length) : escapePath(uri.slice(prefix.length))) || '/') + query
   )
+}
+
+function hasDotSegment(path: string): boolean {
+  return /(\/|%2f)(\.|%2e){1,2}(\/|%2f|$)/i.test(path)
 }
 
 function isPreflight({ method, headers }: FullRequest): boolean {

@@ -13,13 +13,15 @@ import { type GatewayModel, type GatewayPort, socketName } from '../model/gatewa
 import type { FeatureValues } from '../model/location.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
+import { catchAllHost } from '../model/server.ts'
 import type { MatchEntry, TargetEntry } from '../routes/gateway-entry.ts'
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../routes/gateway-match.ts'
 import { matchRoute, variablesOf } from '../routes/match.ts'
 import { renderRouted } from '../routes/render-routed.ts'
 import { earlyAnswers } from '../routes/settings-class.ts'
+import { solverPaths } from '../routes/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../routes/table.ts'
-import { targetFeatures } from '../routes/target-features.ts'
+import { serveTarget } from '../routes/target-features.ts'
 import { hasIngressHost } from '../translate/gateway-problems.ts'
 import { beginAction, finishAction } from './gateway-action.ts'
 import { type LuaPort, routedRequest } from './lua-port.ts'
@@ -49,6 +51,8 @@ export interface GatewayBranch {
   readonly trace: Trace
   readonly target?: RuleTarget | undefined
   readonly features?: FeatureValues | undefined
+  /** Whether the rule passes a protection because it only answers ACME challenges. */
+  readonly isExempt?: boolean
 }
 
 const renderedOf = oncePerObject((model: Model) => {
@@ -69,7 +73,7 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const target = normalizeTarget(full.target)
   const host = hostName(full.host)
   const meetsIngresses = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
-  if (target === undefined || (meetsIngresses && hasIngressHost(model, host))) return undefined
+  if (target === undefined || (meetsIngresses && isForIngress(model, host, target.uri))) return undefined
   const { table, routes } = renderedOf(model)
   const asked = { ...full, ...target, host }
   const [best, ...rest] = candidates(model.gateway, table, asked, gateway)
@@ -83,7 +87,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   ) {
     const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
     if (aliases.some((alias) => matchesHost(alias, host))) return undefined
-    const caught = matchRoute(lookupIn(table), { ...asked, variable: () => '' })
+    const isSolved = found.hostnames.length > 0 && solversOf(model).get(host) !== undefined
+    const caught = matchRoute(lookupIn(table), { ...asked, host: isSolved ? catchAllHost : host, variable: () => '' })
     // The table lacks the default server when an Ingress has it as a server block.
     if (caught.kind !== 'class' || caught.set['ingress_name']) return undefined
   }
@@ -94,18 +99,26 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
     return route && rule ? { route: route.ref, rule, match } : []
   })
   const [winner] = rules
+  const context = { features: model.gateway.features, policy: port.policy, settings: model.settings }
   const total = winner?.rule.targets.reduce((sum, { weight }) => sum + weight, 0) ?? 1
   const [first = { probability: 1, trace: traceTarget(model, request, port, undefined, '') }, ...more] =
     winner?.rule.targets.map(
       (one, at): GatewayBranch => ({
         probability: one.weight / total,
         trace: traceTarget(model, request, port, winner.match.targets[at], winner.match.prefix ?? ''),
-        target: one,
-        features: model.gateway && targetFeatures(model.gateway, winner.route.namespace, winner.rule, one),
+        ...serveTarget(context, winner.route.namespace, winner.rule, one),
       }),
     ) ?? []
   const others = rest.filter((one) => one.found.matches.length > 0).map((one) => one.port.gateway)
   return { port, listener, rules, branches: [first, ...more], others, isUncertain: found.isUncertain }
+}
+
+const solversOf = oncePerObject(
+  ({ servers }: Model) => new Map(servers.map((server) => [server.host, solverPaths(server)])),
+)
+
+function isForIngress(model: Model, host: string, uri: string): boolean {
+  return hasIngressHost(model, host) || (solversOf(model).get(host)?.includes(uri) ?? false)
 }
 
 /** The listeners that could get the request, best first. */

@@ -1,6 +1,6 @@
 // The stages of Gateway API: the listeners, each route, the ports, and each entry of the routing table.
 
-import { compareText, creationTimeMs, deepEqual, keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { compareText, creationTimeMs, deepEqual, groupBy, keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
   type GatewayResolution,
   type GatewayRoute,
@@ -29,7 +29,7 @@ import {
 } from '@kubewire/kube-model/internal/gateway'
 import { routeClaimant } from '../claims/claims.ts'
 import { routeWithout } from '../claims/without-claims.ts'
-import { type GatewayModel, type GatewayStream, regexesOf, socketName } from '../model/gateway.ts'
+import { type GatewayModel, type GatewayPolicy, type GatewayStream, regexesOf, socketName } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { type GatewayOptions, sharesAddress } from '../options/gateway-options.ts'
@@ -39,7 +39,7 @@ import { type EntrySource, entryOf, type RouteMatches, splitEntry } from '../rou
 import { namesOfRoute } from '../routes/listed-names.ts'
 import { type Extensions, Resources, resolveOptions, servesGateways, withGatewayParts } from '../translate/gateway.ts'
 import { gatewayPorts } from '../translate/gateway-ports.ts'
-import { gatewayFaults, gatewayProblem, withShadowedHost } from '../translate/gateway-problems.ts'
+import { gatewayFaults, gatewayProblem, withConflicts, withShadowedHost } from '../translate/gateway-problems.ts'
 import { gatewayStreams } from '../translate/gateway-streams.ts'
 import type { Stage, Table } from './graph.ts'
 import { type Layout, listingOf } from './ingress-stages.ts'
@@ -69,6 +69,7 @@ interface Serving extends ParentListener {
   readonly socket: string
   readonly isShared: boolean
   readonly clientPairFile: string | undefined
+  readonly policy: GatewayPolicy | undefined
 }
 
 type Member = RouteMatches & { readonly rank: Rank }
@@ -133,7 +134,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const scope = scopes.get('')
     if (scope === undefined || model.options.gateway === undefined) return
     const resolution = { ...nothing, ...resolveParents({ ...scope, taken: (id) => taken.all(id) }) }
-    const resources = new Resources(context, model)
+    const resources = new Resources(context, reader, model)
     const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
     const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
     const whole = withGatewayParts(model, gateway, { ...resources, backends: [] })
@@ -147,6 +148,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
           socket: socketName(port),
           isShared: port.localPort === undefined,
           clientPairFile: port.clientPairFile,
+          policy: port.policy,
         }
         serving.put(listenerId(listener), { ...(byId.get(listenerId(listener)) as ParentListener), ...place })
         hostnames.put(listener.hostname, true)
@@ -167,18 +169,19 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const rejected = outputs.rejectedClaims.get(printRef(found.route.ref)) ?? []
     const route = routeWithout(found.route, rejected)
     const places = listeners.flatMap(({ id }) => serving.get(id) ?? [])
-    const marked = withShadowedHost(
+    const { context, model, reader } = settings()
+    const resources = new Resources(context, reader, model)
+    if (places.length > 0) resources.addRoute(route, extensions)
+    const shadowed = withShadowedHost(
       routeWithout(withLostHosts(found.route, places), rejected),
       places.filter(({ isShared }) => isShared),
       outputs.hosts,
     )
+    const marked = withConflicts(shadowed, places, resources.features, model.settings)
     routes.put(key, marked)
     report(resolutionFaults({ ...nothing, routes: [marked] }))
     for (const { id } of listeners) attached.put(id, route)
     if (places.length === 0) return
-    const { context, model } = settings()
-    const resources = new Resources(context, model)
-    resources.addRoute(route, extensions)
     for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
     for (const file of resources.files) outputs.files.put(file.name, file)
     for (const [name, values] of Object.entries(resources.features)) if (name !== '') features.put(name, values)
@@ -193,15 +196,18 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const putEntries = (route: ResolvedRoute, places: readonly Serving[], own: GatewayModel['features']): void => {
     const { render, splitTarget: split } = settings().routingOf(settings().model)
     const gateway = { features: own, denied: deniedOf(settings()) }
-    for (const clientPairFile of new Set(places.map((place) => place.clientPairFile))) {
-      const rendered = renderRoute(route, { gateway, clientPairFile, headers: render.headers, split })
-      const keys = places
-        .filter((place) => place.clientPairFile === clientPairFile)
-        .flatMap(({ socket, hostname }) =>
-          route.hostnames
-            .filter((name) => hostnamesIntersect(name, hostname))
-            .map((name) => rulesKey(socket, hostname, name)),
-        )
+    const common = { gateway, settings: render.model.settings, headers: render.headers, split }
+    for (const alike of groupBy(
+      places,
+      ({ clientPairFile, policy }) => `${clientPairFile} ${policy?.source}`,
+    ).values()) {
+      const { clientPairFile, policy } = alike[0] as Serving
+      const rendered = renderRoute(route, { ...common, clientPairFile, policy })
+      const keys = alike.flatMap(({ socket, hostname }) =>
+        route.hostnames
+          .filter((name) => hostnamesIntersect(name, hostname))
+          .map((name) => rulesKey(socket, hostname, name)),
+      )
       if (keys.length === 0) continue
       const member = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
       outputs.putRoutes(rendered.shared, rendered.classes)
@@ -218,12 +224,12 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   })
   const partStage = graph.stage('route-parts', (key) => parts.peek(key).forEach(putEntry))
   const streamStage = graph.stage('stream-routes', () => {
-    const { context, slicesOf } = settings()
+    const { slicesOf } = settings()
     const parents = gateways.get('')?.resolution.gateways
     if (parents !== undefined)
       streams.put(
         '',
-        gatewayStreams(parents, context, slicesOf, (one) => attached.all(listenerId(one)).toSorted(byPrecedence)),
+        gatewayStreams(parents, settings(), slicesOf, (one) => attached.all(listenerId(one)).toSorted(byPrecedence)),
       )
   })
 

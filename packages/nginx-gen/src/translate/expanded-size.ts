@@ -65,10 +65,11 @@ const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
     perCopy: sum(rules, ({ matches, targets }) => 2 * byteLength(JSON.stringify(matches)) + 512 * targets.length),
     once: sum(
       filters,
-      ({ requestHeaders, responseHeaders, redirect, rewrite, cors, mirrors }) =>
+      ({ requestHeaders, responseHeaders, redirect, rewrite, cors, mirrors, externalAuth }) =>
         sum([...requestHeaders, ...responseHeaders], ({ name, value = '' }) => 64 + byteLength(name + value)) +
         byteLength(JSON.stringify([redirect, rewrite, cors])) +
-        128 * mirrors.length,
+        128 * mirrors.length +
+        (externalAuth === undefined ? 0 : 4 * byteLength(JSON.stringify({ ...externalAuth, backend: undefined }))),
     ),
   }
 })

@@ -1,7 +1,7 @@
 // ExtensionRef filters: a ConfigMap whose keys are annotation names, read by the code that reads annotations.
 
 import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
-import type { Fault, GatewayReference } from '@kubewire/kube-model/gateway'
+import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
 import { basicAuth } from '../annotations/basic-auth.ts'
 import { externalAuth } from '../annotations/external-auth.ts'
 import { proxy } from '../annotations/proxy.ts'
@@ -9,6 +9,7 @@ import { rateLimit } from '../annotations/rate-limit.ts'
 import { sourceRanges } from '../annotations/source-ranges.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { type Family, featureOf } from '../model/annotation.ts'
+import { givenKeys } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
@@ -16,11 +17,21 @@ import { versionKey } from '../options/gateway-options.ts'
 import type { ReadContext } from './drafts.ts'
 import type { IngressReader } from './read-ingress.ts'
 
+const namesOf = ({ annotations }: Family<unknown>): readonly string[] => annotations.flatMap(({ names }) => names)
+
+/** The annotations that decide who may pass. A Gateway can set them too. */
+export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, sourceRanges]
+  .flatMap(namesOf)
+  .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
+
+/** Together they ask for TLS without verification. */
+const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
+
 /** The annotations that an ExtensionRef can carry. */
 const extensionAnnotations: readonly string[] = [
-  ...[externalAuth, basicAuth, sourceRanges, rateLimit]
-    .flatMap(({ annotations }) => annotations.flatMap(({ names }) => names))
-    .filter((name) => !/^auth-(snippet|keepalive)/.test(name)),
+  ...accessAnnotations,
+  ...namesOf(rateLimit),
+  ...unverifiedKeys,
   ...[
     'proxy-body-size',
     'client-body-buffer-size',
@@ -37,7 +48,10 @@ export interface RouteExtension {
   readonly features: FeatureValues
   readonly files: readonly ConfigFile[]
   readonly configMaps: readonly ConfigMap[]
+  readonly skipsVerification: boolean
 }
+
+const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
 
 /** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no key may be skipped. */
 export function readExtension(
@@ -46,16 +60,13 @@ export function readExtension(
   namespace: string,
   references: readonly GatewayReference[],
 ): RouteExtension | Fault {
-  const { snapshot, options } = context
-  const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
-  const prefix = `${options.annotationsPrefix}/`
   const values = new Map<string, string>()
   const configMaps: ConfigMap[] = []
   for (const { group, kind, name } of references) {
     if (group || kind !== 'ConfigMap')
       return { reason: 'InvalidKind', message: `an ExtensionRef must name a ConfigMap (group ""), not ${kind} ${name}` }
     const label = `ConfigMap ${namespace}/${name}`
-    const configMap = snapshot.configMaps.get(name, namespace)
+    const configMap = context.snapshot.configMaps.get(name, namespace)
     if (configMap === undefined)
       return { reason: 'BackendNotFound', message: `${label} does not exist`, isMissing: true }
     const rejection = rejectionOf(context, versionKey(configMap))
@@ -65,13 +76,35 @@ export function readExtension(
     for (const [key, value] of entries) {
       if (!extensionAnnotations.includes(key))
         return invalid(`${label}: the key ${quoteFound(key)} is not supported in an ExtensionRef`)
-      if (String(value).trim() === '') return invalid(`${label}: ${key} is empty`)
       if (values.has(key)) return invalid(`${label}: another ExtensionRef of the rule sets ${key} too`)
       values.set(key, String(value))
     }
     configMaps.push(configMap)
   }
   const names = references.map(({ name }) => name).join()
+  const [protocol, verify] = unverifiedKeys.map((key) => values.get(key)?.trim())
+  const skipsVerification = (protocol ?? verify) !== undefined
+  if (skipsVerification && !(/^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')))
+    return invalid(
+      `ConfigMap ${namespace}/${names}: TLS without verification needs both backend-protocol: HTTPS (or GRPCS) and proxy-ssl-verify: "off"; to verify, use a BackendTLSPolicy`,
+    )
+  for (const key of unverifiedKeys) values.delete(key)
+  const read = readAnnotations(context, reader, namespace, names, values)
+  return isFault(read) ? read : { ...read, configMaps, skipsVerification }
+}
+
+/** Reads the entries of the ConfigMaps with these `names` as annotations. */
+export function readAnnotations(
+  { options }: ReadContext,
+  reader: IngressReader,
+  namespace: string,
+  names: string,
+  values: ReadonlyMap<string, string>,
+): Pick<RouteExtension, 'features' | 'files'> | Fault {
+  const label = `ConfigMap ${namespace}/${names}`
+  const [empty] = [...values].find(([, value]) => value.trim() === '') ?? []
+  if (empty !== undefined) return invalid(`${label}: ${empty} is empty`)
+  const prefix = `${options.annotationsPrefix}/`
   const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
   // The name identifies rate-limit zones; no Ingress has a colon in its name.
   const {
@@ -79,16 +112,22 @@ export function readExtension(
     files,
     problems: [problem],
   } = reader({ metadata: { namespace, name: `extension:${names}`, annotations } })
-  const label = `ConfigMap ${namespace}/${names}`
   if (problem !== undefined)
     return {
       ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
       isMissing: problem.message.includes('does not exist'),
     }
   const lacking = lackingKey(values)
-  return lacking === undefined
-    ? { features: withRouteDefaults(features, values), files, configMaps }
-    : invalid(`${label}: authentication needs the key ${lacking}`)
+  if (lacking !== undefined) return invalid(`${label}: authentication needs the key ${lacking}`)
+  return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
+}
+
+function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
+  const keys = accessAnnotations.filter((key) => values.has(key))
+  const variant = `given ${keys}`
+  const marked = variantsOf(features).get(variant) ?? { ...features, [givenKeys]: keys }
+  variantsOf(features).set(variant, marked)
+  return marked
 }
 
 /** Why nginx rejected a Secret, a ConfigMap or a regex. */

@@ -1,4 +1,5 @@
 // The ConfigMaps that `parametersRef` of a GatewayClass and of a Gateway name. The class decides what a Gateway may set.
+// What a Gateway sets for its routes is in gateway-policy.ts.
 
 import { parseCidr, quoteFound } from '@kubewire/kube-model'
 import {
@@ -12,6 +13,7 @@ import {
 import { ownSocket } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayParameters } from '../model/gateway.ts'
 import { type GatewayOptions, portsConfigMapOf } from '../options/gateway-options.ts'
+import { isPolicyKey } from './gateway-policy.ts'
 
 const areCidrs = (items: readonly string[]): boolean => items.every((item) => parseCidr(item) !== undefined)
 const oneOf = (...words: readonly string[]) =>
@@ -144,11 +146,15 @@ function readConfigMap(
   const data = configMap.data ?? {}
   let fault: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
+    if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
     const items = itemsOf(String(text))
     const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
     const [expected, holds] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
     if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : holds === undefined)
-      fault ??= invalid(path, `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}`)
+      fault ??= invalid(
+        path,
+        `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,
+      )
     else if (holds !== undefined && (items.length === 0 || items.length > 256 || !holds(items)))
       fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
     else values.set(key, items)

@@ -13,7 +13,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { isStreamListener, ownSocket } from '@kubewire/kube-model/internal/gateway'
 import { coversHost } from '../encoding/certificate.ts'
-import type { GatewayPort } from '../model/gateway.ts'
+import type { GatewayPolicy, GatewayPort } from '../model/gateway.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../options/gateway-options.ts'
@@ -72,6 +72,7 @@ export interface PortResources {
   certificate(secret: Secret): Certificate
   caFile(bundles: readonly ConfigMap[]): string
   pairFile(secret: Secret): string
+  policy(gateway: Gateway): GatewayPolicy | undefined
 }
 
 /** A socket of a Gateway, and the port of nginx for it. */
@@ -125,6 +126,7 @@ export function gatewayPorts(
         },
         clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
         parameters: parametersOf(snapshot, options, gateway.object),
+        policy: resources.policy(gateway.object),
       }
     })
 }

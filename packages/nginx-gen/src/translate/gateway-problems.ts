@@ -16,12 +16,16 @@ import {
   shadowedCondition,
 } from '@kubewire/kube-model/gateway'
 import { aliasPatterns } from '../claims/name-pattern.ts'
-import type { GatewayPort } from '../model/gateway.ts'
+import type { GatewayModel, GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
-import { catchAllHost } from '../model/server.ts'
+import { catchAllHost, type Server } from '../model/server.ts'
 import type { GatewayOptions } from '../options/gateway-options.ts'
 import { whyNoGateways } from '../routes/gateway-snippets.ts'
+import { whyNoRouter, whyStatic } from '../routes/plan-hosts.ts'
+import { solverPaths } from '../routes/solver-paths.ts'
+import { conflictOf } from '../routes/target-features.ts'
+import type { Settings } from '../settings/registry.ts'
 
 /** The faults of the resolution, and one for each Gateway that the controller's ConfigMap keeps from working. */
 export function gatewayFaults(model: Model): readonly ObjectFault[] {
@@ -77,19 +81,22 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
-/** Each name that Ingresses have, with the Ingress as messages call it. */
-export const ingressHosts: (model: Pick<Model, 'servers' | 'wwwRedirects'>) => ReadonlyMap<string, string> =
-  oncePerObject(({ servers, wwwRedirects }: Pick<Model, 'servers' | 'wwwRedirects'>) => {
-    const named = new Map(
-      servers.flatMap(({ host, aliases, locations }) => {
-        const ingress = locations.find(({ route }) => route.ingress)?.route.ingress
-        // A pattern among the aliases only gets the hosts that no route names.
-        const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
-        return [host, ...exact].map((name) => [name, ingress ? printRef(ingress) : 'an Ingress'] as const)
-      }),
-    )
-    return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to) ?? ''] as const), ...named])
-  })
+/** Each name that Ingresses keep from routes, with the Ingress as messages call it. */
+export const ingressHosts: (model: Model) => ReadonlyMap<string, string> = oncePerObject((model: Model) => {
+  const { servers, wwwRedirects } = model
+  // A server block has all paths of its host.
+  const keepsHost = (server: Server): boolean =>
+    solverPaths(server) === undefined || (whyNoRouter(model) ?? whyStatic(server, model, [])) !== undefined
+  const named = new Map(
+    servers.filter(keepsHost).flatMap(({ host, aliases, locations }) => {
+      const ingress = locations.find(({ route }) => route.ingress)?.route.ingress
+      // A pattern among the aliases only gets the hosts that no route names.
+      const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
+      return [host, ...exact].map((name) => [name, ingress ? printRef(ingress) : 'an Ingress'] as const)
+    }),
+  )
+  return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to) ?? ''] as const), ...named])
+})
 
 type IngressHosts = Pick<ReadonlyMap<string, string>, 'get'>
 
@@ -156,6 +163,48 @@ export function withShadowedHosts(
       ingressHosts(model),
       isCaught,
     ),
+  )
+  return { ...resolution, routes }
+}
+
+/** Sets `ResolvedRefs` to false for each parent on which a rule of the route denies because its protections do not combine. */
+export function withConflicts(
+  route: ResolvedRoute,
+  listeners: readonly (Pick<ResolvedListener, 'ref'> & Pick<GatewayPort, 'policy'>)[],
+  features: GatewayModel['features'],
+  settings: Settings,
+): ResolvedRoute {
+  const parents = route.parents.map((parent) => {
+    const listener = listeners.find(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
+    if (listener === undefined) return parent
+    for (const { index, targets } of route.rules)
+      for (const target of targets) {
+        const message = conflictOf({ features, policy: listener.policy, settings }, route.ref.namespace, target)
+        if (message === undefined) continue
+        const fault = { status: 'False', reason: 'IncompatibleFilters', path: `spec.rules[${index}]`, message } as const
+        const conditions = parent.conditions.map((one) =>
+          one.type === 'ResolvedRefs' ? { type: one.type, ...fault } : one,
+        )
+        return { ...parent, conditions }
+      }
+    return parent
+  })
+  return parents.every((parent, at) => parent === route.parents[at]) ? route : { ...route, parents }
+}
+
+/** The same for every route. */
+export function withAllConflicts(
+  resolution: GatewayResolution,
+  ports: readonly GatewayPort[],
+  features: GatewayModel['features'],
+  settings: Settings,
+): GatewayResolution {
+  const uses = ports.flatMap(({ listeners, policy }) =>
+    listeners.flatMap(({ ref, routes }) => routes.map((route) => ({ route, ref, policy }))),
+  )
+  const byRoute = groupBy(uses, ({ route }) => printRef(route.ref))
+  const routes = resolution.routes.map((route) =>
+    withConflicts(route, byRoute.get(printRef(route.ref)) ?? [], features, settings),
   )
   return { ...resolution, routes }
 }

@@ -9,19 +9,22 @@ import {
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
 import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { sourceRanges } from '../annotations/source-ranges.ts'
+import { featureOf } from '../model/annotation.ts'
 import type { GatewayStream } from '../model/gateway.ts'
 import type { StreamTarget } from '../model/stream.ts'
 import type { GatewayOptions } from '../options/gateway-options.ts'
-import type { ReadContext } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import { parametersOf } from './gateway-parameters.ts'
+import { acceptedPolicy } from './gateway-policy.ts'
 import { placedSockets } from './gateway-ports.ts'
+import type { Base } from './model-parts.ts'
 import { streamBackend } from './stream-backend.ts'
 
 /** The ports that nginx serves. `routesOf` gives the routes of a listener in order of precedence. */
 export function gatewayStreams(
   gateways: readonly ResolvedGateway[],
-  context: ReadContext,
+  { context, reader }: Pick<Base, 'context' | 'reader'>,
   slicesOf: SlicesOf,
   routesOf: (listener: ResolvedListener) => readonly ResolvedRoute[],
 ): readonly GatewayStream[] {
@@ -44,8 +47,10 @@ export function gatewayStreams(
         [...new Set(hosts.map(([, route]) => route))].map((route) => [route, route && targetsOf(route)]),
       )
       const parameters = parametersOf(snapshot, options.gateway as GatewayOptions, gateway.object)
+      const { policy } = acceptedPolicy(context, reader, gateway.object) ?? {}
       return {
         ...{ gateway: gateway.ref, port, protocol, localPort, parameters },
+        ...(policy && { sourceRanges: featureOf(policy.features, sourceRanges) }),
         hosts: hosts.map(([hostname, route]) => ({
           hostname,
           ...(route && { route: route.ref }),

@@ -13,6 +13,8 @@ import {
 } from '@kubewire/kube-model'
 import {
   type Fault,
+  type Gateway,
+  type GatewayReference,
   type GatewayResolution,
   type GatewaySnapshot,
   gatewayKinds,
@@ -22,6 +24,7 @@ import {
   resolveGateways,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
+import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import { balancing } from '../annotations/balancing.ts'
 import { rewrite } from '../annotations/rewrite.ts'
 import { type Claimant, routeClaimant } from '../claims/claims.ts'
@@ -34,6 +37,7 @@ import {
   caBundleFile,
   extensionKey,
   type GatewayModel,
+  type GatewayPolicy,
   gatewayBackendName,
   retryCodes,
   wholeMatch,
@@ -50,8 +54,9 @@ import type { SlicesOf } from './endpoints.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
 import { readParameters } from './gateway-parameters.ts'
+import { acceptedPolicy, authenticates, readPolicy } from './gateway-policy.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
-import { gatewayFaults, gatewayProblem, withShadowedHosts } from './gateway-problems.ts'
+import { gatewayFaults, gatewayProblem, withAllConflicts, withShadowedHosts } from './gateway-problems.ts'
 import { gatewayStreams } from './gateway-streams.ts'
 import type { Base } from './model-parts.ts'
 import type { IngressReader } from './read-ingress.ts'
@@ -115,14 +120,14 @@ export function withGateways<T extends WithProblems<Model>>(
       listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(allowed) })),
     })),
   }
-  const resources = new Resources(context, model)
+  const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
   for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
     resources.addRoute(route, extensions)
   const { features, loaded } = resources
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
-  const resolution = withShadowedHosts(resolved, ports, model)
-  const streams = gatewayStreams(resolved.gateways, context, slicesOf, ({ routes }) => routes)
+  const resolution = withAllConflicts(withShadowedHosts(resolved, ports, model), ports, features, model.settings)
+  const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
   const gateway = { resolution, ports, streams, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
@@ -148,15 +153,25 @@ export function withGatewayParts(
 export function resolveOptions(context: ReadContext, reader: IngressReader, extensions: Extensions): ResolveOptions {
   const gatewayOptions = context.options.gateway as GatewayOptions
   const { controllerName, assumedClasses, assumesCertificates } = gatewayOptions
+  const extensionOf = (namespace: string, references: readonly GatewayReference[]): RouteExtension | Fault => {
+    const key = extensionKey(namespace, references)
+    const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')
+    const read = (isCacheable && extensions.get(key)) || readExtension(context, reader, namespace, references)
+    if (isCacheable) extensions.set(key, read)
+    return read
+  }
   return {
     controllerName,
     assumedClasses,
     assumesCertificates,
     retryCodes,
     servesStreams: true,
+    asksExternalAuth: true,
     checkParameters: (gatewayClass, gateway) => {
       const found = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
       if (isFault(found)) return found
+      const policy = gateway && readPolicy(context, reader, gateway)
+      if (isFault(policy)) return policy
       const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
       return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(found).some(Boolean)
         ? { reason: 'InvalidParameters', path: 'spec', message }
@@ -170,14 +185,21 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
         return isRewritten ? settingsBytes(read.features) : 0
       }),
     checkExtensions: (namespace, references) => {
-      const key = extensionKey(namespace, references)
-      const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')
-      const read = (isCacheable && extensions.get(key)) || readExtension(context, reader, namespace, references)
-      if (isCacheable) extensions.set(key, read)
+      const read = extensionOf(namespace, references)
       return isFault(read) ? read : undefined
     },
+    skipsVerification: (namespace, references) => {
+      const read = extensionOf(namespace, references)
+      return !isFault(read) && read.skipsVerification
+    },
     watches: watchedNamespace(context.snapshot, context.options),
-    socketOf: (gateway, listener) => listenerSocket(context.options, gatewayOptions, gateway, listener),
+    socketOf: (gateway, listener) => {
+      const { policy } = (isStreamListener(listener) && acceptedPolicy(context, reader, gateway)) || {}
+      if (policy === undefined || !authenticates(policy))
+        return listenerSocket(context.options, gatewayOptions, gateway, listener)
+      const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
+      return { reason: 'UnsupportedProtocol', message }
+    },
     checkCertificate: (secret) => {
       const found = readSecret(context, secret)
       return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))
@@ -209,17 +231,20 @@ export class Resources implements PortResources {
   readonly backends: Map<string, Backend> = new Map()
   readonly features: Record<string, FeatureValues>
   readonly #context: ReadContext
+  readonly #reader: IngressReader
   readonly #model: Model
 
-  constructor(context: ReadContext, model: Model) {
+  constructor(context: ReadContext, reader: IngressReader, model: Model) {
     this.#context = context
+    this.#reader = reader
     this.#model = model
     this.features = { '': withRouteDefaults(model.plain) }
   }
 
   addRoute({ ref, rules }: ResolvedRoute, extensions: Extensions): void {
     for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
-      for (const one of [backend ?? [], filters.mirrors.map((mirror) => mirror.backend)].flat()) {
+      const ofFilters = [...filters.mirrors, filters.externalAuth ?? []].flat().map((one) => one.backend)
+      for (const one of [backend ?? [], ofFilters].flat()) {
         if (one.tls?.caBundles.length) this.caFile(one.tls.caBundles)
         this.backends.set(gatewayBackendName(one), serviceBackend(one, this.#model))
       }
@@ -248,6 +273,12 @@ export class Resources implements PortResources {
     const name = `pair-${id}.pem`
     this.#load([secret], [{ name, content: `${certificate.trim()}\n${key.trim()}\n`, isSecret: true }])
     return name
+  }
+
+  policy(gateway: Gateway): GatewayPolicy | undefined {
+    const read = acceptedPolicy(this.#context, this.#reader, gateway)
+    if (read !== undefined) this.#load([read.configMap], read.files)
+    return read?.policy
   }
 
   #load(objects: readonly KubeObject[], files: readonly ConfigFile[]): void {

@@ -119,34 +119,46 @@ function statusHops({ snapshot }: Scene, gateway: ObjectRef, { ref, object }: Re
 }
 
 /**
- * A hop if source ranges may deny the client: those of the Gateway's load balancer, or of ingress-ts's ConfigMap.
+ * A hop if source ranges may deny the client: those of the Gateway's load balancer, of its parameters, or of ingress-ts's ConfigMap.
  *
  * @param hasService - the Service hop has already applied the ranges of the load balancer
  */
 export function sourceRangeHops(
   { snapshot }: Scene,
   { gateway, model }: Parent,
-  { clientIp }: WebRequest,
+  { clientIp, path }: WebRequest,
   hasService: boolean,
 ): readonly Hop[] {
   const written = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const [namespace = '', name = ''] = (model?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
+  const access = written && gatewayAccess(snapshot, written)
+  const own = model && access
+  // Another check or the rule may admit a client that is not listed.
+  const mayBeExempt = own?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
   const lists = [
     {
       object: gateway.ref,
       field: 'spec.infrastructure',
       isDeny: false,
-      ranges: written && !hasService ? gatewayAccess(snapshot, written).ranges : [],
+      isCertain: true,
+      ranges: access && !hasService ? access.ranges : [],
     },
-    ...['whitelist-source-range', 'denylist-source-range'].map((key) => ({
-      object: { kind: 'ConfigMap', namespace, name },
-      field: `data.${key}`,
-      isDeny: key.startsWith('deny'),
-      ranges: (settings[key] ?? '').split(/[\s,]+/).filter(Boolean),
-    })),
+    ...['whitelist-source-range', 'denylist-source-range'].map((key) => {
+      const isDeny = key.startsWith('deny')
+      const ofGateway = (isDeny ? own?.denied : own?.allowed) ?? []
+      const list =
+        ofGateway.length > 0
+          ? { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: ofGateway }
+          : {
+              object: { kind: 'ConfigMap', namespace, name },
+              field: `data.${key}`,
+              ranges: (settings[key] ?? '').split(/[\s,]+/).filter(Boolean),
+            }
+      return { ...list, isDeny, isCertain: !mayBeExempt }
+    }),
   ]
-  return lists.flatMap(({ ranges, isDeny, ...place }) => {
+  return lists.flatMap(({ ranges, isDeny, isCertain, ...place }) => {
     if (ranges.length === 0 || (!isDeny && ranges.includes('0.0.0.0/0'))) return []
     const rule = `${isDeny ? '' : 'only '}${ranges.join(', ')} may ${isDeny ? 'not ' : ''}connect`
     if (clientIp === undefined)
@@ -160,13 +172,25 @@ export function sourceRangeHops(
       return range === undefined ? text === clientIp.text : contains(range, clientIp)
     })
     return isListed === isDeny
-      ? fails('route', {
+      ? (isCertain ? fails : unknown)('route', {
           ...place,
           what: `${rule}, and the client is ${clientIp.text}`,
           fix: "allow the client's range",
         })
       : []
   })
+}
+
+/** A hop if the Gateway's parameters ask for authentication. */
+export function authenticationHops({ snapshot }: Scene, { gateway, model }: Parent): readonly Hop[] {
+  return (model === undefined ? [] : gatewayAccess(snapshot, gateway.object).authentication).map((key) =>
+    unknown('route', {
+      what: `not evaluated: the Gateway's ${key}, which decides whether the request passes`,
+      object: gateway.ref,
+      field: 'spec.infrastructure.parametersRef',
+      fix: 'try the request with credentials',
+    }),
+  )
 }
 
 /** The hop for a connection that no listener takes. */

@@ -6,7 +6,15 @@ import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import type { Peer } from '../../policy/network-policy.ts'
 import type { WebRequest } from './entrance.ts'
-import { listenerHops, noListener, notAttached, type Parent, reportedFault, vendorPolicies } from './gateway-checks.ts'
+import {
+  authenticationHops,
+  listenerHops,
+  noListener,
+  notAttached,
+  type Parent,
+  reportedFault,
+  vendorPolicies,
+} from './gateway-checks.ts'
 import { andThen, fails, passes, unknown } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
@@ -95,7 +103,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     [object, route.ref],
   )
   return {
-    hops: andThen([matched, ...checks], () =>
+    hops: andThen([matched, ...checks, ...authenticationHops(scene, parent)], () =>
       references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
     ),
   }

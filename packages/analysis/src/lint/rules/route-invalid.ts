@@ -8,7 +8,7 @@ export const routeInvalid: LintRule = {
   id: 'route-invalid',
   severity: 'error',
   summary: 'a route has an invalid rule, or a backend or filter that does not resolve',
-  docs: 'An invalid rule is dropped. Requests to a backend or through an ExtensionRef that does not resolve get status 500; connections of a TLSRoute or TCPRoute are closed. A backendRef names the `port` of a Service, not its `targetPort`, and a Service in another namespace needs a ReferenceGrant.',
+  docs: 'An invalid rule is dropped. Requests to a backend or through an ExtensionRef or ExternalAuth filter that does not resolve get status 500, as do those of a rule whose access rules cannot be combined with those of its Gateway; connections of a TLSRoute or TCPRoute are closed. A backendRef names the `port` of a Service, not its `targetPort`, and a Service in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ port: 8080 }),
   check: (snapshot) =>
     gatewayFindings(snapshot, (fault) => fault.object.kind.endsWith('Route') && !isAttachmentFault(fault)),

@@ -25,7 +25,7 @@ export const routePolicyIgnored: LintRule = {
   severity: 'warning',
   summary:
     "another implementation's authentication policy targets a route or Gateway that ingress-ts serves without it",
-  docs: "The only policy kind that ingress-ts reads is BackendTLSPolicy. Move the policy to an `ExtensionRef` filter before you change the Gateway's class.",
+  docs: "The only policy kind that ingress-ts reads is BackendTLSPolicy. Move the policy to an `ExternalAuth` or `ExtensionRef` filter, or to the Gateway's `parametersRef`, before you change the Gateway's class.",
   example: `${exampleRoute()}---
 apiVersion: gateway.envoyproxy.io/v1alpha1
 kind: SecurityPolicy

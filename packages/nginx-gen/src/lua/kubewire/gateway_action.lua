@@ -1,6 +1,7 @@
 -- The filters and timeouts of a Gateway API rule, phase by phase. routes/gateway-entry.ts describes the data, and
 -- simulate/gateway-action.ts is the pure twin.
 
+local auth = require("kubewire.gateway_auth")
 local backends = require("kubewire.backends")
 local cors = require("kubewire.gateway_cors")
 local hops = require("kubewire.hops")
@@ -29,10 +30,14 @@ local function decode(path)
   end))
 end
 
+local function has_dot_segment(raw)
+  return (decode(raw) .. "/"):find("/%.%.?/")
+end
+
 -- The path after the matched prefix. It keeps the client's encoding, unless that would hide a dot segment: "/a/../a"
 -- matches the prefix "/a", and must not climb out of the replacement.
 local function remainder(raw, prefix)
-  if (raw .. "/"):sub(1, #prefix + 1) == prefix .. "/" and not (decode(raw) .. "/"):find("/%.%.?/") then
+  if (raw .. "/"):sub(1, #prefix + 1) == prefix .. "/" and not has_dot_segment(raw) then
     return raw:sub(#prefix + 1)
   end
   return ngx.escape_uri(ngx.var.uri:sub(#prefix + 1), 0)
@@ -58,6 +63,12 @@ local function redirect(action)
   return ngx.redirect(scheme .. "://" .. authority .. path .. query, to.statusCode or 302)
 end
 
+-- The backend gets the target as it was sent, so any other spelling of the path could mean something else to it.
+local function is_plain_get(var)
+  local method = var.request_method
+  return (method == "GET" or method == "HEAD") and var.request_uri == var.uri
+end
+
 -- rewrite: answers the requests that no backend gets.
 function _M.begin()
   hops.count()
@@ -73,6 +84,11 @@ function _M.begin()
   }
   if action.status then
     return ngx.exit(action.status)
+  elseif action.isChallenge and not is_plain_get(var) then
+    return ngx.exit(ngx.HTTP_FORBIDDEN)
+  elseif action.auth and has_dot_segment(var.request_uri:match("^[^?]*")) then
+    -- It could climb out of the authentication service's prefix, to a page that answers 200.
+    return ngx.exit(ngx.HTTP_BAD_REQUEST)
   elseif action.cors and cors.is_preflight() then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
   elseif action.redirect then
@@ -106,6 +122,9 @@ local none = {}
 -- access, after authentication: changes the path and the headers.
 function _M.change_request()
   local action = ngx.ctx.kubewire_action
+  if action.auth then
+    auth.decide(action.auth)
+  end
   if action.path then
     local path, query = changed_target(action.path)
     ngx.var.gateway_target = path .. query
@@ -118,6 +137,12 @@ function _M.change_request()
     change_header(change)
   end
 end
+
+-- rewrite and header_filter of the subrequest of an ExternalAuth filter.
+function _M.ask()
+  return auth.ask(actions[ngx.var.gateway_action].auth)
+end
+_M.note_answer = auth.note_answer
 
 -- rewrite of a mirror's subrequest, whose path ends in the number of its slot.
 function _M.mirror()
@@ -141,6 +166,9 @@ function _M.change_response()
     ngx.header["Content-Length"] = 0
   elseif ngx.status == ngx.HTTP_GATEWAY_TIMEOUT then
     ctx.kubewire_deadline = nil
+  end
+  if ctx.kubewire_cookies then
+    auth.add_cookies(ctx.kubewire_cookies)
   end
   if action.cors then
     cors.answer(action.cors, ctx.kubewire_origin)

@@ -18,9 +18,22 @@ local function attach_parts(entry, key, version)
   return true
 end
 
+-- What Ingresses have of a host: all of it, or only the paths of ACME challenges.
+local function ingress_part(host, version)
+  local entry = routes.of_host(host, version)
+  if not (entry and entry.challenges) or routes.get((host:gsub("^[^.]+", "*")), version) then
+    return { is_ingress = entry ~= nil }
+  end
+  local challenges = {}
+  for _, path in ipairs(entry.challenges) do
+    challenges[path] = true
+  end
+  return { is_ingress = false, challenges = challenges }
+end
+
 local function read_site(socket, host, version)
   local names = hostnames.covering(host)
-  local site = { is_ingress = routes.of_host(host, version) ~= nil }
+  local site = ingress_part(host, version)
   for _, name in ipairs(names) do
     local listener = routes.get("L" .. socket .. " " .. name, version)
     if listener then

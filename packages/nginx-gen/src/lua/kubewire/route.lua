@@ -158,7 +158,9 @@ function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
   local site = version and gateway_match.site(socket, var.host, version)
-  if not site or site.is_ingress or not site.is_named and (not site[1] or is_caught(var.uri, version)) then
+  if not site or site.is_ingress or site.challenges and site.challenges[var.uri] then
+    return route_ingress(...)
+  elseif not site.is_named and (not site[1] or is_caught(var.uri, version)) then
     return route_ingress(...)
   end
   return route_site(var, socket, site, version, _M.route_shared, site.is_named and not_found or route_ingress, ...)

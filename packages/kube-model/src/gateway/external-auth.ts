@@ -1,0 +1,37 @@
+// The ExternalAuth filter. Source: Gateway API 1.7, HTTPExternalAuthFilter.
+
+import type { GatewayReference } from '../objects/gateway.ts'
+import type { ExternalAuthFilter } from '../objects/gateway-route.ts'
+import { quoteFound } from '../problem.ts'
+import { type Fault, isFault } from './conditions.ts'
+import type { ResolvedAuth, ServiceBackend } from './resolution.ts'
+
+/** The pattern of the CRD, for a path that starts with a slash. */
+const authPath = /^\/(?:[-\w/.~!$&'()*+,;=:@]|%[0-9a-f]{2})*$/i
+
+/** Why a filter cannot be applied, whatever its backend is. */
+export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: ExternalAuthFilter): string | undefined {
+  if (protocol !== 'HTTP') return `ExternalAuth with protocol ${quoteFound(protocol ?? '')} is not supported: use HTTP`
+  if (forwardBody?.maxSize) return 'forwardBody of ExternalAuth is not supported'
+  if (!backendRef?.name) return 'ExternalAuth needs a backendRef'
+  const { path, allowedHeaders = [], allowedResponseHeaders = [] } = http ?? {}
+  if (path && (path.length > 1024 || !authPath.test(path))) return `${quoteFound(path)} is not a valid absolute path`
+  const name = [...allowedHeaders, ...allowedResponseHeaders].find((one) => !/^[\w-]{1,256}$/.test(one))
+  return name === undefined ? undefined : `${quoteFound(name)} is not a header name of letters, digits, - and _`
+}
+
+/** The effect of a valid filter, or why its backend cannot be asked. */
+export function resolveAuth(
+  { backendRef, http = {} }: ExternalAuthFilter,
+  backendOf: (reference: GatewayReference) => ServiceBackend | Fault,
+): ResolvedAuth | Fault {
+  const backend = backendOf(backendRef as GatewayReference)
+  if (isFault(backend)) return { ...backend, message: `ExternalAuth: ${backend.message}` }
+  if (backend.isHttp2) return { reason: 'UnsupportedProtocol', message: 'ExternalAuth needs an HTTP/1.1 backend' }
+  return {
+    backend,
+    pathPrefix: (http.path ?? '').replace(/\/$/, ''),
+    requestHeaders: http.allowedHeaders ?? [],
+    responseHeaders: http.allowedResponseHeaders ?? [],
+  }
+}

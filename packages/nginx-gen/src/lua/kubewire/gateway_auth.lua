@@ -1,0 +1,115 @@
+-- The ExternalAuth filter. auth_request can only deny with 401 or 403, so its subrequest notes the service's answer in
+-- a variable, and the access phase decides. routes/gateway-auth.ts renders the subrequest.
+
+local backends = require("kubewire.backends")
+local cjson = require("cjson.safe")
+local response = require("ngx.resp")
+
+local _M = {}
+
+-- These describe the service's own response or connection.
+local own = {}
+for name in ("host connection keep-alive transfer-encoding te trailer upgrade expect x-ingress-hops"):gmatch("%S+") do
+  own[name] = true
+end
+
+local function is_own(name)
+  return own[name] or name == "content-length" or name == "content-type" or name == "content-encoding"
+end
+
+-- rewrite of the subrequest.
+function _M.ask(auth)
+  local var = ngx.var
+  local backend = backends.get(auth.backend)
+  if not backend then
+    return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
+  end
+  var.gateway_auth_target = auth.pathPrefix .. var.request_uri
+  -- The host that chose the route: an absolute request target overrides the Host header.
+  var.gateway_auth_host = var.host .. ((var.http_host or ""):match(":%d+$") or "")
+  ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
+end
+
+-- header_filter of the subrequest. A status from 500 on stays, and auth_request answers 500.
+function _M.note_answer()
+  local var, status = ngx.var, ngx.status
+  if status >= 500 then
+    return
+  end
+  local headers = {}
+  for name, value in pairs(ngx.resp.get_headers(0)) do
+    -- Not those that nginx has added.
+    if not is_own(name) and var["upstream_http_" .. name:gsub("-", "_")] then
+      headers[name] = value
+    end
+  end
+  var.gateway_auth_answer = cjson.encode({ status = status, headers = headers })
+  ngx.status = ngx.HTTP_NO_CONTENT
+end
+
+local function copy(auth, name, value)
+  local variable = auth.variables[name]
+  if is_own(name) then
+    return
+  elseif variable then
+    ngx.var[variable] = type(value) == "table" and table.concat(value, ",") or value or ""
+  else
+    ngx.req.set_header(name, value)
+  end
+end
+
+local function copy_all(auth, headers)
+  local dashed = {}
+  for name in pairs(headers) do
+    dashed[name:gsub("_", "-")] = true
+  end
+  -- To many backends, X_User is X-User.
+  for name in pairs(ngx.req.get_headers(0)) do
+    if dashed[name:gsub("_", "-")] then
+      ngx.req.clear_header(name)
+    end
+  end
+  for name, value in pairs(headers) do
+    if name ~= "set-cookie" then
+      copy(auth, name, value)
+    end
+  end
+end
+
+local function deny(answer)
+  for name, value in pairs(answer.headers) do
+    ngx.header[name] = value
+  end
+  ngx.status = answer.status >= 300 and answer.status or ngx.HTTP_FORBIDDEN
+  ngx.header["Content-Length"] = 0
+  -- Sent from here, so that no error page replaces the redirect to a sign-in page.
+  ngx.send_headers()
+  return ngx.exit(ngx.HTTP_OK)
+end
+
+-- access, after the subrequest: only 200 lets the request pass.
+function _M.decide(auth)
+  local answer = cjson.decode(ngx.var.gateway_auth_answer)
+  if not answer then
+    return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
+  elseif answer.status ~= ngx.HTTP_OK then
+    return deny(answer)
+  end
+  if auth.copied then
+    for _, name in ipairs(auth.copied) do
+      copy(auth, name, answer.headers[name])
+    end
+  else
+    copy_all(auth, answer.headers)
+  end
+  ngx.ctx.kubewire_cookies = answer.headers["set-cookie"]
+end
+
+-- header_filter: the client gets the cookies of a session that the service has renewed.
+function _M.add_cookies(cookies)
+  for _, cookie in ipairs(type(cookies) == "table" and cookies or { cookies }) do
+    response.add_header("Set-Cookie", cookie)
+  end
+end
+
+return _M
