@@ -1,4 +1,4 @@
-// What routes get from ExternalAuth filters and from their Gateway's parameters, through the daemon and a real nginx.
+// ExternalAuth filters, a Gateway's parameters, and TLS passthrough beside HTTPS, through the daemon and a real nginx.
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -21,6 +21,8 @@ const asks = (name, http = {}) => ({
   type: 'ExternalAuth',
   externalAuth: { protocol: 'HTTP', backendRef: { name, port: 80 }, http },
 })
+const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'edge' }] } }
+const passing = { name: 'tls', protocol: 'TLS', port: 443, hostname: 'db.test', tls: { mode: 'Passthrough' } }
 const listed = {
   path: '/check/$uri',
   allowedHeaders: ['Cookie', 'X-Forwarded-For'],
@@ -86,7 +88,6 @@ describe.skipIf(missing !== undefined)('access rules of routes and Gateways', ()
       isReady: async () => (await curl('https://10.20.3.4:9003')) !== '',
       readyLimitMs: 90_000,
     })
-    const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'edge' }] } }
     await put(
       gatewayObject('GatewayClass', 'kubewire', { controllerName: 'kubewire/ingress-ts' }),
       tlsSecret('edge', pair('edge')),
@@ -238,6 +239,59 @@ describe.skipIf(missing !== undefined)('access rules of routes and Gateways', ()
     expect(await curl('-v', '--stderr', '-', '--resolve', 'app.test:443:127.0.0.1', 'https://app.test/open')).toMatch(
       /CN ?= ?edge.*"page"/s,
     )
+  })
+
+  /** The certificate, the backend and the client's address as the backend is told. */
+  const overTls = async (name, port, address) => {
+    const text = await curl(
+      '-v',
+      '--stderr',
+      '-',
+      '--interface',
+      address,
+      '--resolve',
+      `${name}:${port}:127.0.0.1`,
+      `https://${name}:${port}/`,
+    )
+    return [/subject: CN ?= ?(.*)/, /"name":"(\w+)"/, /"x-real-ip":"(.*?)"/]
+      .flatMap((one) => one.exec(text)?.[1] ?? [])
+      .join(' ')
+  }
+  const routesOf = (name) => [
+    gatewayObject('TLSRoute', `shop/${name}`, {
+      parentRefs: [{ name }],
+      hostnames: ['db.test'],
+      rules: [{ backendRefs: [{ name: 'tls', port: 80 }] }],
+    }),
+    httpRoute(`shop/${name}`, [ruleTo('one')], { parentRefs: [{ name }], hostnames: ['www.test'] }),
+  ]
+
+  it('passes TLS through on the HTTPS port of the shared address', async () => {
+    await put(gateway('shop/edge', [{}, https, passing]), ...routesOf('edge'))
+    await poll(() => overTls('db.test', 443, '10.20.3.5')).toBe('backend.test tls')
+    await poll(() => overTls('www.test', 443, '10.20.3.5')).toBe('edge one 10.20.3.5')
+  })
+
+  it("passes TLS through on the HTTPS port of a Gateway's Service, under its allow list", async () => {
+    const mixed = gateway('shop/mixed', [https, passing], parameters('mixed'))
+    await put(configMap('mixed', { 'allowlist-source-range': '10.20.3.5' }), mixed, ...routesOf('mixed'))
+    const ports = async () => {
+      const { items } = JSON.parse(await world.api('GET', { kind: 'EndpointSlice', metadata: { namespace: 'shop' } }))
+      return (
+        items.find(({ metadata }) => metadata.name.startsWith('gateway-mixed-'))?.ports.map(({ port }) => port) ?? []
+      )
+    }
+    const through = async (name, address) =>
+      (await Promise.all((await ports()).map((port) => overTls(name, port, address)))).join()
+    await poll(() => through('db.test', '10.20.3.5')).toBe('backend.test tls')
+    await poll(() => through('www.test', '10.20.3.5')).toBe('edge one 10.20.3.5')
+    expect([await through('db.test', '10.20.3.4'), await through('www.test', '10.20.3.4')]).toEqual(['', 'edge'])
+    await poll(async () => JSON.parse(await statusOf(mixed)).conditions).toContainEqual(
+      expect.objectContaining({ type: 'Programmed', status: 'True' }),
+    )
+    await put(gateway('shop/mixed', [https], parameters('mixed')))
+    await poll(() => through('db.test', '10.20.3.5')).toBe('edge')
+    await poll(() => through('www.test', '10.20.3.5')).toBe('edge one 10.20.3.5')
   })
 
   it('stops serving a Gateway whose password Secret is gone, until it is back', async () => {

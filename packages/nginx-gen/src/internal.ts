@@ -12,6 +12,7 @@ export { type DestinationQuery, parseDestinationName } from './destinations/quer
 export { parseSearchList, type SearchList, searchNames } from './destinations/search-list.ts'
 export { planClassFinalizers } from './gateway/finalizer.ts'
 export { namesUnderAliases } from './routes/listed-names.ts'
+export { isPassedThrough } from './simulate/gateway.ts'
 export type { Change, ClusterView } from './sync/inputs.ts'
 export { wholeData } from './sync/pending.ts'
 export { Pipeline } from './sync/pipeline.ts'

@@ -133,7 +133,7 @@ function tlsOf({ tls }: Model, host: string): string {
 }
 
 function streamRows({ gateway }: Model): readonly Row[] {
-  return (gateway?.streams ?? []).flatMap(({ port, protocol, hosts }) =>
+  return [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])].flatMap(({ port, protocol, hosts }) =>
     hosts.flatMap(({ hostname, route, targets }) =>
       route === undefined
         ? []

@@ -18,6 +18,7 @@ import {
   type MatchEntry,
   whyNoGateways,
 } from '@kubewire/nginx-gen/gateway'
+import { isPassedThrough } from '@kubewire/nginx-gen/internal'
 import { unhandledParents } from '../input/gateway-input.ts'
 import { explainAnswer } from './ask-request.ts'
 
@@ -195,6 +196,8 @@ export function routeHints(
     if (fault !== undefined) return `is attached to ${listener}, which is invalid: ${fault.message}`
     if (traced !== undefined || object.port !== port || object.protocol.toLowerCase() !== scheme)
       return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
+    if (model.gateway?.ports.some((one) => one.port === port && isPassedThrough(model, one, host)))
+      return `is attached to ${listener}, but a TLS listener on that port passes ${host} through`
     const obstacle = whyNoGateways(model)
     return obstacle === undefined
       ? `yields to an Ingress on a shared address; use --gateway to trace ${listener}`

@@ -54,7 +54,14 @@ export function resolveOtherGateways(
   ])
   const resolution = resolveGateways(
     { ...plain, namespaces: snapshot.namespaces, secrets: snapshot.secrets },
-    { controllerName: '', assumedClasses: ['*'], assumesCertificates, servesStreams: true, terminatesTls: true },
+    {
+      controllerName: '',
+      assumedClasses: ['*'],
+      assumesCertificates,
+      servesStreams: true,
+      terminatesTls: true,
+      mixesTlsAndHttps: true,
+    },
   )
   return { resolution, assumed: new Set(absent.map(keyOf)) }
 }

@@ -28,7 +28,9 @@ export function resolveListeners(
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
     const placed = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
     const socket = isFault(placed) ? '' : placed
-    const conflict = here(conflictOf(listener, listeners, claims.get(socket)) ?? takenHost(scope, owner, listener))
+    const conflict = here(
+      conflictOf(scope, listener, listeners, claims.get(socket)) ?? takenHost(scope, owner, listener),
+    )
     const kinds = kindsOf(scope, listener)
     const certificates = certificatesOf(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
@@ -100,6 +102,7 @@ function protocolFault({ options }: Scope, listener: Listener): Fault | undefine
 
 /** Conflicting listeners of one object all lose, except that HTTP keeps its port; against another object, the earlier claim wins. */
 function conflictOf(
+  { options }: Scope,
   listener: Listener,
   siblings: readonly Listener[],
   claim: ReturnType<SocketClaims['get']>,
@@ -110,7 +113,8 @@ function conflictOf(
       ? one.protocol === protocol
       : isHttp(one) || (isStreamListener(one) && !isHttp(listener))
   const rivals = siblings.filter((one) => one !== listener && one.port === port && competes(one))
-  const other = [claim, ...rivals].find((one) => one !== undefined && one.protocol !== protocol)
+  const onWire = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
+  const other = [claim, ...rivals].find((one) => one !== undefined && onWire(one.protocol) !== onWire(protocol))
   if (other !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${other.protocol}` }
   const holder = claim?.hostnames.get(hostname)

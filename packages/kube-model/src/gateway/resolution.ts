@@ -42,6 +42,8 @@ export interface ResolveOptions {
   readonly servesStreams?: boolean
   /** With `servesStreams`: whether a TLS listener may terminate TLS, for TLSRoutes and TCPRoutes. Default: false. */
   readonly terminatesTls?: boolean
+  /** With `servesStreams`: whether TLS and HTTPS listeners may share a port, told apart by server name. Default: false. */
+  readonly mixesTlsAndHttps?: boolean
   /** Checks the parameters of a class, or with a Gateway all that apply to it. Default: none are supported. */
   readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
   /** Status codes that can be retried. Default: all. */

@@ -67,7 +67,7 @@ const sslPassthrough = defineAnnotation({
   fallback: 'false',
   summary: 'passes TLS through to the Service by SNI; needs --enable-ssl-passthrough',
   tier: 2,
-  gatewayApi: 'TLSRoute on a listener with mode Passthrough',
+  gatewayApi: 'TLSRoute on a listener with mode Passthrough, which may share its port with HTTPS',
 })
 
 /** See the file header. */

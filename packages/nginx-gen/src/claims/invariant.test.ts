@@ -1,6 +1,7 @@
 // The invariant of docs/threat-model.md: a victim alone, and beside a generated tenant, is served in the same way.
 
 import { snapshotOf } from '@kubewire/kube-model'
+import { extensionRef } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { annotations } from '../annotations/registry.ts'
@@ -13,9 +14,9 @@ import { simulateGateway } from '../simulate/gateway.ts'
 import { modelLua, routedLua } from '../simulate/model-lua.ts'
 import { simulateSource } from '../simulate/run.ts'
 import { httpLevel, sourceTree } from '../simulate/source-tree.ts'
-import { secret } from '../testing/objects.ts'
+import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
-import { around, backend, httpRoute, settings, site } from '../testing/sync-objects.ts'
+import { around, backend, gateway, gatewayObject, httpRoute, settings, site } from '../testing/sync-objects.ts'
 import { simulatedOptions } from '../testing/sync-simulation.ts'
 import { translateIngresses } from '../translate/translate.ts'
 
@@ -118,6 +119,49 @@ const annotation = fc.oneof(
   ),
 )
 
+const asks = (backendRef, http) => ({ type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef, http } })
+const filter = fc.oneof(
+  fc
+    .constantFrom(...variables)
+    .map((name) =>
+      asks({ name: 'tea', port: 80 }, { path: `/$${name}`, allowedHeaders: [name], allowedResponseHeaders: [name] }),
+    ),
+  fc.constantFrom(asks({ namespace: 'shop', name: 'tea', port: 80 }, {}), extensionRef('own')),
+)
+const access = [
+  auth,
+  { 'allowlist-source-range': '192.0.2.0/24', satisfy: 'any' },
+  { 'auth-type': 'basic', 'auth-secret': 'missing' },
+]
+
+/** Routes with filters, and a Gateway with parameters that passes one name through. */
+function gatewayObjects(names) {
+  const choices = fc.record({
+    hostnames: fc.subarray(names, { maxLength: 2 }),
+    filters: fc.array(filter, { maxLength: 2 }),
+    path: fc.constantFrom({ value: '/' }, { type: 'Exact', value: '/.well-known/acme-challenge/x' }),
+    own: fc.constantFrom(...access, { 'backend-protocol': 'HTTPS', 'proxy-ssl-verify': 'off' }),
+    parameters: fc.constantFrom(...access, { 'use-gzip': 'true', 'gzip-types': '*' }, { 'use-gzip': 'false' }),
+    passed: fc.constantFrom(...names),
+  })
+  return choices.map(({ hostnames, filters, path, own, parameters, passed }) => {
+    const backendRefs = [{ name: 'tea', port: 80 }]
+    const tls = { protocol: 'TLS', port: 443, hostname: passed, tls: { mode: 'Passthrough' } }
+    const edge = gateway('tenant/edge', [{ hostname: 'b.tenant.test' }, tls], 1)
+    const infrastructure = { parametersRef: { group: '', kind: 'ConfigMap', name: 'parameters' } }
+    const [parentRefs, rules] = [[{ name: 'edge' }], [{ matches: [{ path }], filters, backendRefs }]]
+    const passing = gatewayObject('TLSRoute', 'tenant/passed', { parentRefs, rules: [{ backendRefs }] })
+    return [
+      { ...edge, spec: { ...edge.spec, infrastructure } },
+      configMap('tenant/parameters', parameters),
+      configMap('tenant/own', own),
+      httpRoute('tenant/route', { hostnames, rules }, 1),
+      httpRoute('tenant/guarded', { parentRefs, hostnames: [], rules }, 1),
+      { ...passing, metadata: { ...edge.metadata, name: 'passed' } },
+    ]
+  })
+}
+
 /** Only with `--host-ownership` may the tenant name the victim's hosts in its rules and routes. */
 function aTenant(hostOwnership) {
   const names = [
@@ -131,18 +175,17 @@ function aTenant(hostOwnership) {
     annotations: fc.array(annotation, { maxLength: 3 }).map((all) => Object.assign({}, ...all)),
     host: fc.constantFrom(...names),
     path: fc.oneof(
-      fc.constantFrom('/', '/x'),
+      fc.constantFrom('/', '/x', '/.well-known/acme-challenge/x'),
       group.map((one) => `/${one}`),
     ),
     tls: fc.constantFrom(undefined, 'pair'),
   })
-  const hostnames = fc.subarray([...new Set(names.filter(Boolean))], { maxLength: 2 })
   return fc
-    .tuple(fc.array(ingress, { minLength: 1, maxLength: 4 }), hostnames)
+    .tuple(fc.array(ingress, { minLength: 1, maxLength: 4 }), gatewayObjects([...new Set(names.filter(Boolean))]))
     .map(([ingresses, routed]) => [
       secret('tenant/pair', pair),
       ...backend('tenant/tea', '10.20.9.9'),
-      httpRoute('tenant/route', { hostnames: routed }, 1),
+      ...routed,
       ...ingresses.map(({ annotations, ...options }, at) =>
         site(`tenant/i${at}`, annotations, { ...options, minute: 1 }),
       ),
@@ -210,6 +253,9 @@ function served(objects, options) {
   const isVictims = ([, text]) => /"namespace","shop"|"name":"shop[-_]/.test(text)
   return {
     answers,
+    passedThrough: model.gateway.passthrough
+      .flatMap((one) => one.hosts)
+      .filter(({ hostname }) => hosts.includes(hostname)),
     certificates: hosts.map((host) => certificateOf(host)),
     routes: Object.entries(table).filter(isVictims).sort(),
     backends: Object.entries(data.backends).filter(isVictims),

@@ -56,6 +56,8 @@ export function reloadReasons(before: Model, after: Model): readonly string[] {
     reasons.push('default certificate changed')
   if (!deepEqual(gatewayPortsOf(before), gatewayPortsOf(after))) reasons.push('ports of Gateways changed')
   if (!deepEqual(before.gateway?.streams ?? [], after.gateway?.streams ?? [])) reasons.push('stream routes changed')
+  if (!deepEqual(before.gateway?.passthrough ?? [], after.gateway?.passthrough ?? []))
+    reasons.push('TLS routes on an HTTPS port changed')
   const unique = [...new Set(reasons)]
   if (unique.length === 0) return ['configuration changed']
   const more = unique.length - mostReasons

@@ -23,7 +23,7 @@ import { budgets } from '../options/budgets.ts'
 import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../options/gateway-options.ts'
 import { indexSlices } from '../translate/endpoints.ts'
 import { lastGoodEntry } from '../translate/gateway-parameters.ts'
-import { listenersBySocket, recordedPorts } from '../translate/gateway-ports.ts'
+import { listenersBySocket, passthroughSocket, recordedPorts } from '../translate/gateway-ports.ts'
 
 /** A write to the API server. `apply` is server-side apply. */
 export interface InfrastructureWrite {
@@ -64,9 +64,15 @@ export interface ExposedPort {
   readonly parameters?: GatewayParameters
 }
 
-/** The ports of all protocols. */
-export function exposedPorts({ ports, streams = [] }: GatewayModel): readonly ExposedPort[] {
-  return [...ports.map((one) => ({ ...one, protocol: one.scheme.toUpperCase() })), ...streams]
+/** The ports of all protocols. One with both HTTPS and TLS listeners leads to the passthrough. */
+export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
+  const fronts = new Map(passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])))
+  const exposed = ports.map((one) => ({
+    ...one,
+    protocol: one.scheme.toUpperCase(),
+    localPort: fronts.get(one.localPort ?? 0) ?? one.localPort,
+  }))
+  return [...exposed, ...streams]
 }
 
 /** The leader's writes: the record of ports, and a Service for the ports that nginx has opened. */
@@ -292,7 +298,10 @@ function sliceOf(
     endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
     // From the record, not from targetPort: an edited Service must not expose another port of the controller.
     ports: (spec?.ports ?? []).flatMap((one) => {
-      const port = recorded.get(socketOf(service, one))
+      const socket = socketOf(service, one)
+      // The Service names the port of a passthrough only once nginx has opened it.
+      const front = recorded.get(passthroughSocket(socket))
+      const port = front !== undefined && front === one.targetPort ? front : recorded.get(socket)
       return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }
     }),
   }

@@ -140,7 +140,11 @@ function pendingPorts(
     reason: 'Pending',
     message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
   }
-  return open.length === listenersBySocket(resolved).size
+  // One port of the Service stands for both the passthrough and the HTTPS port behind it.
+  const fronts = (model.passthrough ?? []).filter(({ own }) =>
+    open.some(({ localPort }) => localPort === own?.localPort),
+  )
+  return open.length + fronts.length === listenersBySocket(resolved).size
     ? hasEndpoints
       ? undefined
       : noEndpoints

@@ -22,6 +22,8 @@ export interface GatewayModel {
   readonly ports: readonly GatewayPort[]
   /** The ports of TLS, TCP and UDP listeners. */
   readonly streams?: readonly GatewayStream[]
+  /** The TLS listeners that share a port with HTTPS. They are not among `streams`. */
+  readonly passthrough?: readonly GatewayPassthrough[]
   /** Values of the annotation families, by `extensionKey`. The same object while they are equal. */
   readonly features: { readonly [key: string]: FeatureValues }
   /** Why every route answers 503: a protection of the controller's ConfigMap cannot be applied. */
@@ -47,6 +49,8 @@ export interface GatewayPort {
   readonly clientPairFile: string | undefined
   readonly parameters?: GatewayParameters
   readonly policy?: GatewayPolicy | undefined
+  /** Whether the Gateway's Service leads to a `GatewayPassthrough`, which hands HTTPS on to this port. */
+  readonly isBehindPassthrough?: boolean
 }
 
 /** What the `parametersRef` of a Gateway sets for all its routes. */
@@ -85,6 +89,20 @@ export interface GatewayStream {
     readonly targets: readonly StreamTarget[]
   }[]
 }
+
+/** The TLS listeners of one Gateway on an HTTPS port. */
+export interface GatewayPassthrough extends Omit<GatewayStream, 'localPort'> {
+  /** Absent on the address of the Ingresses, where `--enable-ssl-passthrough` has opened the port. */
+  readonly own?: {
+    readonly localPort: number
+    /** The port of nginx for the HTTPS listeners, and their hostnames. */
+    readonly httpsPort: number
+    readonly httpsHostnames: readonly string[]
+  }
+}
+
+/** Where an HTTPS port takes the connections that were not passed through, with a PROXY header. */
+export const behindPassthrough = '127.0.4.43'
 
 /** What the router knows a port by: its number, or its scheme on the address of the Ingresses. */
 export function socketName({ localPort, scheme }: GatewayPort): string {

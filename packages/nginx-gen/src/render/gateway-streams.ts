@@ -48,7 +48,11 @@ export function renderGatewayStream(stream: GatewayStream, model: Model): readon
   ]
 }
 
-function renderSourceRanges({ sourceRanges }: GatewayStream, { settings }: Model): readonly ConfigNode[] {
+/** The access rules of a port: those of its Gateway, or else of the ConfigMap. */
+export function renderSourceRanges(
+  { sourceRanges }: Pick<GatewayStream, 'sourceRanges'>,
+  { settings }: Model,
+): readonly ConfigNode[] {
   const { allowed = settings['whitelist-source-range'], denied = settings['denylist-source-range'] } =
     sourceRanges ?? {}
   return [

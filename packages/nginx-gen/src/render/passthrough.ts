@@ -5,6 +5,7 @@ import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { type Argument, block, type ConfigNode, directive, literal, word } from '../config/node.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { Model } from '../model/model.ts'
+import { secondHop } from './gateway-passthrough.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
 import { renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
@@ -31,6 +32,8 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
     hosts.map(({ host }) => host),
   ))
     if (!entries.has(name)) entries.set(name, terminate)
+  for (const one of model.gateway?.passthrough ?? [])
+    if (one.own === undefined) for (const { hostname } of one.hosts) entries.set(hostname, secondHop(one, streamDir))
   const isProxied = settings['use-proxy-protocol']
   // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
   const timeout = directive('proxy_timeout', '7d')

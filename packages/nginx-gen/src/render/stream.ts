@@ -5,6 +5,7 @@ import { block, type ConfigNode, directive, literal, raw } from '../config/node.
 import type { Model } from '../model/model.ts'
 import type { StreamService } from '../model/stream.ts'
 import { renderSessionLimits, renderSessionZones } from './connections.ts'
+import { renderGatewayPassthrough } from './gateway-passthrough.ts'
 import { renderGatewayStream } from './gateway-streams.ts'
 import { listenAddresses, listenArgument } from './listeners.ts'
 import { renderErrorLog, renderStreamLogs } from './logs.ts'
@@ -20,10 +21,11 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const { settings, options } = model
   const snippet = [settings['stream-snippet'], ...model.streamSnippets].filter((text) => text !== '')
   const streams = model.gateway?.streams ?? []
+  const named = [...streams, ...(model.gateway?.passthrough ?? [])]
   const names =
-    streams.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
-  const hasMaps = options.sslPassthrough || streams.some(({ protocol }) => protocol === 'TLS')
-  if (model.stream.length + streams.length === 0 && !options.sslPassthrough && snippet.length === 0) return []
+    named.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
+  const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
+  if (model.stream.length + named.length === 0 && !options.sslPassthrough && snippet.length === 0) return []
   return [
     block(
       'stream',
@@ -44,6 +46,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
           ),
           ...model.stream.map((service) => renderService(service, model, paths)),
           ...streams.flatMap((stream) => renderGatewayStream(stream, model)),
+          ...renderGatewayPassthrough(model, paths.streamDir),
         ]),
         ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
         ...snippet.map((text) => raw(text)),

@@ -6,7 +6,7 @@ import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { withoutModsecurity } from '../annotations/modsecurity.ts'
 import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../config/node.ts'
 import { luaRoute } from '../lua/directives.ts'
-import type { GatewayModel, GatewayParameters, GatewayPort } from '../model/gateway.ts'
+import { behindPassthrough, type GatewayModel, type GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { catchAllHost } from '../model/server.ts'
 import { hasHttp2Directive } from '../options/controller-options.ts'
@@ -29,15 +29,15 @@ export function renderGatewayHttp(
     (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
   )
   const servers = [
-    ...groupBy(own, ({ clientValidation, parameters = {} }) =>
-      JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol]),
+    ...groupBy(own, ({ clientValidation, parameters = {}, isBehindPassthrough }) =>
+      JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol, isBehindPassthrough]),
     ).values(),
   ].map((group) => {
     const head = [
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
       ...renderAdmitted(admittedHeaders(render.model)),
-      ...renderClients(group[0]?.parameters ?? {}, render.model),
+      ...renderClients(group[0] as GatewayPort, render.model),
       lua(
         'ssl_certificate_by_lua_block',
         `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
@@ -130,10 +130,19 @@ function gatewayServer(
 
 /** Whose address a request has. */
 function renderClients(
-  { trustedProxies, usesProxyProtocol }: GatewayParameters,
+  { parameters = {}, isBehindPassthrough }: GatewayPort,
   { settings }: Model,
 ): readonly ConfigNode[] {
+  const { trustedProxies, usesProxyProtocol } = parameters
   const isProxied = usesProxyProtocol ?? settings['use-proxy-protocol']
+  if (isBehindPassthrough) {
+    // The load balancer's connections arrive here until the Service leads to the passthrough.
+    const trusted = ['127.0.0.1', ...(isProxied ? (trustedProxies ?? settings['proxy-real-ip-cidr']) : [])]
+    return [
+      ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
+      directive('real_ip_header', 'proxy_protocol'),
+    ]
+  }
   return [
     ...(trustedProxies ?? []).map((range) => directive('set_real_ip_from', literal(range))),
     ...(trustedProxies === undefined
@@ -145,15 +154,25 @@ function renderClients(
   ]
 }
 
-function renderListen({ localPort = 0, scheme, parameters: own }: GatewayPort, model: Model): readonly ConfigNode[] {
+function renderListen(
+  { localPort = 0, scheme, parameters: own, isBehindPassthrough }: GatewayPort,
+  model: Model,
+): readonly ConfigNode[] {
   const { settings, options } = model
+  const tls =
+    scheme === 'https' ? ['ssl', ...(settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : [])] : []
   const parameters = [
     ...((own?.usesProxyProtocol ?? settings['use-proxy-protocol']) ? ['proxy_protocol'] : []),
     ...(settings['reuse-port'] ? ['reuseport'] : []),
     ...backlogOf(options),
-    ...(scheme === 'https' ? ['ssl', ...(settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : [])] : []),
+    ...tls,
   ]
-  return listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...parameters))
+  return [
+    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...parameters)),
+    ...(isBehindPassthrough
+      ? [directive('listen', `${behindPassthrough}:${localPort}`, 'proxy_protocol', ...tls)]
+      : []),
+  ]
 }
 
 function renderValidation(

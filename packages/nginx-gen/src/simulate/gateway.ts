@@ -76,7 +76,9 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   if (target === undefined || (meetsIngresses && isForIngress(model, host, target.uri))) return undefined
   const { table, routes } = renderedOf(model)
   const asked = { ...full, ...target, host }
-  const [best, ...rest] = candidates(model.gateway, table, asked, gateway)
+  const [best, ...rest] = candidates(model.gateway, table, asked, gateway).filter(
+    ({ port }) => !isPassedThrough(model, port, host),
+  )
   if (best === undefined) return undefined
   const { port, listener, found } = best
   const rejectsUnknown = full.scheme === 'https' && model.settings['ssl-reject-handshake']
@@ -111,6 +113,16 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
     ) ?? []
   const others = rest.filter((one) => one.found.matches.length > 0).map((one) => one.port.gateway)
   return { port, listener, rules, branches: [first, ...more], others, isUncertain: found.isUncertain }
+}
+
+/** Whether a TLS listener takes the connections for a host before they reach this port. */
+export function isPassedThrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
+  const names = coveringHostnames(host)
+  return (scheme === 'https' ? (gateway?.passthrough ?? []) : []).some(({ own, hosts }) => {
+    if (own?.httpsPort !== localPort) return false
+    const isPassed = (name: string | undefined): boolean => hosts.some(({ hostname }) => hostname === name)
+    return isPassed(names.find((name) => isPassed(name) || own?.httpsHostnames.includes(name)))
+  })
 }
 
 const solversOf = oncePerObject(

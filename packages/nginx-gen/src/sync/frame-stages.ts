@@ -84,7 +84,9 @@ export function addFrameStages(
     ...modelOf(settings(), hosts),
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
     stream: streams.get('') ?? [],
-    ...(gateways && { gateway: { ...gateways, streams: gateway.streams.get('') ?? [] } }),
+    ...(gateways && {
+      gateway: { ...gateways, streams: gateway.streams.get('') ?? [], passthrough: gateway.passthrough.get('') ?? [] },
+    }),
   })
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)

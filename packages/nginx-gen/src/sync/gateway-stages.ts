@@ -6,6 +6,7 @@ import {
   type GatewayRoute,
   gatewayKinds,
   hostnamesIntersect,
+  type ResolvedListener,
   type ResolvedRoute,
   resolutionFaults,
   routeServices,
@@ -29,7 +30,14 @@ import {
 } from '@kubewire/kube-model/internal/gateway'
 import { routeClaimant } from '../claims/claims.ts'
 import { routeWithout } from '../claims/without-claims.ts'
-import { type GatewayModel, type GatewayPolicy, type GatewayStream, regexesOf, socketName } from '../model/gateway.ts'
+import {
+  type GatewayModel,
+  type GatewayPassthrough,
+  type GatewayPolicy,
+  type GatewayStream,
+  regexesOf,
+  socketName,
+} from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { type GatewayOptions, sharesAddress } from '../options/gateway-options.ts'
@@ -39,8 +47,14 @@ import { type EntrySource, entryOf, type RouteMatches, splitEntry } from '../rou
 import { namesOfRoute } from '../routes/listed-names.ts'
 import { type Extensions, Resources, resolveOptions, servesGateways, withGatewayParts } from '../translate/gateway.ts'
 import { gatewayPorts } from '../translate/gateway-ports.ts'
-import { gatewayFaults, gatewayProblem, withConflicts, withShadowedHost } from '../translate/gateway-problems.ts'
-import { gatewayStreams } from '../translate/gateway-streams.ts'
+import {
+  gatewayFaults,
+  gatewayProblem,
+  ownerOf,
+  withConflicts,
+  withShadowedHost,
+} from '../translate/gateway-problems.ts'
+import { gatewayPassthrough, gatewayStreams } from '../translate/gateway-streams.ts'
 import type { Stage, Table } from './graph.ts'
 import { type Layout, listingOf } from './ingress-stages.ts'
 import { objectOf } from './inputs.ts'
@@ -55,6 +69,7 @@ export interface GatewayStages {
   /** The Gateways and ports, without routes. */
   readonly gateways: Table<GatewayModel>
   readonly streams: Table<readonly GatewayStream[]>
+  readonly passthrough: Table<readonly GatewayPassthrough[]>
   readonly policies: Table<GatewayResolution['policies']>
   /** With all their conditions. */
   readonly routes: Table<ResolvedRoute>
@@ -87,6 +102,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const taken = graph.table<TakenListener>({ isEqual: deepEqual })
   const gateways = graph.table<GatewayModel>({ hasJournal: true })
   const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
+  const passthrough = graph.table<readonly GatewayPassthrough[]>({ isEqual: deepEqual })
   const serving = graph.table<Serving>({ isEqual: deepEqual })
   const routes = graph.table<ResolvedRoute>({ hasJournal: true })
   const attached = graph.table<ResolvedRoute>()
@@ -172,9 +188,12 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const { context, model, reader } = settings()
     const resources = new Resources(context, reader, model)
     if (places.length > 0) resources.addRoute(route, extensions)
+    const passing = listeners.filter(
+      ({ object, gateway }) => object.protocol === 'TLS' && shared.get(printRef(gateway)),
+    )
     const shadowed = withShadowedHost(
       routeWithout(withLostHosts(found.route, places), rejected),
-      places.filter(({ isShared }) => isShared),
+      [...places.filter(({ isShared }) => isShared), ...passing],
       outputs.hosts,
     )
     const marked = withConflicts(shadowed, places, resources.features, model.settings)
@@ -226,11 +245,12 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const streamStage = graph.stage('stream-routes', () => {
     const { slicesOf } = settings()
     const parents = gateways.get('')?.resolution.gateways
-    if (parents !== undefined)
-      streams.put(
-        '',
-        gatewayStreams(parents, settings(), slicesOf, (one) => attached.all(listenerId(one)).toSorted(byPrecedence)),
-      )
+    if (parents === undefined) return
+    const routesOf = (one: ResolvedListener): readonly ResolvedRoute[] =>
+      attached.all(listenerId(one)).toSorted(byPrecedence)
+    const isTaken = (name: string): boolean => ownerOf(outputs.hosts, name) !== undefined
+    streams.put('', gatewayStreams(parents, settings(), slicesOf, routesOf))
+    passthrough.put('', gatewayPassthrough(parents, settings(), slicesOf, routesOf, isTaken))
   })
 
   const complete = (gateway: GatewayModel, listed: readonly ResolvedRoute[], isSorted: boolean): GatewayModel => {
@@ -256,6 +276,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     routeStage,
     gateways,
     streams,
+    passthrough,
     policies,
     routes,
     hostnames,

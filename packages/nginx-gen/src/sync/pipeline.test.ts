@@ -35,6 +35,9 @@ const policy = (hostname) =>
     targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
     validation: { hostname, caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
   })
+const withParameters = gateway('shop/edge')
+withParameters.spec.infrastructure = { parametersRef: { group: '', kind: 'ConfigMap', name: 'parameters' } }
+const guarded = to({ filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }] })
 const withClientPair = { ...gateway('shop/second', [{ hostname: '*.example' }]) }
 withClientPair.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
 const className = (controller) => ({
@@ -221,6 +224,25 @@ const scenarios = {
     site('a', {}, { host: 'r.routes.example' }),
     gone(site('a')),
     httpRoute('other', { parentRefs: [{ name: 'none' }] }),
+  ],
+  'a solver Ingress comes and goes': [
+    httpRoute('r'),
+    site('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' }),
+    site('b', {}, { host: 'r.routes.example' }),
+    gone(site('b')),
+  ],
+  "a Gateway's parameters change under its routes": [
+    [withParameters, configMap('shop/own', { 'auth-url': 'http://a.example/' }), httpRoute('r', guarded)],
+    configMap('shop/parameters', { 'auth-type': 'basic', 'auth-secret': 'users', 'use-gzip': 'true' }),
+    secret('shop/users', { auth: 'ann:{SHA}x' }),
+    configMap('shop/parameters', { 'auth-url': 'http://b.example/' }),
+    configMap('shop/own', { 'backend-protocol': 'HTTPS', 'proxy-ssl-verify': 'off' }),
+  ],
+  'a TLSRoute shares the HTTPS port': [
+    gateway('shop/edge', [{ protocol: 'TLS', port: 443, hostname: 'r.routes.example', tls: { mode: 'Passthrough' } }]),
+    { ...httpRoute('r'), kind: 'TLSRoute' },
+    site('a', {}, { host: 'r.routes.example' }),
+    gone(site('a')),
   ],
   'policies and filters of routes': [
     pair,

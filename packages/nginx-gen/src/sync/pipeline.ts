@@ -203,8 +203,11 @@ export class Pipeline {
     const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
       (key) => routes.committed(key) ?? [],
     )
-    const streams = frame.model.gateway?.streams ?? []
-    return { ...frame, model: { ...frame.model, gateway: { ...complete(gateway, listed, false), streams } } }
+    const { streams = [], passthrough = [] } = frame.model.gateway ?? {}
+    return {
+      ...frame,
+      model: { ...frame.model, gateway: { ...complete(gateway, listed, false), streams, passthrough } },
+    }
   }
 
   #readSettings(): void {

@@ -27,10 +27,17 @@ export function listenerSocket(
   listener: Listener,
 ): string | Fault {
   if (!sharesAddress(gatewayOptions, gateway)) return ownSocket(gateway, listener)
+  if (listener.protocol === 'TLS' && [443, options.httpsPort].includes(listener.port)) {
+    const prefix = 'on the address shared with Ingresses, a TLS listener needs'
+    if (!options.sslPassthrough) return { reason: 'PortUnavailable', message: `${prefix} --enable-ssl-passthrough` }
+    // A broader one would take the hosts of other namespaces before nginx sees a request.
+    const isExact = listener.hostname?.startsWith('*') === false
+    return isExact ? 'https' : { reason: 'UnsupportedValue', message: `${prefix} a hostname without a wildcard` }
+  }
   if (isStreamListener(listener))
     return {
       reason: 'PortUnavailable',
-      message: `the address shared with Ingresses serves only HTTP and HTTPS; ${listener.protocol} needs --gateway-service-type`,
+      message: `the address shared with Ingresses serves only HTTP, HTTPS and TLS on the HTTPS port; this ${listener.protocol} listener needs --gateway-service-type`,
     }
   const ports = listener.protocol === 'HTTPS' ? [443, options.httpsPort] : [80, options.httpPort]
   if (!ports.includes(listener.port))
@@ -52,10 +59,19 @@ export function listenersBySocket({
   conditions,
   listeners,
 }: ResolvedGateway): ReadonlyMap<string, readonly ResolvedListener[]> {
-  return groupBy(
-    isTrue(conditions, 'Accepted') ? listeners.filter((one) => isTrue(one.conditions, 'Accepted')) : [],
-    ({ socket }) => socket,
+  const accepted = isTrue(conditions, 'Accepted') ? listeners.filter((one) => isTrue(one.conditions, 'Accepted')) : []
+  const https = new Set([
+    'https',
+    ...accepted.flatMap(({ object, socket }) => (object.protocol === 'HTTPS' ? socket : [])),
+  ])
+  return groupBy(accepted, ({ object, socket }) =>
+    object.protocol === 'TLS' && https.has(socket) ? passthroughSocket(socket) : socket,
   )
+}
+
+/** The TLS listeners beside HTTPS have a port of nginx of their own, in front of that of HTTPS. */
+export function passthroughSocket(httpsSocket: string): string {
+  return `${httpsSocket}/TLS`
 }
 
 /** Socket → port of nginx. The keys of the ConfigMap are the ports, so no port can be given twice. */
@@ -78,6 +94,7 @@ export interface PortResources {
 /** A socket of a Gateway, and the port of nginx for it. */
 export interface PlacedSocket {
   readonly gateway: ResolvedGateway
+  readonly socket: string
   readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
   /** `undefined` on the address of the Ingresses. */
   readonly localPort: number | undefined
@@ -94,9 +111,10 @@ export function placedSockets(
   return gateways.flatMap((gateway) =>
     [...listenersBySocket(gateway)].flatMap(([socket, listeners]) => {
       const accepted = listeners as PlacedSocket['accepted']
-      if (sharesAddress(options, gateway.object)) return { gateway, accepted, localPort: undefined } as PlacedSocket
+      if (sharesAddress(options, gateway.object))
+        return { gateway, socket, accepted, localPort: undefined } as PlacedSocket
       const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
-      return localPort === undefined ? [] : { gateway, accepted, localPort }
+      return localPort === undefined ? [] : { gateway, socket, accepted, localPort }
     }),
   )
 }
@@ -108,9 +126,11 @@ export function gatewayPorts(
   options: GatewayOptions,
   resources: PortResources,
 ): readonly GatewayPort[] {
-  return placedSockets(gateways, snapshot, options)
+  const placed = placedSockets(gateways, snapshot, options)
+  const own = new Set(placed.flatMap(({ socket, localPort }) => (localPort === undefined ? [] : socket)))
+  return placed
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
-    .map(({ gateway, accepted, localPort }) => {
+    .map(({ gateway, socket, accepted, localPort }) => {
       const { object, clientValidation } = accepted[0]
       const listeners = accepted.filter(({ fault }) => fault === undefined)
       return {
@@ -127,6 +147,7 @@ export function gatewayPorts(
         clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
         parameters: parametersOf(snapshot, options, gateway.object),
         policy: resources.policy(gateway.object),
+        ...(own.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
       }
     })
 }

@@ -20,7 +20,7 @@ import type { GatewayModel, GatewayPort } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
-import type { GatewayOptions } from '../options/gateway-options.ts'
+import { type GatewayOptions, sharesAddress } from '../options/gateway-options.ts'
 import { whyNoGateways } from '../routes/gateway-snippets.ts'
 import { whyNoRouter, whyStatic } from '../routes/plan-hosts.ts'
 import { solverPaths } from '../routes/solver-paths.ts'
@@ -100,7 +100,8 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, string> = onceP
 
 type IngressHosts = Pick<ReadonlyMap<string, string>, 'get'>
 
-function ownerOf(hosts: IngressHosts, host: string): string | undefined {
+/** The Ingress that names a host or has a wildcard for it. */
+export function ownerOf(hosts: IngressHosts, host: string): string | undefined {
   return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
@@ -152,9 +153,13 @@ export function withShadowedHosts(
   model: Model,
   isCaught = false,
 ): GatewayResolution {
-  const uses = ports
-    .flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
-    .flatMap((listener) => listener.routes.map(({ ref }) => ({ ref, listener })))
+  const passing = resolution.gateways
+    .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
+    .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
+  const uses = [
+    ...ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : [])),
+    ...passing,
+  ].flatMap((listener) => listener.routes.map(({ ref }) => ({ ref, listener })))
   const byRoute = groupBy(uses, ({ ref }) => printRef(ref))
   const routes = resolution.routes.map((route) =>
     withShadowedHost(

@@ -24,7 +24,6 @@ import {
   resolveGateways,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
-import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import { balancing } from '../annotations/balancing.ts'
 import { rewrite } from '../annotations/rewrite.ts'
 import { type Claimant, routeClaimant } from '../claims/claims.ts'
@@ -54,10 +53,16 @@ import type { SlicesOf } from './endpoints.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
 import { readParameters } from './gateway-parameters.ts'
-import { acceptedPolicy, authenticates, readPolicy } from './gateway-policy.ts'
+import { acceptedPolicy, readPolicy } from './gateway-policy.ts'
 import { gatewayPorts, listenerSocket, type PortResources } from './gateway-ports.ts'
-import { gatewayFaults, gatewayProblem, withAllConflicts, withShadowedHosts } from './gateway-problems.ts'
-import { gatewayStreams } from './gateway-streams.ts'
+import {
+  gatewayFaults,
+  gatewayProblem,
+  hasIngressHost,
+  withAllConflicts,
+  withShadowedHosts,
+} from './gateway-problems.ts'
+import { gatewayPassthrough, gatewayStreams, streamListenerFault } from './gateway-streams.ts'
 import type { Base } from './model-parts.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
@@ -128,7 +133,14 @@ export function withGateways<T extends WithProblems<Model>>(
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
   const resolution = withAllConflicts(withShadowedHosts(resolved, ports, model), ports, features, model.settings)
   const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
-  const gateway = { resolution, ports, streams, features, denied: reader({}).denied, loaded: [...loaded] }
+  const passthrough = gatewayPassthrough(
+    resolved.gateways,
+    { context, reader },
+    slicesOf,
+    ({ routes }) => routes,
+    (name) => hasIngressHost(model, name),
+  )
+  const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
   return { ...translation, value, problems: [...translation.problems, ...problems] }
@@ -166,6 +178,7 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     assumesCertificates,
     retryCodes,
     servesStreams: true,
+    mixesTlsAndHttps: true,
     asksExternalAuth: true,
     checkParameters: (gatewayClass, gateway) => {
       const found = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
@@ -193,13 +206,9 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
       return !isFault(read) && read.skipsVerification
     },
     watches: watchedNamespace(context.snapshot, context.options),
-    socketOf: (gateway, listener) => {
-      const { policy } = (isStreamListener(listener) && acceptedPolicy(context, reader, gateway)) || {}
-      if (policy === undefined || !authenticates(policy))
-        return listenerSocket(context.options, gatewayOptions, gateway, listener)
-      const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
-      return { reason: 'UnsupportedProtocol', message }
-    },
+    socketOf: (gateway, listener) =>
+      streamListenerFault({ context, reader }, gateway, listener) ??
+      listenerSocket(context.options, gatewayOptions, gateway, listener),
     checkCertificate: (secret) => {
       const found = readSecret(context, secret)
       return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))
