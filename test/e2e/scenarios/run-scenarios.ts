@@ -20,6 +20,7 @@ import { migrateFromIpvs } from './migrate-from-ipvs.ts'
 import { migrateIngressNginx } from './migrate-ingress-nginx.ts'
 import { migrateKubeProxy } from './migrate-kube-proxy.ts'
 import { nodePrograms } from './node-programs.ts'
+import { probeFaults } from './probe/probe.ts'
 import { proxyRollout } from './proxy-rollout.ts'
 import type { Scenario } from './scenario.ts'
 import { sessionsAndTraces } from './sessions-and-traces.ts'
@@ -38,6 +39,7 @@ const scenarios = [
   ...ingressChart,
   dnsHostnames,
   explainFaults,
+  probeFaults,
   sessionsAndTraces,
   ...migrateIngressNginx,
 ]

@@ -1,7 +1,16 @@
 // `kubewire explain`: whether a client reaches a URL or port, and if not, what to fix.
 
-import { explain, type Input, printDiagnosis } from '@kubewire/analysis'
-import { describeSkipped, isUnreadable, readTarget } from '@kubewire/analysis/internal'
+import { type Diagnosis, explain, type Input, printDiagnosis } from '@kubewire/analysis'
+import {
+  checkProbe,
+  describeSkipped,
+  isUnreadable,
+  planProbe,
+  printProbe,
+  printProbed,
+  probe,
+  readTarget,
+} from '@kubewire/analysis/internal'
 import { type Command, defineCommand } from '../command.ts'
 import { exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
@@ -11,6 +20,7 @@ import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { type InputValues, inputFlags, manyObjects, pathsOf, readFiles } from '../input/read-input.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
+import { commandRunner } from '../probe/run-command.ts'
 
 const flags = {
   from: {
@@ -20,6 +30,18 @@ const flags = {
   },
   header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
   complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
+  probe: {
+    kind: 'bool',
+    default: false,
+    help: 'check the prediction with real connections, through kubectl exec and port-forward',
+  },
+  'probe-image': {
+    kind: 'string',
+    default: '',
+    help: "with --probe: where a Pod has no shell, add an ephemeral container of this image; it stays in the Pod's spec",
+  },
+  insecure: { kind: 'bool', default: false, help: 'with --probe: accept any certificate' },
+  'dry-run': { kind: 'bool', default: false, help: 'with --probe: print the commands, and run none' },
   ...inputFlags,
   verbose: { ...inputFlags.verbose, help: 'show the steps inside each hop' },
   context: clusterFlags.context,
@@ -44,35 +66,69 @@ export const command: Command = defineCommand({
     const [to, method = 'GET', ...more] = args.toReversed()
     if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
       throw new UsageError('expected [METHOD] URL, or HOST:PORT')
+    const asked = { to, method, from: values.from, headers: values.header }
     // Before a cluster is read, which takes time.
-    readTarget({ to, method, headers: values.header })
+    readTarget(asked)
+    const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
+    if (stray !== undefined) throw new UsageError(`--${stray} needs --probe`)
+    if (values.probe) {
+      if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
+      checkProbe(asked)
+      // Rejects an unknown format before anything is sent.
+      printTextOrJson(values.output, String, String)
+    }
     const { input, namespace } = await read({ ...values, selector: '' }, [values.from, to], output)
     output.progress?.('following the connection', input.objects.length > manyObjects)
-    const diagnosis = await explain(
-      input,
-      { to, method, from: values.from, headers: values.header, namespace },
-      {
-        isComplete: values.complete,
-        ingress: ingressOptionsOf(values, given),
-        proxy: await readProxySettings(
-          { config: values.config, node: '', 'cluster-cidr': [], 'masquerade-all': false },
-          output,
-        ),
-        corefile: await readCorefile(values, output),
-      },
-    )
-    output.data(
-      printTextOrJson(
-        values.output,
-        () => printDiagnosis(diagnosis, { isVerbose: values.verbose }),
-        () => diagnosis,
+    const question = { ...asked, namespace }
+    const options = {
+      isComplete: values.complete,
+      ingress: ingressOptionsOf(values, given),
+      proxy: await readProxySettings(
+        { config: values.config, node: '', 'cluster-cidr': [], 'masquerade-all': false },
+        output,
       ),
-    )
+      corefile: await readCorefile(values, output),
+    }
+    let diagnosis = await explain(input, question, options)
+    const style = { isVerbose: values.verbose }
+    let text = (): string => printDiagnosis(diagnosis, style) + nextStep(diagnosis, input)
+    if (values.probe) {
+      const plan = await planProbe(input, question, {
+        ...options,
+        kubectlFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>
+          values[name] ? `--${name}=${values[name]}` : [],
+        ),
+        image: values['probe-image'],
+        isInsecure: values.insecure,
+      })
+      if (values['dry-run']) {
+        const script = printProbe(plan)
+        output.data(
+          printTextOrJson(
+            values.output,
+            () => script,
+            () => ({ script }),
+          ),
+        )
+        return exitCode.fine
+      }
+      output.progress?.('probing', true)
+      const probed = await probe(plan, diagnosis, commandRunner())
+      diagnosis = probed
+      text = () => printProbed(probed, style)
+    }
+    output.data(printTextOrJson(values.output, text, () => diagnosis))
     if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
     const code = reportProblems(output, input.problems.filter(isUnreadable))
     return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
   },
 })
+
+/** A real connection settles what objects cannot. */
+function nextStep({ verdict }: Diagnosis, { isCluster }: Input): string {
+  const isOpen = verdict === 'reaches' || verdict === 'unknown'
+  return isCluster && isOpen ? 'next: add --probe to check this with real connections\n' : ''
+}
 
 /** The files, or else the cluster. `-n` selects nothing here, since a connection crosses namespaces. */
 async function read(

@@ -3,6 +3,7 @@ import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Assumption, Diagnosis } from '../explain/reach/hop.ts'
 import { type Question, readClients, readTarget } from '../explain/reach/read-question.ts'
 import type { Scene } from '../explain/reach/scene.ts'
+import { shellWord } from '../report/escape.ts'
 
 /** The most likely first: in reports of unreachable Services, most faults that objects do not show are in the process. */
 export function assumptionsOf(
@@ -44,5 +45,5 @@ function inPod({ kind, namespace = 'default', name }: ObjectRef, ...words: reado
 }
 
 function command(...words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ')
+  return words.map(shellWord).join(' ')
 }

@@ -33,3 +33,8 @@ export function markdownRow(cells: readonly string[]): string {
 export function markdownList(title: string, items: readonly string[]): string {
   return items.length === 0 ? '' : `\n${title}\n\n${items.map((item) => `- ${escapeMarkdown(item)}\n`).join('')}`
 }
+
+/** One word for a POSIX shell. */
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+}

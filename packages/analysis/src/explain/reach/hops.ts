@@ -47,8 +47,9 @@ export function follow(scene: Scene, plan: Plan): readonly Hop[] {
   return path
 }
 
-function take<Name extends keyof Legs>(scene: Scene, { hop, given }: Leg<Name>): Plan {
-  return hops[hop](scene, given)
+function take<Name extends keyof Legs>(scene: Scene, leg: Leg<Name>): Plan {
+  scene.onLeg?.(leg)
+  return hops[leg.hop](scene, leg.given)
 }
 
 /** Policies that deny the DNS query often deny the connection too, so that path goes on. */

@@ -20,6 +20,7 @@ import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
 import type { Scene } from './scene.ts'
+import { sentByRule } from './sent-request.ts'
 
 /** The hops from the listener on. */
 export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
@@ -106,6 +107,7 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     hops: andThen([matched, ...checks, ...authenticationHops(scene, parent)], () =>
       references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
     ),
+    sends: (service) => sentByRule(rule, written, service, request),
   }
 }
 

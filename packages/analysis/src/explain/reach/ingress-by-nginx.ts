@@ -12,6 +12,7 @@ import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingres
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
 import { missing, type Scene } from './scene.ts'
+import { sentByNginx } from './sent-request.ts'
 
 /** Simulates the request. */
 export function throughNginx(
@@ -131,7 +132,10 @@ export function throughNginx(
           }),
       ],
     }
-  return { hops: [matched, ...(access ? [access] : []), split(branches, 'backends')] }
+  return {
+    hops: [matched, ...(access ? [access] : []), split(branches, 'backends')],
+    sends: () => sentByNginx(ingress, outcome, request),
+  }
 }
 
 /** The name that nginx has for the backend of a rule. */

@@ -7,6 +7,7 @@ import type { BackendReference, WebRequest } from './entrance.ts'
 import { either, type Hop, shared } from './hop.ts'
 import type { Lookup } from './look-up.ts'
 import type { Target } from './read-question.ts'
+import type { SentRequest } from './sent-request.ts'
 
 /** What each hop is given. */
 export interface Legs {
@@ -88,6 +89,8 @@ export interface RouteResult {
   readonly hops: Plan
   /** The URL of a redirect. */
   readonly location?: string | undefined
+  /** What a backend gets, if that is known. */
+  sends?(service: Service): SentRequest
 }
 
 /** The way to one hop. */

@@ -18,6 +18,7 @@ import type { ProxySettings } from '../../input/proxy-input.ts'
 import { type Peer, privateNetworks } from '../../policy/network-policy.ts'
 import { type PolicyIndex, policyIndex } from '../../policy/policy-index.ts'
 import { type Arrival, fails, type Hop, type Trouble, unknown } from './hop.ts'
+import type { Leg } from './plan.ts'
 
 /** Options of `explain`. */
 export interface ExplainOptions {
@@ -42,6 +43,8 @@ export interface Scene {
   /** Filled in as connections arrive. */
   readonly arrivals: Arrival[]
   knows(kind: string, namespace?: string): boolean
+  /** Called before each hop, depth first. */
+  onLeg?(leg: Leg): void
 }
 
 /** Builds the indexes. */

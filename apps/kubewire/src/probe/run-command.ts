@@ -1,0 +1,78 @@
+// Runs the commands of a probe: the user's kubectl and this Node, never through a shell.
+
+import { spawn } from 'node:child_process'
+import { setMaxListeners } from 'node:events'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { CommandResult, ProbeCommand } from '@kubewire/analysis/internal'
+
+/** Leaves a few of the promised 30 seconds for reading the cluster. */
+const timeoutMs = 25_000
+const mostCharacters = 1_000_000
+/** kubectl reports a refused connection only after it has closed the local one. */
+const forwardErrorMs = 1500
+
+/** Runs commands until one deadline, which starts now. Then running programs are killed, and no other is started. */
+export function commandRunner(): (command: ProbeCommand) => Promise<CommandResult> {
+  const deadline = new AbortController()
+  setMaxListeners(0, deadline.signal)
+  setTimeout(() => deadline.abort(), timeoutMs).unref()
+  // A port-forward never ends by itself.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.once(signal, () => {
+      deadline.abort()
+      process.kill(process.pid, signal)
+    })
+  return (command) => runCommand(command, deadline.signal)
+}
+
+async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<CommandResult> {
+  if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
+  if (node === undefined) return start('kubectl', kubectl, deadline).ended
+  let onListening: (port: string) => void
+  const listening = new Promise<string>((resolve) => {
+    onListening = resolve
+  })
+  const forward = start('kubectl', kubectl, deadline, (stdout) => {
+    const port = /^Forwarding from 127\.0\.0\.1:(\d+) /m.exec(stdout)?.[1]
+    if (port !== undefined) onListening(port)
+  })
+  const port = await Promise.race([listening, forward.ended])
+  if (typeof port !== 'string') return port
+  const result = await start(process.execPath, node(port), deadline).ended
+  if (!/^HTTP\//m.test(result.stdout)) await Promise.race([forward.ended, delay(forwardErrorMs, 0, { ref: false })])
+  forward.stop()
+  return { ...result, stderr: (await forward.ended).stderr }
+}
+
+function start(
+  program: string,
+  args: readonly string[],
+  deadline: AbortSignal,
+  onOutput?: (stdout: string) => void,
+): { readonly ended: Promise<CommandResult>; stop(): void } {
+  const printed = { stdout: '', stderr: '' }
+  if (deadline.aborted) return { ended: Promise.resolve({ ...printed, failure: 'deadline' }), stop: () => {} }
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] })
+  const stop = (): void => {
+    child.kill('SIGKILL')
+    // A credential plugin or wrapper may outlive kubectl and keep the pipes open.
+    child.stdout.destroy()
+    child.stderr.destroy()
+  }
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name].setEncoding('utf8').on('data', (text: string) => {
+      printed[name] += text
+      if (printed[name].length > mostCharacters) stop()
+      else onOutput?.(printed.stdout)
+    })
+  deadline.addEventListener('abort', stop)
+  const ended = new Promise<CommandResult>((resolve) => {
+    child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      resolve({ stdout: '', stderr: message, failure: code === 'ENOENT' ? 'no-kubectl' : 'exit' }),
+    )
+    child.on('close', (code) =>
+      resolve(code === 0 ? printed : { ...printed, failure: deadline.aborted ? 'deadline' : 'exit' }),
+    )
+  }).finally(() => deadline.removeEventListener('abort', stop))
+  return { ended, stop }
+}

@@ -1,0 +1,49 @@
+// The request that a controller sends to a backend, after its rewrites.
+
+import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
+import type { ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
+import type { RequestOutcome } from '@kubewire/nginx-gen'
+import type { WebRequest } from './entrance.ts'
+import { nginx } from './ingress-rules.ts'
+
+/** `tcp` stands for any protocol other than HTTP/1.1, such as gRPC or FastCGI. */
+export interface SentRequest {
+  readonly kind: 'http' | 'https' | 'tcp'
+  readonly host: string
+  readonly path: string
+}
+
+/** By the simulated location of an Ingress. */
+export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {
+  const { host, path, scheme } = request
+  const annotations = ingress.metadata?.annotations ?? {}
+  if (scheme === 'https' && annotations[`${nginx}ssl-passthrough`] === 'true') return { kind: 'https', host, path }
+  if (outcome.kind !== 'proxy' || outcome.by !== 'proxy_pass') return { kind: 'tcp', host, path }
+  return {
+    kind: outcome.target.startsWith('https:') ? 'https' : 'http',
+    host: annotations[`${nginx}upstream-vhost`] ?? host,
+    path: outcome.path,
+  }
+}
+
+/** By the rule of an HTTPRoute or GRPCRoute. For other controllers, only the written rule has the filters. */
+export function sentByRule(
+  { targets, matches }: ResolvedRule,
+  written: RouteRule,
+  service: Service,
+  request: WebRequest,
+): SentRequest {
+  const { backend } = targets.find((one) => one.backend && keyOf(one.backend.service) === keyOf(service)) ?? {}
+  const own = written.backendRefs?.find(({ name }) => name === service.metadata?.name)
+  const { urlRewrite } = [...(written.filters ?? []), ...(own?.filters ?? [])].findLast((one) => one.urlRewrite) ?? {}
+  const { hostname = request.host, path: { replaceFullPath, replacePrefixMatch } = {} } = urlRewrite ?? {}
+  const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(request.path) ?? []
+  // With ReplacePrefixMatch, the API allows only one match.
+  const rest = path.slice(matches[0]?.path.length)
+  const replaced = replacePrefixMatch === undefined ? path : `${replacePrefixMatch.replace(/\/$/, '')}${rest}` || '/'
+  return {
+    kind: backend?.isHttp2 ? 'tcp' : backend?.tls ? 'https' : 'http',
+    host: hostname,
+    path: `${replaceFullPath ?? replaced}${query}`,
+  }
+}

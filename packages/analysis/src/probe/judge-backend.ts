@@ -1,0 +1,272 @@
+// One backend: whether it listens, whether packets get to it, and what it makes of the request.
+
+import { type Ip, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
+import { declaredPorts } from '../input/pod-index.ts'
+import type { Check } from './commands.ts'
+import type { BackendSeen } from './observe.ts'
+import { type Backend, portField, type Way } from './plan-probe.ts'
+import { isConnected, isGood, printReply, type Reply, type Socket } from './read-output.ts'
+import { checkSeconds } from './scripts.ts'
+
+/** What the prediction contributes to a cause. */
+export interface Suspects {
+  /** A policy that may apply and is not evaluated. */
+  readonly policy: ObjectRef | undefined
+  /** The Ingress or route. */
+  readonly route: ObjectRef | undefined
+}
+
+/** Who answered a request. */
+export interface Responder {
+  readonly stage: Hop['stage']
+  readonly name: string
+  readonly object: ObjectRef | undefined
+  /** The Ingress or route that has sent the request on. */
+  readonly route?: ObjectRef | undefined
+  readonly askedPath?: string | undefined
+}
+
+/** `undefined` if nothing was seen of it. */
+export function judgeBackend(
+  way: Way,
+  backend: Backend,
+  direct: Reply | undefined,
+  seen: BackendSeen,
+  suspects: Suspects,
+): Hop | undefined {
+  const { pod, check } = backend
+  const { sockets, forwarded } = seen
+  const name = pod ? printRef(pod.ref) : `the endpoint ${joinHostPort(check.address, check.port)}`
+  const objects = pod ? [pod.ref] : []
+  // A sidecar accepts connections for a process that does not listen, and then cannot answer them.
+  const isAccepted = direct?.status !== undefined && direct.status < 500
+  const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
+  if (unbound !== undefined) return unbound
+  if (direct !== undefined && !isConnected(direct)) return blocked(name, way, backend, direct, seen, suspects)
+  if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
+    return { ...notListening(name, backend, undefined), verdict: 'unknown' }
+  const candidates = [direct, forwarded].filter(isConnected)
+  const reply =
+    candidates.find((one) => one?.status !== undefined && one === direct) ??
+    candidates.find((one) => one?.speaks) ??
+    candidates.find((one) => one?.outcome !== 'open') ??
+    candidates[0]
+  if (reply === undefined)
+    return sockets && passes('backend', `${name} listens on ${backend.protocol} port ${check.port}`, objects)
+  if (direct !== undefined && !isGood(direct) && isGood(reply))
+    return fails('backend', {
+      what: `${name} answers ${reply.status} on loopback, but a request from the network ${printReply(direct)}`,
+      object: suspects.policy ?? pod?.ref,
+      fix: 'check whether a sidecar requires mutual TLS, or the process limits its clients; else check the MTU',
+    })
+  const responder = {
+    stage: 'backend',
+    name,
+    object: (reply.status === 403 && suspects.policy) || pod?.ref,
+    route: way.front && suspects.route,
+    askedPath: (way.front?.check ?? way.destination)?.path,
+  } as const
+  const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`
+  return judgeReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
+}
+
+/** What is wrong with the reply of a peer that accepted the connection. */
+export function judgeReply(responder: Responder, check: Check, reply: Reply, seen: BackendSeen = {}): Hop | undefined {
+  if (isGood(reply)) return undefined
+  const { stage, name, object, route, askedPath = check.path } = responder
+  const { status, outcome } = reply
+  const { otherScheme, otherHost } = seen
+  const isPlain = check.kind === 'http'
+  const isOtherScheme =
+    (otherScheme?.status && otherScheme.status !== 400) ||
+    (isPlain && otherScheme?.speaks !== 'plain' && otherScheme?.speaks)
+  const speaks = reply.speaks ?? (isOtherScheme ? (isPlain ? 'tls' : 'plain') : undefined)
+  const port = `on port ${check.port}`
+  const mismatch = (what: string, fix: string, annotation: string, ofRoute: string): Hop =>
+    fails(stage, {
+      what: `${name} ${what}`,
+      object: route ?? object,
+      fix:
+        route === undefined
+          ? fix
+          : route.kind === 'Ingress'
+            ? `set the backend protocol to ${annotation}; for ingress-nginx, with the annotation backend-protocol`
+            : ofRoute,
+    })
+  if (speaks === 'tls' && isPlain)
+    return mismatch(
+      `speaks TLS ${port}, but gets plain HTTP`,
+      'use https://, or a port without TLS',
+      'HTTPS',
+      'add a BackendTLSPolicy for the Service',
+    )
+  if (speaks === 'plain')
+    return mismatch(
+      `does not speak TLS ${port}, but gets HTTPS`,
+      'use http://, or a port with TLS',
+      'HTTP',
+      "remove the Service's BackendTLSPolicy",
+    )
+  if (speaks === 'h2')
+    return mismatch(
+      `speaks only HTTP/2 ${port}, as gRPC does, but gets HTTP/1.1`,
+      'use an HTTP/2 client; to probe for one, ask for HOST:PORT',
+      'GRPC',
+      'use a GRPCRoute, or set appProtocol: kubernetes.io/h2c on the Service port',
+    )
+  if (speaks === 'mutual')
+    return unknown(stage, {
+      what: `${name} requires a client certificate ${port}`,
+      object,
+      fix: 'try the request with the certificate',
+    })
+  if (status === undefined)
+    return fails(stage, {
+      what: `${name} accepts the connection ${port}, but ${outcome === 'silent' ? `does not answer within ${checkSeconds} s` : 'closes it without an HTTP response'}`,
+      object,
+      fix: 'see its logs; if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT',
+    })
+  const answers = `${name} answers ${status} for ${check.path}`
+  if (reply.rejectsHost || status === 421 || isGood(otherHost))
+    return fails(stage, {
+      what: `${answers} with Host ${check.host}${isGood(otherHost) ? `, but ${otherHost?.status} with Host localhost` : ', which it does not allow'}`,
+      object,
+      fix: "add the name to the application's allowed or virtual hosts, or send the Host that it expects",
+    })
+  if (status === 401 || status === 407)
+    return unknown(stage, {
+      what: `${answers}, so credentials decide`,
+      object,
+      fix: "pass them with -H 'Authorization: …'",
+    })
+  if ([405, 406, 415, 426].includes(status))
+    return unknown(stage, {
+      what: `${answers}, so it expects another kind of request`,
+      object,
+      fix: 'try the request of the real client',
+    })
+  if (status === 404 && route !== undefined)
+    return fails(stage, {
+      what:
+        askedPath === check.path
+          ? `${answers}, which ${printRef(route)} passes on unchanged`
+          : `${answers}, to which ${printRef(route)} rewrites ${askedPath}`,
+      object: route,
+      fix: 'rewrite the path to one that the application serves, or set its base path',
+    })
+  return fails(stage, {
+    what: answers,
+    object,
+    fix:
+      status === 404
+        ? 'ask for a path that it serves'
+        : `the request gets there; see the logs for why it is ${status < 500 ? 'denied' : 'not served'}`,
+  })
+}
+
+function socketFault(
+  name: string,
+  backend: Backend,
+  sockets: readonly Socket[],
+  direct: Reply | undefined,
+): Hop | undefined {
+  const { ip, check, protocol, pod } = backend
+  const own = sockets.filter((one) => one.port === check.port && one.protocol === protocol)
+  if (own.length === 0) return notListening(name, backend, sockets)
+  const isAny = (one: Socket, family: number): boolean => one.ip.value === 0n && one.ip.family === family
+  if (own.some((one) => one.ip.text === ip.text || isAny(one, ip.family))) return undefined
+  // The tables do not show IPV6_V6ONLY.
+  const mayBeDual = own.some((one) => isAny(one, 6))
+  if (mayBeDual && direct?.outcome !== 'refused') return undefined
+  const places = [...new Set(own.map((one) => joinHostPort(one.ip.text, one.port)))].join(' and ')
+  const hint = mayBeDual ? ', and refuses IPv4' : own.every((one) => isLoopback(one.ip)) ? '' : `, not on ${ip.text}`
+  return fails('backend', {
+    what: `${name} listens on ${places} only${hint}`,
+    object: pod?.ref,
+    fix: `make it listen on ${ip.family === 4 ? '0.0.0.0' : '::'}`,
+  })
+}
+
+function notListening(name: string, backend: Backend, sockets: readonly Socket[] | undefined): Hop {
+  const { check, protocol, pod } = backend
+  const what = `${name} does not listen on ${protocol} port ${check.port}`
+  const place = portField(backend)
+  const twin = sockets?.find(({ port }) => port === check.port)
+  if (twin !== undefined)
+    return fails('backend', {
+      what: `${what}, but on ${twin.protocol} port ${check.port}`,
+      object: place.object,
+      field: place.field.replace('targetPort', 'protocol'),
+      fix: `use the protocol ${twin.protocol}`,
+    })
+  const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
+  const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
+  const open = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
+  const all = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
+  const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
+  if (sockets !== undefined && all === '')
+    return fails('backend', {
+      what: `${what}, or on any other`,
+      object: pod?.ref,
+      fix: 'see its command and logs; a readiness probe would keep it out of the endpoints',
+    })
+  return fails('backend', {
+    what: sockets ? `${what}, only on ${all}` : `${what}${declared && `; it declares ${declared}`}`,
+    ...place,
+    fix: `use ${open ? `port ${open}` : 'the port of the process'}, or make it listen on 0.0.0.0:${check.port}`,
+  })
+}
+
+/** The caller could not connect. */
+function blocked(
+  name: string,
+  way: Way,
+  backend: Backend,
+  direct: Reply,
+  seen: BackendSeen,
+  { policy }: Suspects,
+): Hop {
+  const { pod, check } = backend
+  const { sockets, forwarded } = seen
+  const isRefused = direct.outcome === 'refused'
+  if (sockets === undefined && (forwarded?.outcome === 'refused' || (isRefused && pod && forwarded === undefined)))
+    return forwarded
+      ? notListening(name, backend, undefined)
+      : fails('backend', {
+          what: `${name} refuses connections to port ${check.port}; its sockets were not seen`,
+          ...portField(backend),
+          fix: 'check the port and the address on which the process listens',
+        })
+  if (sockets === undefined && isRefused && pod)
+    return fails('backend', {
+      what: `${name} accepts connections to port ${check.port} on loopback only`,
+      object: pod.ref,
+      fix: 'make it listen on 0.0.0.0; if it does, look for a firewall rule that rejects them',
+    })
+  const state = forwarded?.status
+    ? `${name} answers, but `
+    : sockets || isConnected(forwarded)
+      ? `${name} listens, but `
+      : ''
+  const from = way.caller ? printRef(way.caller.ref) : 'the client'
+  const what = `${state}packets from ${from} to ${joinHostPort(check.address, check.port)} are ${direct.outcome === 'dropped' ? 'dropped' : 'rejected'}`
+  if (policy !== undefined)
+    return fails('ingress', {
+      what: `${what}; ${printRef(policy)} may apply`,
+      object: policy,
+      fix: 'allow the connection in that policy',
+    })
+  const nodes = [...new Set([way.caller?.nodeName, pod?.nodeName].filter(Boolean))]
+  return fails('ingress', {
+    what: `${what}; no object explains it`,
+    object: pod?.ref ?? portField(backend).object,
+    fix: pod
+      ? `the cause is beyond what was seen: check the firewall and the network plugin ${nodes.length > 1 ? 'on and between the nodes' : 'on node'} ${nodes.join(' and ')}`
+      : "the cause is beyond what was seen: check the endpoint's address, its process and the firewalls on the way",
+  })
+}
+
+function isLoopback({ family, value }: Ip): boolean {
+  return family === 4 ? value >> 24n === 127n : value === 1n
+}

@@ -1,0 +1,83 @@
+// The name, as the client resolves it.
+
+import { parseIp, printRef } from '@kubewire/kube-model'
+import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
+import type { Scene } from '../explain/reach/scene.ts'
+import type { WaySeen } from './observe.ts'
+import { isConnected, isGood } from './read-output.ts'
+
+/** `undefined` if the destination is no name, or nothing was seen of its lookup. */
+export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
+  const { way, lookup, exchanges, clusterIp } = seen
+  const name = way.lookup?.address
+  if (name === undefined) return undefined
+  const reply = exchanges[0]?.reply
+  if (lookup?.outcome === 'found') return judgeAddresses(name, lookup.addresses, seen)
+  if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
+  // Some tools print the same for a lookup that times out as for a connection that does.
+  const isSilent = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
+  if (!isSilent && lookup?.outcome !== 'missing' && reply?.outcome !== 'unresolved') return undefined
+  if (way.client === 'here')
+    return fails('dns', {
+      what: `${name} does not resolve on this machine`,
+      fix: `add a DNS record${way.front?.addresses[0] ? ` for ${way.front.addresses[0]}` : ''}, or ask for the address with -H 'Host: ${name}'`,
+    })
+  const { nameservers = [], search = [] } = lookup ?? {}
+  const object = way.client?.ref
+  const servers = `nameserver ${nameservers.join(', ') || 'unknown'}`
+  const what = isSilent
+    ? `the lookup of ${name} gets no answer from ${servers}`
+    : `${name} does not resolve with ${servers}`
+  const dnsIp = scene.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
+  // NodeLocal DNSCache has a link-local address.
+  const isForeign = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
+  if (dnsIp !== undefined && isForeign && way.addresses.length > 0)
+    return fails('dns', {
+      what: `${what}; the cluster's DNS is ${dnsIp}`,
+      object,
+      field: 'spec.dnsPolicy',
+      fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
+    })
+  if (!isSilent && way.addresses.length > 0 && !name.includes('.svc.') && !search.some((one) => one.startsWith('svc.')))
+    return fails('dns', {
+      what: `${what}, since the search list (${search.join(' ') || 'empty'}) lacks the cluster's domains`,
+      object,
+      field: 'spec.dnsConfig',
+      fix: "use the Service's full name, or correct the search list",
+    })
+  return fails('dns', {
+    what: `${what}${isConnected(clusterIp) ? ", although the Service's address accepts connections" : ''}`,
+    object: { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' },
+    fix:
+      way.addresses.length > 0 || isSilent
+        ? `the cause is beyond what was seen: check the logs of the DNS Pods, and that port 53 is open from ${object ? printRef(object) : 'the client'}`
+        : "check the name, and the resolvers to which the cluster's DNS forwards",
+  })
+}
+
+/** Whether a public name has none of the addresses that its controller publishes. */
+export function leadsElsewhere({ way, lookup }: WaySeen): boolean {
+  const published = way.front?.addresses ?? []
+  const isComparable = way.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
+  return isComparable && lookup?.outcome === 'found' && !lookup.addresses.some((one) => published.includes(one))
+}
+
+function judgeAddresses(name: string, found: readonly string[], seen: WaySeen): Hop {
+  const { way, exchanges } = seen
+  const what = `${name} resolves to ${found.slice(0, 3).join(', ')}`
+  const reply = exchanges.at(-1)?.reply
+  const isAmong = (expected: readonly string[]): boolean => found.some((one) => expected.includes(one))
+  if (way.addresses.length > 0 && !isAmong([...way.addresses, ...(way.service?.spec?.clusterIPs ?? [])]))
+    return (reply === undefined || isGood(reply) ? unknown : fails)('dns', {
+      what: `${what}, not to ${way.addresses[0]}`,
+      object: way.client === 'here' ? undefined : way.client?.ref,
+      fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
+    })
+  // A CDN or NAT may be in front of the controller, so another address is a fault only if it does not work.
+  if (leadsElsewhere(seen) && reply !== undefined && !isConnected(reply))
+    return fails('dns', {
+      what: `${what}, where nothing answers; ${way.front?.name} has ${way.front?.addresses.join(', ')}`,
+      fix: 'point the name at the controller',
+    })
+  return passes('dns', what)
+}

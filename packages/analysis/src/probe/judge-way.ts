@@ -1,0 +1,224 @@
+// One client's connection: what it saw at the destination, and whether a backend accounts for that.
+
+import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
+import { fails, type Hop, shared, unknown, verdictOf } from '../explain/reach/hop.ts'
+import { stateOf } from '../explain/reach/no-backend.ts'
+import type { Scene } from '../explain/reach/scene.ts'
+import type { Check } from './commands.ts'
+import { judgeBackend, judgeReply, type Suspects } from './judge-backend.ts'
+import { judgeName, leadsElsewhere } from './judge-name.ts'
+import type { Exchange, Seen, WaySeen } from './observe.ts'
+import { isMeshed, type ProbePlan } from './plan-probe.ts'
+import { isConnected, isGood, printReply, type Reply } from './read-output.ts'
+import { isSameRequest, redirectOf } from './redirects.ts'
+
+/** The observed hops of a client. */
+export interface Judged {
+  readonly hops: readonly Hop[]
+  /** The connection was seen to work up to its end. */
+  readonly works: boolean
+  readonly notes: readonly string[]
+}
+
+/** In the order of the path: the name, the way to the destination, and the backends. */
+export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backends'], suspects: Suspects): Judged {
+  const { way, exchanges, direct } = seen
+  const last = exchanges.at(-1)
+  const works = last !== undefined && isGood(last.reply) && isEndToEnd(seen, last)
+  const each = way.backends.flatMap((backend) => {
+    const hop = judgeBackend(way, backend, direct.get(backend), backends.get(backend) ?? {}, suspects)
+    if (hop === undefined) return []
+    const isInDoubt =
+      hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
+    const isBorneOut =
+      hop.verdict === 'unknown' &&
+      backends.get(backend)?.forwarded?.outcome === 'refused' &&
+      last &&
+      !isGood(last.reply)
+    return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
+  })
+  const isAllBad = each.length === way.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
+  // The request that the user asked about counts for more than an imitation of its last part.
+  const isOverruled = works && isAllBad
+  const unseen: Hop[][] = works ? Array.from({ length: way.backendCount - each.length }, () => []) : []
+  const behind = isOverruled ? [] : shared([...each.map((hop) => [hop]), ...unseen], 'endpoints')
+  // Outside the cluster, a direct connection may well be what is not meant to work.
+  const proxy = way.service === undefined && way.backendCount === 0 ? judgeProxy(seen) : undefined
+  if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
+  const name = judgeName(plan.scene, seen)
+  const connection = judgeConnection(plan, seen, name, behind, backends, suspects)
+  // A dead kube-proxy or network also takes the cluster's DNS with it.
+  const isNameSecond = name?.verdict === 'fails' && seen.clusterIp !== undefined && !isConnected(seen.clusterIp)
+  const rest = [...connection, ...behind]
+  return {
+    hops: name === undefined ? rest : isNameSecond ? [...rest, name] : [name, ...rest],
+    works,
+    notes: isOverruled
+      ? each.slice(0, 1).map(({ what }) => `the connection works, although when asked directly, ${what}`)
+      : [],
+  }
+}
+
+/** A check in a sentence. */
+export function printCheck({ kind, address, port, host, path }: Check): string {
+  const place = joinHostPort(address, port)
+  if (kind === 'tcp') return `a connection to ${place}`
+  const isNamed = host === place || (host === address && port === (kind === 'https' ? 443 : 80))
+  return `a request for ${kind}://${host}${path}${isNamed ? '' : ` to ${place}`}`
+}
+
+/** A proxy accepts connections, and answers with redirects, whatever is behind it. */
+function isEndToEnd(seen: WaySeen, { check, reply }: Exchange): boolean {
+  const { client, front, backendCount } = seen.way
+  if (leadsElsewhere(seen)) return false
+  if (reply.location !== undefined) return !front && redirectOf(check, reply.location).kind === 'away'
+  if (reply.outcome !== 'open') return true
+  const isProxied = front !== undefined || (client === 'here' ? backendCount > 0 : client && isMeshed(client))
+  return check.kind === 'tcp' && !isProxied
+}
+
+function judgeConnection(
+  { scene, settings }: ProbePlan,
+  seen: WaySeen,
+  name: Hop | undefined,
+  behind: readonly Hop[],
+  backends: Seen['backends'],
+  suspects: Suspects,
+): readonly Hop[] {
+  const { way, exchanges } = seen
+  const last = exchanges.at(-1)
+  const own = [...seen.direct].map(([backend, reply]) => (reply?.status ? reply : backends.get(backend)?.forwarded))
+  const answer = (exchange: Exchange): Hop | undefined => judgeAnswer(seen, exchange, behind, own, suspects)
+  if (last !== undefined && isConnected(last.reply)) {
+    const certificate = settings.isInsecure ? undefined : judgeCertificate(exchanges, suspects)
+    const hops = [answer(last) ?? judgeRedirect(exchanges, suspects), judgeProxy(seen)].flatMap((hop) => hop ?? [])
+    // A certificate that some clients accept must not hide a fault that all meet.
+    return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
+  }
+  const byAddress = way.clusterIp && seen.clusterIp && { check: way.clusterIp, reply: seen.clusterIp }
+  const attempt = name?.verdict === 'fails' ? byAddress : last
+  const { check } = way.front ?? {}
+  return [
+    attempt && !isConnected(attempt.reply) ? judgeUnconnected(scene, seen, attempt, behind, suspects) : undefined,
+    check && seen.front && isConnected(seen.front) ? answer({ check, reply: seen.front }) : undefined,
+  ].flatMap((hop) => hop ?? [])
+}
+
+/** The destination did not accept the connection. */
+function judgeUnconnected(
+  scene: Scene,
+  { way, direct, front, exchanges }: WaySeen,
+  { check, reply }: Exchange,
+  behind: readonly Hop[],
+  { policy }: Suspects,
+): Hop | undefined {
+  const { client, service } = way
+  const what = `${printCheck(check)} ${printReply(reply)}`
+  const object = service && refOf(service, 'Service')
+  const replies = way.front || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
+  const isFaultBehind = ['fails', 'partly'].includes(verdictOf(behind))
+  const isExplained = replies.length > 0 ? !replies.every(isConnected) : !way.front && reply.outcome === 'refused'
+  if (isFaultBehind && isExplained) return undefined
+  if (replies.length > 0 && replies.length === way.backendCount && client !== 'here' && client && service) {
+    const proxy = scene.pods.all.find(
+      ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
+    )
+    const state = proxy && !proxy.isReady ? `; ${printRef(proxy.ref)} is not ready: ${stateOf(proxy.object)}` : ''
+    return fails('service', {
+      what: `${what}, although the endpoints accept connections: node ${client.nodeName} does not forward the Service's address${state}`,
+      object: proxy?.ref ?? { kind: 'Node', name: client.nodeName ?? '' },
+      fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
+    })
+  }
+  if (front?.outcome === 'refused')
+    return fails('service', {
+      what: `${what}: ${way.front?.name} does not listen on port ${way.front?.check?.port}`,
+      object: object ?? way.front?.pod?.ref,
+      fix: "connect to a port of the controller, or correct its Service's targetPort",
+    })
+  const beyond = front?.status ? `, although ${way.front?.name} answers ${front.status} through a port-forward` : ''
+  return fails('service', {
+    what: `${what}${beyond}${policy ? `; ${printRef(policy)} may apply` : ''}`,
+    object: policy ?? object,
+    fix: `the cause is beyond what was seen: check the address and port, and any load balancer, port mapping or firewall on the way`,
+  })
+}
+
+/** A fault in the answer that no backend accounts for. `own` are the backends' answers. */
+function judgeAnswer(
+  { way }: WaySeen,
+  { check, reply }: Exchange,
+  behind: readonly Hop[],
+  own: readonly (Reply | undefined)[],
+  { route, policy }: Suspects,
+): Hop | undefined {
+  if (isGood(reply)) return undefined
+  const { front, service } = way
+  const { status } = reply
+  const isRedirected = check.path !== (way.destination ?? check).path
+  const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one?.status === status))
+  const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
+  if (verdictOf(behind) !== 'reaches' && !isOfFront && !isRedirected) return undefined
+  const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
+  const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
+  const hop = judgeReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
+  const good = own.find((one) => one?.status !== undefined && isGood(one))
+  if (hop?.verdict !== 'fails' || good === undefined || isRedirected || reply.speaks !== undefined) return hop
+  return fails(hop.stage, {
+    what: `${hop.what}, although the backend answers ${good.status} when asked directly${policy ? `; ${printRef(policy)} may apply` : ''}`,
+    object: policy ?? object,
+    fix: `the cause is beyond what was seen: see the logs of ${front ? 'the controller' : 'any sidecar or proxy on the way'}`,
+  })
+}
+
+function judgeRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
+  const { check, reply } = exchanges.at(-1) ?? {}
+  if (check === undefined || reply?.location === undefined) return undefined
+  const redirect = redirectOf(check, reply.location)
+  const what = `${printCheck(check)} ${printReply(reply)}`
+  if (redirect.kind === 'away') return undefined
+  if (redirect.kind === 'follow' && exchanges.some((one) => isSameRequest(one.check, redirect.check)))
+    return fails('route', {
+      what: `the redirects never end: ${what}`,
+      object: route,
+      fix: 'unless it waits for a cookie, remove one redirect; behind a proxy that ends TLS, make the application trust X-Forwarded-Proto',
+    })
+  return unknown('route', {
+    what: `${what}, which ${redirect.kind === 'port' ? 'names another port and ' : ''}was not followed`,
+    object: route,
+    fix:
+      redirect.kind === 'port'
+        ? "if that is the Pod's own port, make the application use relative redirects; else probe that URL"
+        : 'probe that URL',
+  })
+}
+
+function judgeCertificate(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
+  const { check, reply } = exchanges.find((one) => one.reply.certificate) ?? {}
+  if (reply?.certificate === undefined) return undefined
+  // An application may bring its own CA, but none accepts another name or an expired certificate.
+  const isCertain = /mismatch|match|expired|default certificate/i.test(reply.certificate)
+  return (isCertain ? fails : unknown)(route ? 'route' : 'service', {
+    what: `the client does not accept the certificate of ${check?.host}: ${reply.certificate}`,
+    object: route,
+    field: route?.kind === 'Ingress' ? 'spec.tls' : '',
+    fix: 'serve a valid certificate for that name; if clients have its CA or skip verification, pass --insecure',
+  })
+}
+
+/** The probe bypasses a proxy that the application may use. */
+function judgeProxy({ way, lookup }: WaySeen): Hop | undefined {
+  const { client, destination } = way
+  if (lookup?.unproxied === undefined || client === 'here' || destination === undefined || destination.kind === 'tcp')
+    return undefined
+  const name = destination.address
+  const isExempt = lookup.unproxied.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
+  if (isExempt) return undefined
+  return unknown('client', {
+    what: `the container has HTTP_PROXY or HTTPS_PROXY, and NO_PROXY lacks ${name}; the probe did not use the proxy`,
+    object: client?.ref,
+    fix: way.service
+      ? `if the application honours the proxy, add ${name} to NO_PROXY`
+      : 'try the request through the proxy',
+  })
+}

@@ -1,0 +1,355 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { deployment, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
+import { outcomeOf } from '../testing/outcome.ts'
+import { answer, pod, probeIn } from '../testing/probe-world.ts'
+import { printProbed } from './judge.ts'
+
+const refused = 'bash: connect: Connection refused'
+const dropped = 'timed out'
+const closed = 'Connected\nexit 0'
+const noShell = 'exec: "sh": executable file not found in $PATH'
+const forwardRefused = 'an error occurred forwarding 1 -> 8080: dial tcp4 127.0.0.1:8080: connect: connection refused'
+/** The same output for every connection of the client. */
+const all = (output) => ({ 'client (tcp|http)': output })
+const redirect = (location) => answer(302, `Location: ${location}`)
+const cilium = object('cilium.io/v2 CiliumNetworkPolicy', 'strict', {
+  endpointSelector: { matchLabels: { app: 'api' } },
+  ingress: [{}],
+})
+const kubeDns = service('kube-system/kube-dns', { clusterIP: '10.96.0.10' })
+const meshed = pod('client', '10.244.0.9', { containers: [{ name: 'istio-proxy' }, { name: 'main' }] })
+const outside = (annotations = {}, more = {}) => ({
+  from: '',
+  to: 'http://shop.test/cups',
+  objects: [
+    object('networking.k8s.io/v1 IngressClass', 'nginx', { controller: 'k8s.io/ingress-nginx' }),
+    {
+      ...ingress('shop', ['/ Prefix api'], annotations),
+      status: { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } },
+    },
+  ],
+  ...more,
+  outputs: { ...more.outputs, 'here resolve': more.outputs?.['here resolve'] ?? '203.0.113.1 STREAM' },
+})
+const rewriting = {
+  ...to('api', { path: { type: 'PathPrefix', value: '/shop' } }),
+  filters: [{ type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/v2' } } }],
+}
+const targetPort = 'fails Service api spec.ports[0].targetPort'
+
+it.each([
+  ['a healthy path', {}, 'reaches api', 'a request for http://api/ gets 200'],
+  ['a port of another protocol', { to: 'svc/api:80' }, 'reaches api', 'a connection to 10.96.0.80:80 connects'],
+  ['a wrong targetPort', { outputs: all(refused), sockets: ['tcp 00000000:0BB8'] }, targetPort, 'only on 3000'],
+  ['no socket at all', { outputs: all(refused), sockets: [] }, 'fails Pod api-1', 'or on any other'],
+  [
+    'a UDP socket',
+    { outputs: all(refused), sockets: ['udp 00000000:1F90'] },
+    'fails Service api spec.ports[0].protocol',
+    'on UDP port',
+  ],
+  [
+    'loopback',
+    { outputs: all(refused), sockets: ['tcp 0100007F:1F90'] },
+    'fails Pod api-1',
+    'listens on 127.0.0.1:8080 only',
+  ],
+  ['IPv6 only', { outputs: all(refused), sockets: [`tcp6 ${'0'.repeat(32)}:1F90`] }, 'fails Pod api-1', 'refuses IPv4'],
+  ['a dual-stack socket', { to: 'api:80', sockets: [`tcp6 ${'0'.repeat(32)}:1F90`] }, 'reaches api', 'connects'],
+  [
+    'loopback in a distroless Pod',
+    { outputs: all(refused), errors: { 'exec pod/api': noShell } },
+    'fails Pod api-1',
+    'on loopback only',
+  ],
+  [
+    'a wrong port of a distroless Pod',
+    { outputs: all(refused), errors: { 'exec pod/api': noShell, forward: forwardRefused } },
+    targetPort,
+    'does not listen',
+  ],
+  [
+    'a port that only a port-forward has tried',
+    { errors: { exec: noShell, forward: forwardRefused } },
+    'unknown Service api spec.ports[0].targetPort',
+    'does not listen',
+  ],
+  ['plain HTTP to TLS', { outputs: { ' http ': closed } }, 'fails Pod api-1', 'speaks TLS'],
+  [
+    'plain HTTP to nginx with TLS',
+    { outputs: all(answer(400, '\nThe plain HTTP request was sent to HTTPS port')) },
+    'fails Pod api-1',
+    'speaks TLS',
+  ],
+  [
+    'TLS to plain HTTP',
+    { to: 'https://api:80', outputs: { ' https ': closed } },
+    'fails Pod api-1',
+    'does not speak TLS',
+  ],
+  ['gRPC', { outputs: { ...all(closed), forward: 'Connected\nHTTP/2 frame' } }, 'fails Pod api-1', 'only HTTP/2'],
+  ['a database', { outputs: { ' https? ': closed } }, 'fails Pod api-1', 'without an HTTP response'],
+  ['a missing path', { to: 'http://api/cups', outputs: { '/cups': answer(404) } }, 'fails Pod api-1', '404 for /cups'],
+  ['a wrong Host', { outputs: all(answer(404)) }, 'fails Pod api-1', 'but 200 with Host localhost'],
+  ['credentials', { outputs: all(answer(401)) }, 'unknown Pod api-1', 'credentials decide'],
+  [
+    'one bad replica that the request misses',
+    { replicas: 3, outputs: { '10.244.1.2': answer(500) } },
+    'partly Pod api-2',
+    'for 1 of 3 endpoints',
+  ],
+  [
+    'one bad replica that the request meets',
+    {
+      replicas: 3,
+      outputs: { '10.244.1.2|http api ': refused },
+      errors: { 'exec pod/api-2': noShell, forward: forwardRefused },
+    },
+    'partly Service api spec.ports[0].targetPort',
+    'for 1 of 3',
+  ],
+  [
+    'a firewall',
+    { outputs: all(dropped) },
+    'fails Pod api-1',
+    'answers, but packets from Pod default/client to 10.244.1.1:8080 are dropped; no object',
+  ],
+  [
+    'a Cilium policy that drops',
+    { objects: [cilium], outputs: all(dropped) },
+    'fails CiliumNetworkPolicy strict',
+    'are dropped',
+  ],
+  ['a Cilium policy that allows', { objects: [cilium] }, 'reaches api', 'gets 200'],
+  [
+    'a Cilium policy and one bad replica',
+    { objects: [cilium], replicas: 2, outputs: { '10.244.1.2': answer(500) } },
+    'partly Pod api-2',
+    '500',
+  ],
+  [
+    'a NetworkPolicy that is enforced',
+    { objects: [policy('deny', 'api')], outputs: all(dropped) },
+    'fails NetworkPolicy deny spec.ingress',
+    'NetworkPolicy denies',
+  ],
+  [
+    'a NetworkPolicy that is not enforced',
+    { objects: [policy('deny', 'api')] },
+    'reaches',
+    'may not enforce NetworkPolicy',
+  ],
+  [
+    'a dead kube-proxy',
+    {
+      objects: [pod('kube-proxy-x', '10.0.0.1', {}, false)],
+      outputs: { 'http api |10.96.0.80': dropped, resolve: dropped },
+    },
+    'fails Pod kube-proxy-x',
+    'does not forward',
+  ],
+  [
+    'a DNS server that does not answer',
+    { outputs: { 'http api |resolve': dropped } },
+    'fails Service kube-system/kube-dns',
+    'gets no answer',
+  ],
+  [
+    'another nameserver',
+    { objects: [kubeDns], outputs: { 'http api ': 'bad address', resolve: 'nameserver 192.0.2.1\nexit 2' } },
+    'fails Pod client spec.dnsPolicy',
+    'nameserver 192.0.2.1',
+  ],
+  [
+    'a name that leads elsewhere',
+    { outputs: { resolve: '192.0.2.7 STREAM' } },
+    'unknown Pod client',
+    'not to 10.96.0.80',
+  ],
+  ['a proxy', { outputs: { resolve: 'proxy except ,localhost' } }, 'unknown Pod client', 'NO_PROXY lacks api'],
+  ['a proxy with an exception', { outputs: { resolve: 'proxy except ,api' } }, 'reaches api', 'gets 200'],
+  [
+    'a redirect to a missing path',
+    { outputs: { ' /$': redirect('/new'), '/new': answer(404) } },
+    'fails Service api',
+    '404 for /new',
+  ],
+  ['a redirect loop', { outputs: all(redirect('/')) }, 'fails', 'never end'],
+  ["a redirect to the Pod's port", { outputs: all(redirect('http://api:8080/')) }, 'unknown', 'another port'],
+  [
+    'an unknown CA',
+    { to: 'https://api:80', outputs: all(`verify error:num=18:self-signed\n${answer(200)}`) },
+    'unknown',
+    'self-signed',
+  ],
+  [
+    'an expired certificate',
+    { to: 'https://api:80', outputs: all(`verify error:num=10:has expired\n${answer(200)}`) },
+    'fails',
+    'expired',
+  ],
+  [
+    '--insecure',
+    { to: 'https://api:80', isInsecure: true, outputs: all(`verify error:num=10:has expired\n${answer(200)}`) },
+    'reaches api',
+    'gets 200',
+  ],
+  [
+    'a sidecar that accepts for a closed port',
+    { objects: [meshed], to: 'api:80', sockets: ['tcp 00000000:0BB8'] },
+    targetPort,
+    'only on 3000',
+  ],
+  ['a sidecar that accepts', { objects: [meshed], to: 'api:80' }, 'reaches api', 'predicted only'],
+  [
+    'a Pod that is not ready',
+    { objects: [pod('api-1', '10.244.1.1', {}, false)], outputs: all(refused), sockets: ['tcp 0100007F:1F90'] },
+    'fails Pod api-1 status',
+    'also: Pod default/api-1: Pod default/api-1 listens on 127.0.0.1:8080 only',
+  ],
+  [
+    'UDP to a TCP socket',
+    {
+      to: 'api:80/udp',
+      objects: [service('api', { clusterIP: '10.96.0.80', ports: [{ port: 80, targetPort: 8080, protocol: 'UDP' }] })],
+    },
+    'fails Service api spec.ports[0].protocol',
+    'on TCP port',
+  ],
+  [
+    'a client without Pods',
+    { from: 'deploy/idle', objects: [deployment('idle', { spec: { replicas: 0 } })] },
+    'reaches api',
+    'nothing can be run on the client',
+  ],
+  ['a healthy Ingress', outside(), 'reaches api', 'gets 200'],
+  [
+    'an Ingress to TLS',
+    outside({}, { outputs: { 'here http': answer(502), 'forward http ': closed } }),
+    'fails Ingress shop',
+    'annotation backend-protocol',
+  ],
+  [
+    'an Ingress that expects TLS',
+    outside({ 'backend-protocol': 'HTTPS' }, { outputs: { 'here http': answer(502), 'forward https': closed } }),
+    'fails Ingress shop',
+    'does not speak TLS',
+  ],
+  [
+    'a rewrite',
+    outside({ 'rewrite-target': '/v2' }, { outputs: { 'here http|/v2': answer(404) } }),
+    'fails Ingress shop',
+    '404 for /v2, to which Ingress default/shop rewrites /cups',
+  ],
+  [
+    'a controller that answers by itself',
+    outside({}, { outputs: { 'here http': answer(404) } }),
+    'fails Ingress shop',
+    'although the backend answers 200',
+  ],
+  [
+    'a host without a record',
+    outside({}, { outputs: { 'here resolve': 'exit 2', 'here http': 'ENOTFOUND' } }),
+    'fails',
+    'add a DNS record for 203.0.113.1',
+  ],
+  [
+    'a stale record',
+    outside({}, { outputs: { 'here resolve': '192.0.2.1 STREAM', 'here http': dropped } }),
+    'fails',
+    'has 203.0.113.1',
+  ],
+  [
+    'a login in front of a closed port',
+    outside({}, { outputs: { 'here http': redirect('https://login.test/') }, sockets: [] }),
+    'fails Pod api-1',
+    'or on any other',
+  ],
+  [
+    'another server that answers for a closed port',
+    outside({}, { outputs: { 'here resolve': '192.0.2.1 STREAM' }, sockets: [] }),
+    'fails Pod api-1',
+    'or on any other',
+  ],
+  [
+    'a backend that answers only its controller',
+    outside({}, { outputs: { forward: answer(403) } }),
+    'reaches api',
+    'although when asked directly',
+  ],
+  ['a closed load balancer', outside({}, { outputs: { 'here http': dropped } }), 'fails', 'beyond what was seen'],
+  [
+    "a route's rewrite",
+    {
+      from: '',
+      to: 'http://shop.test/shop/cups?a',
+      objects: [
+        object('gateway.networking.k8s.io/v1 GatewayClass', 'other', { controllerName: 'example.org/other' }),
+        gateway('edge'),
+        route('shop', [rewriting]),
+      ],
+      outputs: { 'here http|/v2': answer(404) },
+    },
+    'fails HTTPRoute shop',
+    '404 for /v2/cups?a',
+  ],
+])('%s', async (_, world, outcome, text) => {
+  const { probed } = await probeIn(world)
+  expect(printProbed(probed)).toContain(text)
+  expect(outcomeOf(probed)).toBe(outcome)
+})
+
+it('marks each hop as observed or predicted', async () => {
+  const { probed } = await probeIn({ errors: { 'exec pod/client': noShell } })
+  expect(probed.hops.map(({ stage, basis }) => `${stage} ${basis}`)).toEqual([
+    'dns predicted',
+    'service predicted',
+    'egress predicted',
+    'ingress predicted',
+    'backend observed',
+  ])
+  expect(probed.probe).toMatchObject({ predicted: 'reaches', basis: 'predicted', connections: [] })
+  expect(probed.assumptions).not.toEqual([])
+})
+
+it('never says reaches for a connection that was seen to fail', async () => {
+  const failure = fc.constantFrom(refused, dropped, closed, 'bad address', answer(404), answer(401), answer(503))
+  const any = fc.oneof(failure, fc.constantFrom(answer(200), redirect('/'), '', 'no tool'))
+  const worlds = fc.constantFrom(
+    {},
+    { replicas: 2 },
+    { objects: [cilium] },
+    { objects: [policy('deny', 'api')] },
+    { objects: [meshed] },
+    outside(),
+  )
+  const errors = fc.constantFrom(
+    {},
+    { 'exec pod/api': noShell },
+    { forward: forwardRefused },
+    { 'exec pod/api|forward': 'deadline' },
+  )
+  const lookups = fc.constantFrom('', 'exit 2', dropped, '10.96.0.80 STREAM', 'proxy except ,')
+  await fc.assert(
+    fc.asyncProperty(
+      worlds,
+      failure,
+      lookups,
+      fc.tuple(any, any, any, any),
+      errors,
+      async (world, seen, resolve, [a, b, c, d], errors) => {
+        const outputs = {
+          ' http (api|shop.test) ': seen,
+          resolve,
+          '10.244.1.1': a,
+          '10.244.1.2': b,
+          ' tcp ': c,
+          forward: d,
+        }
+        expect((await probeIn({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
+      },
+    ),
+    { numRuns: process.env.KUBEWIRE_THOROUGH ? 1000 : 30 },
+  )
+})

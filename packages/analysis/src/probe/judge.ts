@@ -1,0 +1,171 @@
+// The prediction and the observations as one diagnosis. Where they differ, the observation counts.
+
+import { escapeLine, printRef } from '@kubewire/kube-model'
+import {
+  type Diagnosis,
+  decidingHop,
+  type Hop,
+  passes,
+  shared,
+  type UntriedHop,
+  verdictOf,
+} from '../explain/reach/hop.ts'
+import { printDiagnosis } from '../explain/reach/print-diagnosis.ts'
+import type { Suspects } from './judge-backend.ts'
+import { judgeWay, printCheck } from './judge-way.ts'
+import type { Seen } from './observe.ts'
+import type { ProbePlan } from './plan-probe.ts'
+import { isConnected, isGood, printReply } from './read-output.ts'
+import type { Session } from './session.ts'
+
+/** A hop, and how it is known. */
+export type ProbedHop = Hop & { readonly basis: 'observed' | 'predicted' }
+
+/** The answer of `explain --probe`. */
+export interface Probed extends Diagnosis {
+  readonly hops: readonly ProbedHop[]
+  readonly probe: {
+    /** The verdict without the probe. */
+    readonly predicted: Diagnosis['verdict']
+    /** Whether the verdict rests on an observation. */
+    readonly basis: ProbedHop['basis']
+    /** What each client got from the destination. */
+    readonly connections: readonly string[]
+    /** What was not observed, and what would allow it. */
+    readonly gaps: readonly string[]
+    /** What was changed in the cluster. */
+    readonly changes: readonly string[]
+  }
+}
+
+/** The verdict comes from the first hop that fails. */
+export function judge(
+  plan: ProbePlan,
+  predicted: Diagnosis,
+  seen: Seen,
+  session: Pick<Session, 'gaps' | 'changes'>,
+): Probed {
+  const suspects = suspectsOf(predicted)
+  const judged = seen.ways.map((way) => judgeWay(plan, way, seen.backends, suspects))
+  const works = judged.length > 0 && judged.every((one) => one.works)
+  const observed = shared(
+    judged.map(({ hops }) => hops),
+    'client Pods',
+  )
+  const notes = [
+    ...predicted.notes.filter((note) => !works || !note.includes('assumed')),
+    ...judged.flatMap((one) => one.notes),
+  ]
+  const hops = merge(predicted.hops, observed, seen, works, notes)
+  const verdict = verdictOf(hops)
+  const deciding = decidingHop(hops) as ProbedHop | undefined
+  const connections = seen.ways.flatMap(({ way: { client }, exchanges }) =>
+    exchanges.map(({ check, reply }) => {
+      const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
+      return `from ${from}, ${printCheck(check)} ${printReply(reply)}`
+    }),
+  )
+  const { check, reply } = seen.ways[0]?.exchanges.at(-1) ?? {}
+  const arrival =
+    works && check && reply
+      ? `${printCheck(check)} ${printReply(reply)}`
+      : 'predicted only; the connection was not seen to its end'
+  const { cause, fix } = deciding ?? {}
+  return {
+    verdict,
+    summary: `${plan.asked}: ${deciding?.what ?? arrival}`,
+    ...(cause && { cause }),
+    ...(fix !== undefined && { fix }),
+    hops,
+    backends: verdict === 'fails' ? [] : (predicted.backends ?? []),
+    ...(verdict === 'reaches' && { assumptions: works ? [] : (predicted.assumptions ?? []) }),
+    notes: [...new Set(notes)],
+    probe: {
+      predicted: predicted.verdict,
+      basis: deciding?.basis ?? (works ? 'observed' : 'predicted'),
+      connections,
+      gaps: [...session.gaps].sort(),
+      changes: session.changes,
+    },
+  }
+}
+
+/** As `printDiagnosis`, with the basis of each hop and what the probe did. */
+export function printProbed(probed: Probed, options: { readonly isVerbose?: boolean } = {}): string {
+  const { connections, gaps, changes } = probed.probe
+  const hops = probed.hops.map((hop) => ({ ...hop, what: `${hop.basis.padEnd(10)}${hop.what}` }))
+  const lines = [
+    ...connections.map((text) => `seen: ${text}`),
+    ...gaps.map((text) => `not observed: ${text}`),
+    ...changes.map((text) => `changed: ${text}`),
+  ]
+  return (
+    printDiagnosis({ ...probed, hops, assumptions: [] }, options) +
+    lines.map((line) => `${escapeLine(line)}\n`).join('')
+  )
+}
+
+function suspectsOf({ hops }: Diagnosis): Suspects {
+  const doubted = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
+  return {
+    policy: doubted.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
+    route: hops.flatMap(({ objects }) => objects).findLast(({ kind }) => /^Ingress$|Route$/.test(kind)),
+  }
+}
+
+/** Adds to `notes` the predictions that are no longer hops. */
+function merge(
+  predicted: readonly Hop[],
+  observed: readonly UntriedHop[],
+  seen: Seen,
+  works: boolean,
+  notes: string[],
+): readonly ProbedHop[] {
+  const has = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
+  const blamed = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
+  const isFaultSeen = verdictOf(observed) !== 'reaches'
+  const lasts = seen.ways.map(({ exchanges }) => exchanges.at(-1)?.reply)
+  const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
+    const { stage, verdict, what, objects, cause } = hop
+    const isPassed = works || wasPassed(stage, observed, seen)
+    const isReplaced = (stage === 'dns' || stage === 'backend') && has(stage)
+    if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
+    if (verdict === 'unknown' && (isReplaced || (cause?.object && blamed.includes(printRef(cause.object))))) return []
+    // One connection that works does not refute that some fail.
+    if (isPassed && verdict !== 'partly' && !what.includes('the others are not known')) {
+      const isPolicy = cause?.object?.kind === 'NetworkPolicy'
+      if (verdict === 'fails')
+        notes.push(
+          `the prediction did not hold${isPolicy ? ', so the network plugin may not enforce NetworkPolicy' : ''}: ${what}`,
+        )
+      return [{ ...passes(stage, `passed, although ${what}`, objects), basis: 'observed' }]
+    }
+    if (verdict === 'unknown' && isFaultSeen) {
+      notes.push(`not decided: ${what}`)
+      return []
+    }
+    const isBorneOut = verdict !== 'unknown' && lasts.some((reply) => reply !== undefined && !isGood(reply))
+    return [{ ...hop, basis: isBorneOut ? 'observed' : 'predicted' }]
+  })
+  const marked = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
+  const fault = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
+  const isFirst = (hop: Hop): boolean =>
+    hop.stage === 'dns' && (hop.verdict === 'reaches' || (!fault && hop === marked[0]))
+  // A predicted fault names the field to fix, and accounts for the failed connection. Other faults follow it.
+  const isFurther = (hop: Hop): boolean =>
+    hop.verdict !== 'reaches' && (hop.stage === 'backend' || (hop.stage === 'dns' && fault?.stage !== 'dns'))
+  return [...marked.filter(isFirst), ...kept, ...marked.filter((hop) => !isFirst(hop) && (!fault || isFurther(hop)))]
+}
+
+/** Whether every client got past the hops of a stage, although the connection as a whole was not seen to work. */
+function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { ways }: Seen): boolean {
+  if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
+  if (stage !== 'egress' && stage !== 'ingress') return false
+  return (
+    ways.length > 0 &&
+    ways.every(({ way, direct, exchanges }) => {
+      const replies = [...direct.values(), ...(way.front ? [exchanges[0]?.reply] : [])]
+      return direct.size > 0 && replies.every(isConnected)
+    })
+  )
+}

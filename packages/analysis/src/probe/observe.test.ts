@@ -1,0 +1,160 @@
+// What a probe may and may not do on a production cluster.
+import { describe, expect, it } from 'vitest'
+import { ingress, object } from '../testing/objects.ts'
+import { answer, pod, probeIn } from '../testing/probe-world.ts'
+import { printCommand } from './commands.ts'
+import { printProbe } from './observe.ts'
+import { shellScript } from './scripts.ts'
+
+const noShell = 'exec: "sh": executable file not found in $PATH'
+const linesOf = async (world) => (await probeIn(world)).commands.map(printCommand)
+const redirect = (location) => answer(302, `Location: ${location}`)
+
+it('takes one exec in the client and one in each backend if all is well', async () => {
+  expect(await linesOf({ kubectlFlags: ['--context=prod'], objects: [pod('other', '10.244.2.1')] })).toEqual([
+    `kubectl --context=prod --namespace=default exec pod/client --container=main -- sh -c "$sh_script" kubewire-probe GET 'User-Agent: kubewire-probe' http api 80 api / resolve api 80 api / tcp 10.96.0.80 80 api / http 10.244.1.1 8080 api /`,
+    "kubectl --context=prod --namespace=default exec pod/api-1 --container=main -- grep -sH -e local_address -e ':0000 0[A7] ' /proc/net/tcp /proc/net/tcp6 /proc/net/udp /proc/net/udp6",
+  ])
+})
+
+it('probes at most 3 clients and 8 endpoints, and says so', async () => {
+  const owner = { ownerReferences: [{ kind: 'DaemonSet', name: 'agent' }] }
+  const objects = [1, 2, 3, 4, 5]
+    .map((n) => pod(`agent-${n}`, `10.244.3.${n}`, { nodeName: `node-${n}` }))
+    .map((one) => ({ ...one, metadata: { ...one.metadata, ...owner } }))
+  const { commands, probed } = await probeIn({
+    from: 'ds/agent',
+    objects,
+    replicas: 40,
+    outputs: { ' https? ': answer(400) },
+  })
+  expect(new Set(commands.flatMap(({ kubectl }) => kubectl.filter((word) => word.startsWith('pod/')))).size).toBe(3 + 8)
+  expect(commands.length).toBeLessThanOrEqual(3 + 8 * 4)
+  expect(probed.probe.gaps).toEqual(['only 3 of 5 client Pods are probed', 'only 8 of 40 endpoints are probed'])
+})
+
+it.each([
+  ['a Pod that is not ready', { objects: [pod('api-1', '10.244.1.1', {}, false)] }, /10\.244\.1\.1|port-forward/],
+  ['a cluster IP from this machine', { from: '', to: 'svc/api:80' }, /10\.96\.0\.80/],
+  ['the destination in place of another client', { from: '10.0.0.7', to: 'http://10.96.0.80' }, /^node/],
+  ['another host that a redirect names', { outputs: { 'http api ': redirect('http://other.test/') } }, /other\.test/],
+  ['another port that a redirect names', { outputs: { 'http api ': redirect('http://api:9000/') } }, /9000/],
+  ['port 443 of a node', { to: 'http://api:30080', outputs: { 'http api ': redirect('https://api/') } }, /https/],
+])('does not connect to %s', async (_, world, pattern) => {
+  expect((await linesOf(world)).filter((line) => pattern.test(line))).toEqual([])
+})
+
+it('follows four redirects at most', async () => {
+  const outputs = Object.fromEntries(['', 1, 2, 3, 4, 5, 6].map((n) => [` /${n}$`, redirect(`/${Number(n) + 1}`)]))
+  const { probed } = await probeIn({ outputs })
+  expect(probed.probe.connections).toHaveLength(5)
+  expect(probed.verdict).toBe('unknown')
+})
+
+it.each([
+  { method: 'POST' },
+  { method: 'delete' },
+  { headers: ['@/etc/passwd: x'] },
+  { headers: ['A: b\r\n\r\nPOST / HTTP/1.1'] },
+  { headers: ['Content-Length: 5'] },
+  { to: '-e:80' },
+])('rejects %j', async (world) => {
+  await expect(probeIn(world)).rejects.toMatchObject({ name: 'ArgumentError' })
+})
+
+it('keeps text from the cluster out of shell code, flags and the request line', async () => {
+  const { commands } = await probeIn({
+    objects: [pod('client', '10.244.0.9', { containers: [{ name: '--as=admin; id' }] })],
+    outputs: { 'http api 80 api /$': redirect('/$(id)\u00e9') },
+  })
+  const { kubectl } = commands.at(-1)
+  expect(kubectl.slice(0, 8)).toEqual([
+    '--namespace=default',
+    'exec',
+    'pod/client',
+    '--container=--as=admin; id',
+    '--',
+    'sh',
+    '-c',
+    shellScript,
+  ])
+  expect(printCommand({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9'$/)
+})
+
+it.each([
+  [{ to: 'http://api/a b\tX: y' }, ' api /a%20b%09X:%20y'],
+  [{ headers: ['Host: user@other.test'] }, ' invalid /'],
+])('sends one well-formed request for %j', async (world, end) => {
+  expect((await linesOf(world))[0].slice(-end.length)).toBe(end)
+})
+
+it.each([
+  [
+    {
+      errors: {
+        exec: 'Error from server (Forbidden): pods "a" is forbidden: User "u" cannot create resource "pods/exec"',
+      },
+    },
+    'it needs permission to create pods/exec in namespace default',
+  ],
+  [{ errors: { 'exec|forward': 'no-kubectl' } }, 'kubectl is not on PATH'],
+  [{ errors: { 'exec|forward': 'deadline' } }, 'time ran out before every check had ended'],
+  [
+    { errors: { 'exec pod/client': noShell } },
+    'Pod default/client has no shell; --probe-image IMAGE adds an ephemeral container',
+  ],
+  [
+    { outputs: { client: 'no tool' } },
+    'Pod default/client has no curl, bash or nc; --probe-image IMAGE adds an ephemeral container',
+  ],
+  [
+    { outputs: { client: 'Segmentation fault' } },
+    'the output of a program in Pod default/client was not understood; --dry-run prints the command',
+  ],
+])('with %j, the verdict stays predicted and nothing is changed', async (world, gap) => {
+  const { probed, commands } = await probeIn(world)
+  expect(probed.probe).toMatchObject({ basis: 'predicted', gaps: [gap], changes: [] })
+  expect(commands.filter(({ kubectl }) => kubectl.includes('debug'))).toEqual([])
+})
+
+describe('with an image', () => {
+  const distroless = { image: 'busybox', errors: { 'container=main': noShell } }
+  const added = async (world) => (await linesOf(world)).filter((line) => line.includes(' debug '))
+
+  it('adds no container to a Pod that has a shell', async () => {
+    expect(await added({ image: 'busybox' })).toEqual([])
+  })
+
+  it('adds one to the client, and says that it stays', async () => {
+    const { probed } = await probeIn(distroless)
+    expect(probed.probe).toMatchObject({
+      basis: 'observed',
+      changes: [expect.stringMatching(/default\/client.*stays in the spec/)],
+    })
+  })
+
+  it('adds at most two', async () => {
+    expect(await added({ ...distroless, replicas: 5, outputs: { ' http ': 'Connection refused' } })).toHaveLength(2)
+  })
+
+  it("takes a free name and the namespace's security level", async () => {
+    const objects = [
+      pod('client', '10.244.0.9', { ephemeralContainers: [{ name: 'kubewire-probe-1' }] }),
+      object('v1 Namespace', 'default', undefined, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } }),
+    ]
+    expect(await added({ ...distroless, objects })).toEqual([
+      'kubectl --namespace=default debug pod/client --image=busybox --container=kubewire-probe-2 --profile=restricted -- sleep 60',
+    ])
+  })
+})
+
+it.each([
+  { outputs: { ' https? ': answer(400) } },
+  { to: 'api:80', errors: { exec: noShell }, image: 'busybox' },
+  { from: '', to: 'http://shop.test', objects: [ingress('shop', ['/ Prefix api'])] },
+])('the dry run has every command that %j runs', async (world) => {
+  const { plan, commands } = await probeIn(world)
+  const printed = printProbe(plan).replaceAll(/^# /gm, '').split('\n')
+  const run = commands.map((command) => printCommand(command).replace(/(exec \S+ --container=)\S+/, '$1main'))
+  expect(printed).toEqual(expect.arrayContaining(run))
+})

@@ -1,0 +1,210 @@
+// The order of a probe: first the clients and the sockets, then a closer look at what did not work.
+
+import type { KnownPod } from '../input/pod-index.ts'
+import {
+  type Check,
+  type Command,
+  debugCommands,
+  execCommand,
+  forwardCommand,
+  localCommand,
+  printCommand,
+  printScripts,
+  socketsCommand,
+} from './commands.ts'
+import type { Backend, ProbePlan, Way } from './plan-probe.ts'
+import { isGood, type Lookup, parseLookup, parseReply, type Reply, type Socket } from './read-output.ts'
+import { isSameRequest, redirectOf } from './redirects.ts'
+import { isRestricted, type Session } from './session.ts'
+
+/** A request and what became of it. */
+export interface Exchange {
+  readonly check: Check
+  readonly reply: Reply
+}
+
+/** What one client, and its controller, saw. */
+export interface WaySeen {
+  readonly way: Way
+  readonly lookup: Lookup | undefined
+  /** The request to the destination, and one for each redirect that was followed. */
+  readonly exchanges: readonly Exchange[]
+  readonly clusterIp: Reply | undefined
+  /** From the caller to each backend. */
+  readonly direct: ReadonlyMap<Backend, Reply | undefined>
+  /** The controller's answer through a port-forward. */
+  readonly front: Reply | undefined
+}
+
+/** What a backend shows by itself. The replies come through a port-forward. */
+export interface BackendSeen {
+  readonly sockets?: readonly Socket[] | undefined
+  readonly forwarded?: Reply | undefined
+  /** With TLS if the request has none, and the reverse. */
+  readonly otherScheme?: Reply | undefined
+  /** With `Host: localhost`. */
+  readonly otherHost?: Reply | undefined
+}
+
+/** All that a probe saw. */
+export interface Seen {
+  readonly ways: readonly WaySeen[]
+  readonly backends: ReadonlyMap<Backend, BackendSeen>
+}
+
+const mostRedirects = 4
+
+/** Makes the observations of a plan. */
+export async function observe({ ways }: ProbePlan, session: Session): Promise<Seen> {
+  const batches = batchesOf(ways)
+  const running = new Map([...batches].map(([place, checks]) => [place, session.check(place, checks)]))
+  const output = async (place: Way['client'], check: Check | undefined): Promise<string> =>
+    (place && check && (await running.get(place))?.[batches.get(place)?.indexOf(check) ?? -1]) ?? ''
+  const reply = async (place: Way['client'], check: Check | undefined): Promise<Reply | undefined> =>
+    parseReply(await output(place, check), check?.kind ?? '')
+
+  const observeWay = async (way: Way): Promise<WaySeen> => {
+    const { client, caller, front } = way
+    const first = await reply(client, way.destination)
+    const lookup = await output(client, way.lookup)
+    const direct = new Map<Backend, Reply | undefined>()
+    for (const backend of way.backends) direct.set(backend, await reply(caller, backend.check))
+    return {
+      way,
+      lookup: lookup === '' ? undefined : parseLookup(lookup),
+      exchanges: await followRedirects(session, way, first),
+      clusterIp: await reply(client, way.clusterIp),
+      direct,
+      front: !first?.status && front?.pod && front.check ? await session.forward(front.pod, front.check) : undefined,
+    }
+  }
+  const observeOne = async (backend: Backend): Promise<readonly [Backend, BackendSeen]> => {
+    const callers = ways.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
+    const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
+    return [backend, await observeBackend(session, backend, direct)]
+  }
+  const [seen, backends] = await Promise.all([
+    Promise.all(ways.map(observeWay)),
+    Promise.all(backendsOf(ways).map(observeOne)),
+  ])
+  return { ways: seen, backends: new Map(backends) }
+}
+
+/** The commands of a plan as a shell script, for `--dry-run`. */
+export function printProbe(plan: ProbePlan): string {
+  const { settings, ways } = plan
+  const batches = [...batchesOf(ways)]
+  const backends = backendsOf(ways).flatMap(({ pod, ...rest }) => (pod ? [{ ...rest, pod }] : []))
+  const pods = new Set([
+    ...batches.flatMap(([place]) => (place === 'here' ? [] : place)),
+    ...backends.map(({ pod }) => pod),
+  ])
+  const section = (title: string, commands: readonly Command[]): string =>
+    commands.length === 0 ? '' : `\n# ${title}\n${commands.map((command) => `${printCommand(command)}\n`).join('')}`
+  const conditional = (title: string, commands: readonly Command[]): string =>
+    section(title, commands).replaceAll(/^(?=[^#\n])/gm, '# ')
+  return [
+    printScripts(),
+    section(
+      `The name and the connections. At most ${mostRedirects} redirects within the host are followed in the same way.`,
+      batches.flatMap(([place, checks]) =>
+        place === 'here' ? checks.map((check) => localCommand(settings, check)) : execCommand(settings, place, checks),
+      ),
+    ),
+    section(
+      'The listening sockets.',
+      backends.map(({ pod }) => socketsCommand(settings, pod)),
+    ),
+    conditional('Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.', [
+      ...ways.flatMap(({ front }) =>
+        front?.pod && front.check ? forwardCommand(settings, front.pod, front.check) : [],
+      ),
+      ...backends
+        .filter(({ isLeftAlone }) => !isLeftAlone)
+        .flatMap(({ pod, check }) =>
+          (check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]).map((one) =>
+            forwardCommand(settings, pod, one),
+          ),
+        ),
+    ]),
+    conditional(
+      'Only for at most two Pods that lack a program; their command is then repeated there. The container stays in the spec.',
+      (settings.image ? [...pods] : []).flatMap((pod) => {
+        const { add, wait } = debugCommands(settings, pod, isRestricted(plan, pod))
+        return [add, wait]
+      }),
+    ),
+  ].join('')
+}
+
+/** The checks of each place, which take one exec. The destination is first, since only the first may start Node. */
+function batchesOf(ways: readonly Way[]): ReadonlyMap<KnownPod | 'here', readonly Check[]> {
+  const batches = new Map<KnownPod | 'here', readonly Check[]>()
+  const add = (place: Way['client'], checks: readonly (Check | undefined)[]): void => {
+    const all = new Set([...((place && batches.get(place)) ?? []), ...checks.flatMap((check) => check ?? [])])
+    if (place !== undefined && all.size > 0) batches.set(place, [...all])
+  }
+  for (const { client, destination, lookup, clusterIp, caller, backends } of ways) {
+    add(client, [destination, lookup, clusterIp])
+    add(
+      caller,
+      backends.filter(({ isLeftAlone }) => !isLeftAlone).map(({ check }) => check),
+    )
+  }
+  return batches
+}
+
+function backendsOf(ways: readonly Way[]): readonly Backend[] {
+  return [...new Set(ways.flatMap(({ backends }) => backends))]
+}
+
+async function followRedirects(session: Session, way: Way, first: Reply | undefined): Promise<readonly Exchange[]> {
+  const { client, destination } = way
+  if (client === undefined || destination === undefined || first === undefined) return []
+  let last = { check: destination, reply: first }
+  const exchanges = [last]
+  while (last.reply.location !== undefined && exchanges.length <= mostRedirects) {
+    const redirect = redirectOf(last.check, last.reply.location)
+    if (redirect.kind !== 'follow' || exchanges.some(({ check }) => isSameRequest(check, redirect.check))) break
+    const [output = ''] = await session.check(client, [redirect.check])
+    const reply = parseReply(output, redirect.check.kind)
+    if (reply === undefined) break
+    last = { check: redirect.check, reply }
+    exchanges.push(last)
+  }
+  return exchanges
+}
+
+async function observeBackend(
+  session: Session,
+  { pod, check, isLeftAlone }: Backend,
+  pending: Promise<readonly (Reply | undefined)[]>,
+): Promise<BackendSeen> {
+  if (pod === undefined) return {}
+  const [listed, direct] = await Promise.all([session.sockets(pod, false), pending])
+  const isHttp = check.kind !== 'tcp'
+  const isSettled = direct.every((reply) => isGood(reply) && (!isHttp || reply?.status))
+  const isListening = listed?.some((one) => one.port === check.port && one.protocol === 'TCP')
+  if (isLeftAlone) return { sockets: listed ?? (await session.sockets(pod, true)) }
+  if (isSettled || isListening === false || (isListening && !isHttp)) return { sockets: listed }
+  const answered = direct.find((reply) => reply?.status !== undefined && !isGood(reply))
+  const forwarded = answered ? undefined : await session.forward(pod, check)
+  const { outcome, status = 0, speaks, rejectsHost } = answered ?? forwarded ?? {}
+  const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && speaks === undefined
+  const mayBeHost = [400, 403, 404, 421].includes(status) && speaks === undefined && !rejectsHost
+  const isUnbound = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')
+  const [otherScheme, otherHost, sockets] = await Promise.all([
+    mayBeScheme ? session.forward(pod, withOtherScheme(check)) : undefined,
+    mayBeHost ? session.forward(pod, withOtherHost(check)) : undefined,
+    listed ?? (isUnbound ? session.sockets(pod, true) : undefined),
+  ])
+  return { sockets, forwarded, otherScheme, otherHost }
+}
+
+function withOtherScheme(check: Check): Check {
+  return { ...check, kind: check.kind === 'http' ? 'https' : 'http' }
+}
+
+function withOtherHost(check: Check): Check {
+  return { ...check, host: 'localhost' }
+}

@@ -1,0 +1,281 @@
+// What a probe may contact: the destination as each client names it, and the backends that `explain` finds behind it.
+
+import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
+import { ArgumentError } from '../errors.ts'
+import { followQuestion } from '../explain/reach/diagnosis.ts'
+import { frontService } from '../explain/reach/entrance.ts'
+import type { Leg, Legs, ServiceCall } from '../explain/reach/plan.ts'
+import { beyondEndpoint } from '../explain/reach/proxy-service.ts'
+import { type Question, readTarget, type Target } from '../explain/reach/read-question.ts'
+import { type ExplainOptions, externalAddresses, type Scene, sceneOf } from '../explain/reach/scene.ts'
+import { endpointsOf, slicesFor } from '../explain/reach/service-endpoints.ts'
+import type { Input } from '../input/input.ts'
+import type { KnownPod } from '../input/pod-index.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { type Check, meshContainers, type ProbeOptions, type Settings } from './commands.ts'
+
+/** An endpoint, with the request that it gets. */
+export interface Backend {
+  readonly pod: KnownPod | undefined
+  readonly ip: Ip
+  readonly protocol: string
+  readonly check: Check
+  readonly call: ServiceCall | undefined
+  /** The controller is not simulated, so it may send another path or protocol. */
+  readonly isGuess: boolean
+  /** Only its sockets are listed, since it is not TCP or not ready. */
+  readonly isLeftAlone: boolean
+}
+
+/** The ingress controller or Gateway of a way. */
+export interface Front {
+  readonly name: string
+  readonly pod: KnownPod | undefined
+  /** The client's request, to the port of that Pod. */
+  readonly check: Check | undefined
+  readonly addresses: readonly string[]
+}
+
+/** The way of one client. */
+export interface Way {
+  /** `here` is this machine. Absent if nothing can be run on the client. */
+  readonly client: KnownPod | 'here' | undefined
+  readonly lookup: Check | undefined
+  /** What the name should resolve to; empty if that is not known. */
+  readonly addresses: readonly string[]
+  readonly destination: Check | undefined
+  /** The first Service on the way. */
+  readonly service: Service | undefined
+  /** A connection to its cluster IP, which tells a fault of DNS from one of kube-proxy. */
+  readonly clusterIp: Check | undefined
+  readonly front: Front | undefined
+  /** The Pod that connects to the backends, unless a mesh does that for it. */
+  readonly caller: KnownPod | undefined
+  readonly backends: readonly Backend[]
+  /** With those beyond the limit. */
+  readonly backendCount: number
+}
+
+/** Everything that a probe may do. */
+export interface ProbePlan {
+  readonly scene: Scene
+  readonly asked: string
+  readonly settings: Settings
+  readonly ways: readonly Way[]
+  /** What cannot be observed, whatever the user's permissions. */
+  readonly gaps: readonly string[]
+}
+
+const mostClients = 3
+const mostBackends = 8
+
+/** @throws ArgumentError when a probe must not send this request */
+export function checkProbe(question: Question): void {
+  const { method = 'GET', headers = [] } = question
+  if (!/^(?:GET|HEAD)$/i.test(method)) throw new ArgumentError(`a probe sends only GET or HEAD, found ${method}`)
+  const bad = headers.find(
+    (line) => !/^\w[\w-]*:[\t -~]*$/.test(line) || /^(?:content-length|transfer-encoding):/i.test(line),
+  )
+  if (bad !== undefined)
+    throw new ArgumentError(`a probe sends no body, and only headers of printable ASCII, found ${quoteFound(bad)}`)
+  const { host } = readTarget(question)
+  if (host.startsWith('-')) throw new ArgumentError(`expected a host name, found ${quoteFound(host)}`)
+}
+
+/** @throws ArgumentError as `explain` and `checkProbe` do */
+export async function planProbe(
+  input: Input,
+  question: Question,
+  options: ExplainOptions & ProbeOptions,
+): Promise<ProbePlan> {
+  checkProbe(question)
+  const target = readTarget(question)
+  const legs: AnyLeg[] = []
+  const scene: Scene = { ...sceneOf(input, options), onLeg: (leg) => void legs.push(leg as AnyLeg) }
+  await followQuestion(scene, question)
+  const clients = byClient(legs)
+  const gaps = new Set<string>()
+  const known = new Map<string, Backend>()
+  const ways = [...clients].slice(0, mostClients).map(([from, own]) => {
+    const way = wayOf(scene, target, from, own)
+    // Clients share one object for a backend, and one limit.
+    const backends = way.backends.flatMap((backend) => {
+      const key = JSON.stringify(backend.check)
+      if (!known.has(key) && known.size < mostBackends) known.set(key, backend)
+      return known.get(key) ?? []
+    })
+    if (backends.length < way.backendCount)
+      gaps.add(`only ${backends.length} of ${way.backendCount} endpoints are probed`)
+    if (way.client === undefined)
+      gaps.add('nothing can be run on the client; name a running Pod, or omit --from to connect from this machine')
+    if (way.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
+    return { ...way, backends }
+  })
+  if (clients.size > mostClients) gaps.add(`only ${mostClients} of ${clients.size} client Pods are probed`)
+  const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
+  return {
+    scene,
+    asked: `${question.from || 'this machine'} → ${question.to}`,
+    settings: { ...options, method: (question.method ?? 'GET').toUpperCase(), headers },
+    ways,
+    gaps: [...gaps],
+  }
+}
+
+/** Whether a sidecar accepts the Pod's connections, whatever their destination does. */
+export function isMeshed({ spec }: KnownPod): boolean {
+  const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
+  return containers.some(({ name = '' }) => meshContainers.includes(name))
+}
+
+/** The field that chooses a backend's port. */
+export function portField({ call, pod }: Backend): { readonly object: ObjectRef | undefined; readonly field: string } {
+  const at =
+    call?.service.spec?.ports?.findIndex(
+      (one) => one.port === call.port && (one.protocol ?? 'TCP') === call.protocol,
+    ) ?? -1
+  return call && at >= 0
+    ? { object: refOf(call.service, 'Service'), field: `spec.ports[${at}].targetPort` }
+    : { object: pod?.ref, field: '' }
+}
+
+type AnyLeg = { [Name in keyof Legs]: Leg<Name> }[keyof Legs]
+
+/** The legs of each client, without those of its DNS query. */
+function byClient(legs: readonly AnyLeg[]): ReadonlyMap<Peer, readonly AnyLeg[]> {
+  const clients = new Map<Peer, AnyLeg[]>()
+  let own: AnyLeg[] = []
+  for (const leg of legs) {
+    if ((leg.hop === 'name' || leg.hop === 'address' || leg.hop === 'namedService') && !clients.has(leg.given.from)) {
+      own = []
+      clients.set(leg.given.from, own)
+    }
+    const call = leg.hop === 'service' ? leg.given : 'call' in leg.given ? leg.given.call : undefined
+    if (call?.purpose?.kind !== 'dns') own.push(leg)
+  }
+  return clients
+}
+
+function wayOf(scene: Scene, target: Target, from: Peer, legs: readonly AnyLeg[]): Way {
+  const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
+  const routeAt = legs.findIndex(({ hop }) => hop === 'route')
+  const before = routeAt < 0 ? legs : legs.slice(0, routeAt)
+  const call = before.find((leg) => leg.hop === 'service')?.given
+  const route = legs.find((leg) => leg.hop === 'route')?.given
+  const port = target.isService ? (call?.port ?? 0) : Number(target.port)
+  const request: Check = {
+    kind: target.request?.scheme ?? 'tcp',
+    address: target.host,
+    port,
+    host: target.hostHeader ?? target.request?.host ?? '',
+    path: target.request?.path ?? '/',
+  }
+  const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
+  const isName = !target.isService && target.ip === undefined
+  const inner = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
+  const place = !target.isService ? {} : client === 'here' && call ? outerAddress(scene, call) : inner
+  const backends = backendsOf(scene, request, legs)
+  const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
+  const resolved = before.flatMap((leg) => (leg.hop === 'address' ? leg.given.ip.text : []))
+  return {
+    client,
+    lookup: isName ? { ...request, kind: 'resolve' } : undefined,
+    addresses: resolved,
+    destination: isTcp && place ? { ...request, ...place } : undefined,
+    service: call?.service,
+    clusterIp: isTcp && isName && inner ? { ...request, ...inner, kind: 'tcp' } : undefined,
+    front: route && frontOf(scene, route, request, before),
+    caller: caller && !isMeshed(caller) ? caller : undefined,
+    backends,
+    backendCount: backends.length,
+  }
+}
+
+function runningPod(peer: Peer): KnownPod | undefined {
+  return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
+}
+
+type Place = Pick<Check, 'address' | 'port'>
+
+function serviceAddress({ service, port }: ServiceCall): Place | undefined {
+  const ip = parseIp(service.spec?.clusterIP ?? '')
+  return ip && { address: ip.text, port }
+}
+
+/** The load balancer or node port by which a client outside uses a Service. */
+function outerAddress({ snapshot }: Scene, { service, port, via }: ServiceCall): Place | undefined {
+  const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
+  const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
+  const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address
+  const address =
+    via === 'loadBalancer' ? externalAddresses(service)[0] : (ofType('ExternalIP') ?? ofType('InternalIP'))
+  if (via === 'clusterIP' || address === undefined || !/^\w[\w.:-]*$/.test(address)) return undefined
+  return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
+}
+
+function frontOf(scene: Scene, route: Legs['route'], request: Check, before: readonly AnyLeg[]): Front {
+  const { entrance, controller } = route
+  const pod = runningPod(controller)
+  const service = pod && frontService(scene, [pod], request.port)
+  const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
+  const port =
+    before.findLast((leg) => leg.hop === 'endpoint')?.given.flow.port ??
+    (service && servicePort && endpointsOf(scene, slicesFor(scene, service), servicePort)[0]?.port) ??
+    request.port
+  return {
+    name: entrance.name,
+    pod,
+    check: request.kind === 'tcp' ? undefined : { ...request, port },
+    addresses: entrance.addresses,
+  }
+}
+
+/** Also those that a policy is predicted to cut off, since the network plugin may not enforce it. */
+function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
+  const backends = new Map<string, Backend>()
+  let route: Legs['route'] | undefined
+  for (const leg of legs) {
+    if (leg.hop === 'route') route = leg.given
+    // Egress alone is evaluated for DNS Pods and controllers.
+    if (leg.hop !== 'policy' || leg.given.directions.join() === 'egress') continue
+    const { flow, call } = leg.given
+    const { to, port, protocol } = flow
+    const pod = runningPod(to)
+    if (to.ip === undefined || (pod ?? call) === undefined || beyondEndpoint(scene, pod, call?.purpose)) continue
+    const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
+    if (backends.has(key)) continue
+    const isRouted = route !== undefined && request.kind !== 'tcp'
+    const sent =
+      isRouted && call ? route?.entrance.route(route.controller, route.request).sends?.(call.service) : undefined
+    const guess = isRouted && route?.entrance.carries === 'requests' ? { kind: 'http' as const } : {}
+    const check = { ...request, ...(sent ?? guess), address: to.ip.text, port }
+    backends.set(key, {
+      pod,
+      ip: to.ip,
+      protocol,
+      check,
+      call,
+      isGuess: isRouted && (sent === undefined || route?.entrance.isOther === true),
+      isLeftAlone: protocol !== 'TCP',
+    })
+  }
+  const call = legs.findLast((leg) => leg.hop === 'service')?.given
+  return backends.size === 0 && call ? unreadyBackend(scene, request, call) : [...backends.values()]
+}
+
+/** One Pod of a Service that has no ready one. Its sockets often show why its readiness probe fails. */
+function unreadyBackend(scene: Scene, request: Check, call: ServiceCall): readonly Backend[] {
+  const { service, protocol } = call
+  const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
+  const slices = slicesFor(scene, service).map((slice) => ({
+    ...slice,
+    endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),
+  }))
+  return (port ? endpointsOf(scene, slices, port) : [])
+    .flatMap(({ peer, ip, port }) => {
+      const pod = runningPod(peer)
+      const check = { ...request, address: ip.text, port }
+      return pod?.isReady === false ? { pod, ip, protocol, check, call, isGuess: false, isLeftAlone: true } : []
+    })
+    .slice(0, 1)
+}

@@ -1,0 +1,99 @@
+// The two programs of a probe. They are constant: every name, address and header reaches them as an argument.
+// They pass on what their tools print; read-output.ts interprets it. Neither follows a redirect or uses a proxy.
+
+/** How long one connection may take. The scripts end by themselves, even if kubectl is stopped. */
+export const checkSeconds = 6
+
+/** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH. It has no single quote. */
+export const nodeScript: string = String.raw`
+const [method, headers, kind, address, port, host, path] = process.argv.slice(1), net = require("net"), tls = require("tls")
+let got = ""
+const end = (why) => {
+  const isFrame = /^\0\0[^]\x04\0{5}/.test(got)
+  process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, 8192), ""].join("\n"), () => process.exit())
+}
+setTimeout(end, ${checkSeconds * 1000}, "timed out")
+if (kind === "resolve") require("dns").lookup(address, { all: true }, (error, all) => end(error ? "exit 2" : all.map((one) => one.address + " STREAM").join("\n")))
+else {
+  const name = host.replace(/:\d+$/, "").replace(/^\[|\]$/g, ""), to = { host: address, port: Number(port) }
+  const socket = kind !== "https" ? net.connect(to) : tls.connect({ ...to, servername: net.isIP(name) ? "" : name, rejectUnauthorized: false })
+  socket.on("connect", () => { console.log("Connected"); if (kind === "tcp") end("") })
+  socket.on("secureConnect", () => {
+    const peer = socket.getPeerCertificate(), mismatch = tls.checkServerIdentity(name, peer)
+    const fault = mismatch ? "hostname mismatch, it is for " + (peer.subjectaltname || (peer.subject || {}).CN) : socket.authorizationError
+    console.log("TLS established " + JSON.stringify(peer.subject) + (fault ? "\nverify error:num=0:" + fault : ""))
+  })
+  socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > 8192 || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
+  socket.on("error", (error) => end([error, ...(error.errors || [])].map((one) => one.code + " " + one.message).join(" "))).on("end", () => end(""))
+  if (kind !== "tcp") socket.write([method + " " + path + " HTTP/1.1", "Host: " + host, "Connection: close", ...headers.split("\n"), "", ""].join("\r\n"))
+}
+`
+
+/**
+ * For `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH for each check.
+ * The checks run at once, and each line of output begins with the number of its check.
+ *
+ * They count against the container's memory limit, so only the first may start Node. wget is not used, since that of
+ * BusyBox always follows redirects; nor is `timeout`, since that of BusyBox leaves a zombie under most entry points.
+ */
+export const shellScript: string = String.raw`
+set -f; export LC_ALL=C; unset NODE_OPTIONS; method=$1 headers=$2; shift 2; IFS='
+'
+has() { command -v "$1" >/dev/null 2>&1; }
+limit() {
+  { "$@" <&3 & } 3<&0; pid=$! left=${checkSeconds}
+  while kill -0 $pid 2>/dev/null; do
+    [ $left = 0 ] && { kill $pid; wait $pid; printf '\ntimed out\n'; return; }
+    sleep 1; left=$((left - 1))
+  done
+  wait $pid; printf '\nexit %s\n' $?
+}
+request() {
+  [ $kind = tcp ] || printf '%s\r\n' "$method $path HTTP/1.1" "Host: $host" 'Connection: close' $headers ''
+}
+by_curl() {
+  for header in $headers; do set -- "$@" -H "$header"; done
+  [ "$method" = HEAD ] && set -- "$@" -I
+  curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkSeconds} "$@" --connect-to "::$peer" "$kind://$host$path"
+}
+check() {
+  kind=$1 address=$2 port=$3 host=$4 path=$5 peer=$2:$3
+  case $address in *:*) peer=[$2]:$3 ;; esac
+  if [ $kind = resolve ]; then
+    while read -r line; do printf '%s\n' "$line"; done </etc/resolv.conf
+    [ -z "$http_proxy$HTTP_PROXY$https_proxy$HTTPS_PROXY" ] || printf 'proxy except %s\n' "$no_proxy,$NO_PROXY"
+    has getent && limit getent ahosts "$address"
+    return
+  fi
+  if [ $kind != tcp ] && has curl; then
+    by_curl; case $? in 51 | 60 | 77) by_curl -k ;; esac
+    return
+  fi
+  if [ $kind = https ]; then
+    name=${'$'}{host%:*}
+    if has openssl; then
+      case $name in *[!0-9.]*) verify=-verify_hostname ;; *) verify=-verify_ip ;; esac
+      request | limit openssl s_client -quiet -state -connect "$peer" -servername "$name" $verify "$name"
+      return
+    fi
+    [ $number = 0 ] && has node && { node -e '${nodeScript}' -- "$method" "$headers" "$@"; return; }
+    echo 'no tool'; kind=tcp
+  fi
+  if has bash; then
+    request | limit bash -c 'exec 3<>"/dev/tcp/$1/$2" && echo Connected && [ $3 != tcp ] && cat >&3 && exec cat <&3' - "$address" "$port" $kind
+  elif has nc; then
+    case $(nc -h 2>&1) in *-v*) set -- -vv ;; *) set --; echo 'errors only' ;; esac
+    { request; [ $kind = tcp ] || sleep 3; } | limit nc "$@" -w 4 "$address" "$port"
+  elif has curl; then curl -q -sSvg --noproxy '*' -m 4 "telnet://$peer"
+  else echo 'no tool'
+  fi
+}
+has head && has sleep || { echo '0 no tool'; exit; }
+number=0
+while [ $# -ge 5 ]; do
+  check "$1" "$2" "$3" "$4" "$5" </dev/null 2>&1 | head -c 16384 |
+    while read -r line || [ -n "$line" ]; do printf '%s %.400s\n' $number "$line"; done &
+  number=$((number + 1)); shift 5
+done
+wait
+`

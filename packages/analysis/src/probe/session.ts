@@ -1,0 +1,135 @@
+// Runs the commands of one probe through a function that the caller supplies, and records what could not be run.
+
+import { printRef } from '@kubewire/kube-model'
+import type { KnownPod } from '../input/pod-index.ts'
+import {
+  type Check,
+  type Command,
+  type CommandResult,
+  debugCommands,
+  execCommand,
+  forwardCommand,
+  localCommand,
+  socketsCommand,
+} from './commands.ts'
+import type { ProbePlan } from './plan-probe.ts'
+import { lacksTool, outputOf, parseReply, parseSockets, type Reply, type Socket } from './read-output.ts'
+
+/** Runs a command. It never rejects, and ends by the deadline. */
+export type Run = (command: Command) => Promise<CommandResult>
+
+/** The ways to observe. Each gives nothing where it cannot, and adds the reason to `gaps`. */
+export interface Session {
+  /** The output of each check. */
+  check(place: KnownPod | 'here', checks: readonly Check[]): Promise<readonly string[]>
+  sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly Socket[] | undefined>
+  forward(pod: KnownPod, check: Check): Promise<Reply | undefined>
+  readonly gaps: ReadonlySet<string>
+  /** What was changed in the cluster. */
+  readonly changes: readonly string[]
+}
+
+const mostContainers = 2
+const noProgram = /executable file .*not found|exec: .*no such file or directory/i
+
+/** Whether the Pod Security level of the Pod's namespace is `restricted`. */
+export function isRestricted({ scene }: ProbePlan, { namespace }: KnownPod): boolean {
+  const { labels } = scene.snapshot.namespaces.get(namespace)?.metadata ?? {}
+  return labels?.['pod-security.kubernetes.io/enforce'] === 'restricted'
+}
+
+/** Starts with the gaps of the plan. */
+export function sessionOf(plan: ProbePlan, run: Run): Session {
+  const { settings } = plan
+  const gaps = new Set(plan.gaps)
+  const changes: string[] = []
+  const containers = new Map<KnownPod, Promise<string | undefined>>()
+  const lacking = (pod: KnownPod, tools: string): string =>
+    `${printRef(pod.ref)} has no ${tools}${settings.image ? '' : '; --probe-image IMAGE adds an ephemeral container'}`
+
+  async function addContainer(pod: KnownPod): Promise<string | undefined> {
+    const { container, add, wait } = debugCommands(settings, pod, isRestricted(plan, pod))
+    const added = await run(add)
+    if (added.failure === undefined || added.failure === 'deadline')
+      changes.push(
+        `the ephemeral container ${container} ${added.failure ? 'may have been' : 'was'} added to ${printRef(pod.ref)}; it ends after a minute, and stays in the spec until the Pod is deleted`,
+      )
+    const result = added.failure ? added : await run(wait)
+    if (result.failure === undefined) return container
+    gaps.add(
+      added.failure
+        ? whyNot(result, pod, 'patch pods/ephemeralcontainers')
+        : `the ephemeral container of ${printRef(pod.ref)} did not start in time; see the Pod's events`,
+    )
+    return undefined
+  }
+
+  /** In the Pod's own container, and if that lacks a program, in an ephemeral one. */
+  async function exec(
+    pod: KnownPod,
+    command: (container?: string) => Command,
+    mayAdd: boolean,
+  ): Promise<CommandResult> {
+    const existing = await containers.get(pod)
+    const result = await run(command(existing))
+    const lacks = noProgram.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
+    if (!lacks || !mayAdd || !settings.image || existing) return result
+    if (!containers.has(pod) && containers.size < mostContainers) containers.set(pod, addContainer(pod))
+    const container = await containers.get(pod)
+    return container === undefined ? result : run(command(container))
+  }
+
+  return {
+    gaps,
+    changes,
+    async check(place, checks) {
+      if (place === 'here') {
+        const results = await Promise.all(checks.map((one) => run(localCommand(settings, one))))
+        if (results.some(({ failure }) => failure === 'deadline')) gaps.add(late)
+        return results.map(({ stdout, failure }) => (failure ? '' : stdout))
+      }
+      const result = await exec(place, (container) => execCommand(settings, place, checks, container), true)
+      if (result.failure) {
+        const hasNoShell = noProgram.test(result.stderr + result.stdout)
+        gaps.add(hasNoShell ? lacking(place, 'shell') : whyNot(result, place, 'create pods/exec'))
+        return []
+      }
+      const outputs = checks.map((_, index) => outputOf(result.stdout, index))
+      if (lacksTool(outputs[0] ?? ''))
+        gaps.add(lacking(place, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
+      else if (checks.some(({ kind }, index) => kind !== 'resolve' && !parseReply(outputs[index] ?? '', kind)))
+        gaps.add(`the output of a program in ${printRef(place.ref)} was not understood; --dry-run prints the command`)
+      return outputs
+    },
+    async sockets(pod, mayAddContainer) {
+      const result = await exec(pod, (container) => socketsCommand(settings, pod, container), mayAddContainer)
+      // grep exits with 2 on a kernel without IPv6.
+      const isWhole = result.failure === undefined || /exit code 2\b/.test(result.stderr)
+      const sockets = isWhole ? parseSockets(result.stdout) : undefined
+      const noGrep = lacking(pod, 'grep to list its sockets')
+      if (sockets !== undefined) gaps.delete(noGrep)
+      else gaps.add(noProgram.test(result.stderr + result.stdout) ? noGrep : whyNot(result, pod, 'create pods/exec'))
+      return sockets
+    },
+    async forward(pod, check) {
+      const result = await run(forwardCommand(settings, pod, check))
+      // kubectl accepts the local connection before the Pod does.
+      if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
+      const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)
+      const isBroken = reply?.outcome === 'refused' || /error creating .*stream|socat not found/.test(result.stderr)
+      if (reply !== undefined && !isBroken) return reply
+      gaps.add(whyNot(result, pod, 'create pods/portforward'))
+      return undefined
+    },
+  }
+}
+
+const late = 'time ran out before every check had ended'
+
+function whyNot({ failure, stderr }: CommandResult, pod: KnownPod, permission: string): string {
+  if (failure === 'no-kubectl') return 'kubectl is not on PATH'
+  if (failure === 'deadline') return late
+  if (/forbidden.*cannot \w+ resource/is.test(stderr))
+    return `it needs permission to ${permission} in namespace ${pod.namespace}`
+  return `kubectl failed for ${printRef(pod.ref)}: ${stderr.trim().split('\n').at(-1)?.slice(0, 300) || 'no output'}`
+}

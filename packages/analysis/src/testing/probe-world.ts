@@ -1,0 +1,89 @@
+// A cluster for the tests of the probe: its objects, and a stand-in for kubectl that answers from a description.
+import type { KubeObject } from '@kubewire/kube-model'
+import { explain } from '../diagnose/explain.ts'
+import type { Question } from '../explain/reach/read-question.ts'
+import type { Command, CommandResult, ProbeOptions } from '../probe/commands.ts'
+import type { Probed } from '../probe/judge.ts'
+import { type ProbePlan, planProbe } from '../probe/plan-probe.ts'
+import { probe } from '../probe/probe.ts'
+import { object, service } from './objects.ts'
+import { runningCluster } from './outcome.ts'
+
+/** What differs from a healthy cluster, in which `client` calls `http://api`. */
+export interface World extends Partial<Question>, ProbeOptions {
+  readonly objects?: readonly KubeObject[]
+  readonly replicas?: number
+  /** The output of the checks whose `PLACE KIND ADDRESS PORT HOST PATH` matches; PLACE is a Pod, `here` or `forward`. */
+  readonly outputs?: { readonly [pattern: string]: string }
+  /** As `tcp 00000000:1F90`. */
+  readonly sockets?: readonly string[]
+  /** The error of the kubectl commands that match. */
+  readonly errors?: { readonly [pattern: string]: string }
+}
+
+/** A running Pod with the label `app`, which is its name without a number. */
+export function pod(name: string, address: string, spec: object = {}, isReady = true): KubeObject {
+  const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False' }]
+  return object(
+    'v1 Pod',
+    name,
+    { nodeName: 'one', containers: [{ name: 'main' }], ...spec },
+    { labels: { app: name.replace(/-\d+$/, '') } },
+    { status: { phase: 'Running', podIP: address, podIPs: [{ ip: address }], conditions } },
+  )
+}
+
+/** The output of a request that gets a response. */
+export function answer(status: number, rest = ''): string {
+  return `Connected\nHTTP/1.1 ${status} Text\n${rest}`
+}
+
+/** Plans and runs a probe. */
+export async function probeIn(
+  world: World,
+): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly Command[] }> {
+  const { objects = [], replicas = 1 } = world
+  const usual = [
+    pod('client', '10.244.0.9'),
+    ...Array.from({ length: replicas }, (_, index) => pod(`api-${index + 1}`, `10.244.1.${index + 1}`)),
+    service('api', { clusterIP: '10.96.0.80' }),
+  ]
+  const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
+  const input = runningCluster([...byName.values()])
+  const question = { from: 'pod/client', to: 'http://api', ...world }
+  const plan = await planProbe(input, question, world)
+  const commands: Command[] = []
+  const probed = await probe(plan, await explain(input, question), async (command) => {
+    commands.push(command)
+    return resultOf(world, command)
+  })
+  return { probed, plan, commands }
+}
+
+function resultOf(
+  { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: World,
+  command: Command,
+): CommandResult {
+  const { kubectl = [], node } = command
+  const find = (table: typeof outputs, line: string): string | undefined =>
+    Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
+  const outputOf = (place: string, words: readonly string[]): string =>
+    find(outputs, [place, ...words].join(' ')) ??
+    { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[words[0] ?? ''] ??
+    answer(200)
+  const stderr = find(errors, kubectl.slice(0, 6).join(' '))
+  if (stderr !== undefined)
+    return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
+  if (node) return { stdout: outputOf(kubectl.length > 0 ? 'forward' : 'here', node('1').slice(5)), stderr: '' }
+  const rows = sockets.map((socket) => {
+    const [table = '', address] = socket.split(' ')
+    return `/proc/net/${table}:   0: ${address} 00000000:0000 ${table.startsWith('tcp') ? '0A' : '07'} 0`
+  })
+  if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
+  const words = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
+  const place = kubectl.find((word) => word.startsWith('pod/'))?.slice(4) ?? ''
+  const checks = Array.from({ length: words.length / 5 }, (_, index) =>
+    outputOf(place, words.slice(5 * index, 5 * index + 5)).replaceAll(/^/gm, `${index} `),
+  )
+  return { stdout: checks.join('\n'), stderr: '' }
+}
