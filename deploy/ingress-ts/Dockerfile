@@ -17,7 +17,7 @@ FROM debian:trixie-slim
 COPY --from=runtime /usr/local/ /usr/local/
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        nginx libnginx-mod-http-ndk libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-http-headers-more-filter \
+        nginx libnginx-mod-http-ndk libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-stream-js libnginx-mod-http-headers-more-filter \
         libnginx-mod-http-set-misc libnginx-mod-http-brotli-filter libnginx-mod-http-brotli-static \
         libnginx-mod-http-geoip2 libnginx-mod-http-modsecurity modsecurity-crs \
         lua-resty-core lua-resty-lrucache lua-cjson dumb-init libcap2-bin libmimalloc3 procps ca-certificates \

@@ -10,7 +10,7 @@ import { whyNoNetns } from '../harness/netns.ts'
 import { openLab } from './lab/open-lab.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const releases = ['cafb2d5', '4d7ba9f']
+const releases = ['cafb2d5', '4d7ba9f', 'ab71c910']
 const hasHistory = releases.every((commit) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0)
 
 /** Bundles the controller of a commit, with today's versions of its dependencies. */
@@ -36,7 +36,7 @@ describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
   afterAll(() => lab?.close())
 
   it.each(releases)(
-    'from %s loses no request and closes the control socket',
+    'from %s loses no request or TCP session, and closes the control socket',
     async (commit) => lab.run('upgrade', { file: await bundleRelease(commit), hasGateways: commit !== 'cafb2d5' }),
     200_000,
   )

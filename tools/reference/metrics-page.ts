@@ -59,7 +59,7 @@ function ingressMetrics(): Metrics {
   const metrics = daemonMetrics()
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
-  registerNginxMetrics(metrics, labels, { status: () => Promise.resolve(''), masterPid: () => undefined })
+  registerNginxMetrics(metrics, labels, [{ status: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {
     labels,

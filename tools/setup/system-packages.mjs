@@ -12,6 +12,7 @@ export const systemPackages = new Map([
   ['libnginx-mod-http-ndk', 'the Lua module needs it'],
   ['libnginx-mod-http-lua', 'endpoints, certificates and routes change without a reload'],
   ['libnginx-mod-stream', 'TCP and UDP services'],
+  ['libnginx-mod-stream-js', 'their endpoints change without a reload'],
   ['libnginx-mod-http-headers-more-filter', 'custom and cleared headers'],
   ['lua-resty-core', 'the Lua module needs it'],
   ['lua-resty-lrucache', 'lua-resty-core needs it'],

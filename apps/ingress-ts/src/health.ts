@@ -3,6 +3,7 @@
 import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DataPush } from './nginx/data-push.ts'
 import type { NginxProcess } from './nginx/nginx-process.ts'
+import type { StreamSync } from './sync/stream-sync.ts'
 
 /** What the routes tell. */
 export interface HealthParts {
@@ -13,6 +14,7 @@ export interface HealthParts {
   readonly beforeScrape: () => void
   readonly nginx: NginxProcess
   readonly push: DataPush
+  readonly streams: Pick<StreamSync, 'whyNotServing'>
   readonly isShuttingDown: () => boolean
   /** Shown at `/syncz`: resource versions that the running nginx reflects, numbers of syncs and reloads. */
   readonly progress: () => unknown
@@ -45,12 +47,12 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 }
 
 // COMPAT: healthy means not shutting down, nginx alive, and backends pushed at least once (ingress-nginx 1.15 checker.go).
-// It also needs a free connection, without which nginx answers every request with 500.
+// It also needs a free connection, without which nginx answers every request with 500, and the nginx for streams.
 async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'
   try {
-    return await parts.push.whyNotServing()
+    return (await parts.push.whyNotServing()) ?? (await parts.streams.whyNotServing())
   } catch {
     return 'nginx does not answer'
   }

@@ -29,16 +29,19 @@ import { createNginxProcess, nginxVersionOf } from './nginx/nginx-process.ts'
 import { restoreLinks } from './nginx/restore-links.ts'
 import { endOf, findRunningNginx, killGroup, type RunningNginx } from './nginx/running-nginx.ts'
 import { createStaticPush } from './nginx/static-push.ts'
+import { streamDirectoryOf } from './nginx/stream-files.ts'
 import { trackPushFailures } from './report/push-failures.ts'
 import { checkCluster, checkPorts, ownPod, StartError, zoneOfPod } from './start-checks.ts'
 import { firstExtension, useExtension } from './start-extension.ts'
 import { startReporting } from './start-reporting.ts'
+import { startStreams, streamNginxOptions } from './start-streams.ts'
 import { type Controller, createController } from './sync/controller.ts'
 
 /** Runs until a signal ends it. Resolves with the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
   // An nginx of ours that still serves holds the ports.
   const found = await usableNginx(flags['run-directory'], log)
+  const foundStreams = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
   const taken = found === undefined ? await checkPorts(flags) : []
   for (const error of taken) log.error(error)
   if (taken.length > 0) return 1
@@ -57,7 +60,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
       return 0
     }
     const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
-    return await run(base, { found, extension, fallbackCertificate })
+    return await run(base, { found, foundStreams, extension, fallbackCertificate })
   } catch (error) {
     if (!(error instanceof StartError)) throw error
     log.error(error.message)
@@ -79,11 +82,12 @@ async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | und
 /** What was found or begun before anything runs. */
 interface Beginning {
   readonly found: RunningNginx | undefined
+  readonly foundStreams: RunningNginx | undefined
   readonly extension: NamedExtension | undefined
   readonly fallbackCertificate: Promise<string>
 }
 
-async function run(base: Base, { found, extension, fallbackCertificate }: Beginning): Promise<number> {
+async function run(base: Base, { found, foundStreams, extension, fallbackCertificate }: Beginning): Promise<number> {
   const { flags, log, shutdown, metrics, labels } = base
   const nginxVersion = nginxVersionOf(flags['nginx-binary'])
   const tempDir = wantedTempDirectory(flags, found !== undefined)
@@ -123,7 +127,6 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     },
     found?.pid,
   )
-  registerNginxMetrics(metrics, labels, { status: push.status, masterPid: () => nginx.pid })
   const resolver = createNameResolver(createLookUp(), (key) => controller.note({ kind: 'names', key }))
   shutdown.defer('name resolver', () => resolver.close())
   const pipeline = new Pipeline(
@@ -134,14 +137,23 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
       routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
       filesDir: files.filesDir,
       fallbackCertificate,
+      streamNginx: streamNginxOptions(base, files),
     },
   )
-  await serveNames({ query: resolver.query, endpointsFor: (query) => pipeline.endpointsFor(query) }, options, log)
-  const { report, refresh, status } = await startReporting(base, {
+  await serveNames(resolver, options, log)
+  const { report, refresh, status, onStreamPorts } = await startReporting(base, {
     state,
     pipeline,
     runDir: files.runDir,
   })
+  const streams = startStreams(base, {
+    ...{ pipeline, files, push, found: foundStreams, onPorts: onStreamPorts },
+    beforeRestart: () => restoreLinks(files.runDir, luaFolder(), log),
+  })
+  registerNginxMetrics(metrics, labels, [
+    { status: push.status, masterPid: () => nginx.pid },
+    { status: streams.nginx.status, masterPid: () => streams.nginx.pid },
+  ])
   const running = nginx.pid === undefined ? undefined : found
   const controller = createController({
     pipeline,
@@ -154,6 +166,7 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     flags,
     log,
     report,
+    streams,
   })
   const { synchronizer } = controller
   onExit = () => synchronizer.dispatch({ kind: 'exited' })
@@ -168,7 +181,7 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
     address: flags['healthz-host'],
     port: flags['healthz-port'],
     healthPath: flags['health-check-path'],
-    ...{ metrics, nginx, push, log },
+    ...{ metrics, nginx, push, streams, log },
     isShuttingDown: () => isShuttingDown,
     progress: controller.progress,
     beforeScrape: refresh,
@@ -176,8 +189,8 @@ async function run(base: Base, { found, extension, fallbackCertificate }: Beginn
   shutdown.defer('health endpoint', () => endpoints.close())
   // Whoever has taken over goes on with it.
   shutdown.defer('nginx', async () => {
-    if (await push.isOwner().catch(() => true)) await nginx.quit(workerLimitMs)
-    else nginx.leave()
+    const isOwner = await push.isOwner().catch(() => true)
+    await Promise.all([nginx, streams.nginx].map((one) => (isOwner ? one.quit(workerLimitMs) : one.leave())))
   })
   shutdown.defer('sync loop', () => controller.close())
   if (status !== undefined) shutdown.defer('status', () => status.close())

@@ -20,7 +20,7 @@ const sweepMs = 300_000
 export async function startReporting(
   base: Base,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
-): Promise<Reporter & { readonly status: StatusWriter | undefined }> {
+): Promise<Reporter & { readonly status: StatusWriter | undefined; readonly onStreamPorts: () => void }> {
   const { flags, cluster, log, shutdown } = base
   const reporter = createReporter(base, pipeline, await startRequestMetrics(base, join(runDir, 'metrics.sock')))
   const spans = createSpanQueue(base, () => pipeline.settings?.model.settings)
@@ -47,7 +47,8 @@ export async function startReporting(
     gateways?.onAccepted(news)
     if (news.ingresses.length > 0) status?.wake(news.ingresses.map(keyOf))
   }
-  return { report, refresh: reporter.refresh, status }
+  const onStreamPorts = (): void => gateways?.onAccepted({ routes: [], haveGatewaysChanged: true })
+  return { report, refresh: reporter.refresh, status, onStreamPorts }
 }
 
 async function startRequestMetrics(base: Base, socket: string): Promise<RequestMetrics | undefined> {

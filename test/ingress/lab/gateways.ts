@@ -20,7 +20,7 @@ const received = []
 let hasBackends = false
 
 /** On each address, a TCP and a UDP server that answer everything with the namespace's name. */
-function startBackends() {
+export function startBackends() {
   for (const [name, address] of hasBackends ? [] : Object.entries(addresses)) {
     createServer((socket) =>
       socket.on('error', () => {}).on('data', (data) => received.push([name, data]) && socket.write(name)),
@@ -62,22 +62,23 @@ function condition(lab: Lab, kind: string, name: string, type: string): string {
 }
 
 /** The answer to one message, or `closed`. */
-function exchange(socket): Promise<string> {
+export function exchange(socket): Promise<string> {
   return new Promise((resolve) => {
+    if (socket.destroyed) return resolve('closed')
     const closed = () => resolve('closed')
     socket.once('close', closed).once('data', (data) => resolve(String(data)) ?? socket.off('close', closed))
     socket.write('hello')
   })
 }
 
-const open = (port: number) => connect(port, '127.0.0.1').on('error', () => {})
+export const open = (port: number) => connect(port, '127.0.0.1').on('error', () => {})
 
 export function tcp(port: number): Promise<string> {
   const socket = open(port)
   return exchange(socket).finally(() => socket.destroy())
 }
 
-async function udp(port: number): Promise<string> {
+export async function udp(port: number): Promise<string> {
   const socket = createSocket('udp4')
   socket.send('hello', port, '127.0.0.1')
   const [answer] = await once(socket, 'message', { signal: AbortSignal.timeout(1000) }).catch(() => ['silent'])
@@ -92,9 +93,12 @@ async function tls(port: number, servername: string): Promise<string> {
   return received.find(([, data]) => data.includes(servername))?.[0] ?? 'closed'
 }
 
-export const reloads = async (lab: Lab) => JSON.parse((await lab.health('/syncz')).slice(4)).reloads
+export const progress = async (lab: Lab) => JSON.parse((await lab.health('/syncz')).slice(4))
 
-const streams = gateway('victim', 'streams', [
+/** Those of both nginx. */
+export const reloads = (lab: Lab) => progress(lab).then((one) => one.reloads + one.streams.reloads)
+
+export const streams = gateway('victim', 'streams', [
   { name: 'db', protocol: 'TCP', port: 5432 },
   { name: 'split', protocol: 'TCP', port: 5433 },
   { name: 'udp', protocol: 'UDP', port: 5432 },
@@ -234,11 +238,9 @@ export const gatewayScenarios = {
     const late = gateway('victim', 'late')
     const port = await podPort(lab, 'own', 'http-80')
     const serves = () => ask({ port, headers: { host: 'own.victim.test' } })
-    lab.apply(configMap('ingress', 'parameters', { 'service-typ': 'LoadBalancer' }), {
-      ...late,
-      spec: { ...late.spec, gatewayClassName: 'public' },
-    })
+    lab.apply(configMap('ingress', 'parameters', { 'service-typ': 'LoadBalancer' }))
     await until(() => /LastGoodParameters.*ConfigMap ingress.parameters: service-typ/.test(status('own')))
+    lab.apply({ ...late, spec: { ...late.spec, gatewayClassName: 'public' } })
     await until(() => /is not accepted: ConfigMap ingress.parameters: service-typ/.test(status('late')))
     await lab.controller.stop()
     lab.controller = lab.start()

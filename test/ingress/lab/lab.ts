@@ -99,7 +99,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
     route('victim', 'menu'),
   )
   configure({})
-  const start = (file = controllerFile, isKnown = (_flag: string) => true) =>
+  const start = (file = controllerFile, isKnown = (_flag: string) => true, more: readonly string[] = []) =>
     startProgram({
       program: process.execPath,
       args: [
@@ -108,7 +108,8 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
         ...['--nginx-user=root', '--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--enable-metrics'],
         ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
         ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
-        ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp', ...flags],
+        ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp'],
+        ...['--udp-services-configmap=ingress/udp', ...flags, ...more],
       ].filter(isKnown),
       env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
     })

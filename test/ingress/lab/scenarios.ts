@@ -6,6 +6,7 @@ import { isolationScenarios } from './isolation.ts'
 import { manyRouteScenarios } from './many-routes.ts'
 import { postgres } from './postgres.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
+import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
 import { upgrade } from './upgrade.ts'
 
@@ -15,10 +16,12 @@ export const scenarios = {
   ...sharedNginxScenarios,
   ...swapScenarios,
   ...gatewayScenarios,
+  ...streamNginxScenarios,
   ...headerMatchScenarios,
   ...manyRouteScenarios,
   boundary,
   growth,
   postgres,
+  servesStreams,
   upgrade,
 }

@@ -1,17 +1,24 @@
 // Replaces the lab's controller with a released one, kills that, and lets the current one take over its nginx.
 
 import assert from 'node:assert/strict'
-import { readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { exchange, open, startBackends, streamService, tcp, udp } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { ask, get, type Lab, until } from './lab.ts'
+import { addresses, configMap } from './objects.ts'
 
 export async function upgrade(lab: Lab, { file, hasGateways }) {
   await lab.controller.stop()
   for (const name of readdirSync(lab.runDir)) rmSync(join(lab.runDir, name), { recursive: true })
+  startBackends()
+  const ports = ['tcp', 'udp'].map((name) => configMap('ingress', name, { 9000: 'victim/db:80' }))
+  lab.apply(...streamService('db', [addresses.victim]), ...ports)
   const released = lab.start(file, (flag) => hasGateways || !/^--[\w-]*gateway/.test(flag))
   const hosts = ['shop.victim.test', ...(hasGateways ? ['menu.victim.test'] : [])]
   for (const host of hosts) await until(() => get(host), '200 victim', 90_000)
+  const session = open(9000)
+  assert.equal(await exchange(session), 'victim')
   process.kill(released.pid, 'SIGKILL')
   const answers = new Set()
   let isOver = false
@@ -25,5 +32,9 @@ export async function upgrade(lab: Lab, { file, hasGateways }) {
   await Promise.all(asking)
   assert.deepEqual([...answers], ['200 victim'])
   assert.equal(await get('menu.victim.test'), '200 victim')
+  // The streams have moved to an nginx of their own.
+  assert.deepEqual([await exchange(session), await tcp(9000), await udp(9000)], ['victim', 'victim', 'victim'])
+  assert.ok(existsSync(join(lab.runDir, 'streams/nginx.pid')))
+  session.destroy()
   assert.match(await ask({ socketPath: lab.socketPath, method: 'POST', path: '/drain' }, '{}'), /^403/)
 }

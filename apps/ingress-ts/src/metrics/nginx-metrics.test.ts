@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { readStatus } from './nginx-metrics.ts'
+import { createStatusSum, readStatus } from './nginx-metrics.ts'
 
 it('reads the numbers of nginx’s status page', () => {
   const page = `Active connections: 3 \nserver accepts handled requests\n 10 9 25 \nReading: 0 Writing: 1 Waiting: 2 \n`
@@ -13,4 +13,20 @@ it('reads the numbers of nginx’s status page', () => {
     waiting: 2,
   })
   expect(readStatus('something else')).toBeUndefined()
+})
+
+it('adds up both nginx, and lowers no counter when one ends or restarts', () => {
+  const sum = createStatusSum()
+  const status = (count) => ({
+    active: 1,
+    reading: 0,
+    writing: 0,
+    waiting: 0,
+    accepted: count,
+    handled: count,
+    requests: count,
+  })
+  expect(sum([status(100), status(50)])).toMatchObject({ active: 2, accepted: 150 })
+  expect(sum([status(101), undefined])).toMatchObject({ active: 1, accepted: 151 })
+  expect(sum([status(101), status(3)])).toMatchObject({ active: 2, accepted: 154 })
 })

@@ -1,4 +1,4 @@
-// Metrics of the nginx process: its status page and /proc, read when somebody asks.
+// Metrics of the nginx processes, summed up: their status pages and /proc, read when somebody asks.
 // Source of names: ingress-nginx 1.15.1 internal/ingress/metric/collectors/nginx_status.go and process.go.
 
 import { readdirSync } from 'node:fs'
@@ -6,7 +6,7 @@ import type { Metrics } from '@kubewire/daemon-kit'
 import { readText } from '../read-text.ts'
 import type { ControllerLabels } from './metrics.ts'
 
-/** Where the values come from. */
+/** Where the values of one nginx come from. */
 export interface NginxSources {
   /** Text of the status page; rejects while nginx is not there. */
   readonly status: () => Promise<string>
@@ -19,10 +19,15 @@ type Counter = ReturnType<Metrics['counter']>
 const prefix = 'nginx_ingress_controller_nginx_process_'
 
 /** Registers the metrics. */
-export function registerNginxMetrics(metrics: Metrics, labels: ControllerLabels, sources: NginxSources): void {
+export function registerNginxMetrics(
+  metrics: Metrics,
+  labels: ControllerLabels,
+  sources: readonly NginxSources[],
+): void {
   const labelNames = Object.keys(labels)
+  const sumStatuses = createStatusSum()
   const collect = atOnce(async () => {
-    const status = readStatus(await sources.status().catch(() => ''))
+    const status = sumStatuses(await Promise.all(sources.map((one) => one.status().then(readStatus, () => undefined))))
     if (status === undefined) return
     for (const state of ['active', 'reading', 'writing', 'waiting'] as const) {
       connections.set({ ...labels, state }, status[state])
@@ -54,10 +59,10 @@ export function registerNginxMetrics(metrics: Metrics, labels: ControllerLabels,
   registerProcessMetrics(metrics, labels, sources)
 }
 
-function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: NginxSources): void {
+function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
   const labelNames = Object.keys(labels)
   const collect = atOnce(async () => {
-    const facts = processFacts(sources.masterPid())
+    const facts = processFacts(sources.flatMap((one) => one.masterPid() ?? []))
     count.set({ ...labels }, facts.count)
     resident.set({ ...labels }, facts.residentBytes)
     virtual.set({ ...labels }, facts.virtualBytes)
@@ -94,8 +99,27 @@ function atOnce(read: () => Promise<void>): () => Promise<void> {
   }
 }
 
+/** Creates the function that adds up one status of each nginx. Its counters keep growing when one of them ends or restarts. */
+export function createStatusSum(): (statuses: readonly (Status | undefined)[]) => Status | undefined {
+  const totals = { accepted: 0, handled: 0, requests: 0 }
+  const last: (Status | undefined)[] = []
+  return (statuses) => {
+    if (statuses.every((status) => status === undefined)) return undefined
+    const gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
+    for (const [at, status] of statuses.entries()) {
+      if (status === undefined) continue
+      const before = status.accepted < (last[at]?.accepted ?? 0) ? undefined : last[at]
+      for (const name of ['accepted', 'handled', 'requests'] as const)
+        totals[name] += Math.max(status[name] - (before?.[name] ?? 0), 0)
+      for (const name of ['active', 'reading', 'writing', 'waiting'] as const) gauges[name] += status[name]
+      last[at] = status
+    }
+    return { ...gauges, ...totals }
+  }
+}
+
 /** Numbers of nginx's status page; `undefined` for another text. */
-export function readStatus(text: string): Readonly<Record<StatusName, number>> | undefined {
+export function readStatus(text: string): Status | undefined {
   const numbers =
     /Active connections: (\d+)[\s\S]*?requests\s+(\d+) (\d+) (\d+)\s+Reading: (\d+) Writing: (\d+) Waiting: (\d+)/.exec(
       text,
@@ -107,7 +131,9 @@ export function readStatus(text: string): Readonly<Record<StatusName, number>> |
   return { active, accepted, handled, requests, reading, writing, waiting }
 }
 
-type StatusName = 'active' | 'accepted' | 'handled' | 'requests' | 'reading' | 'writing' | 'waiting'
+type Status = Readonly<
+  Record<'active' | 'accepted' | 'handled' | 'requests' | 'reading' | 'writing' | 'waiting', number>
+>
 
 interface ProcessFacts {
   readonly count: number
@@ -122,9 +148,9 @@ interface ProcessFacts {
 const ticksPerSecond = 100
 const pageBytes = 4096
 
-// The master and its children, from /proc (proc(5): stat, io).
-function processFacts(masterPid: number | undefined): ProcessFacts {
-  const stats = masterPid === undefined ? [] : familyOf(masterPid)
+// The masters and their children, from /proc (proc(5): stat, io).
+function processFacts(masters: readonly number[]): ProcessFacts {
+  const stats = masters.length === 0 ? [] : familyOf(masters)
   const sum = (read: (one: ProcessStat) => number): number => stats.reduce((total, one) => total + read(one), 0)
   const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)
   return {
@@ -149,11 +175,11 @@ interface ProcessStat {
   readonly writeBytes: number
 }
 
-function familyOf(masterPid: number): readonly ProcessStat[] {
+function familyOf(masters: readonly number[]): readonly ProcessStat[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
   const stats = pids.flatMap((pid) => {
     const stat = statOf(pid)
-    return stat !== undefined && (stat.parent === masterPid || Number(pid) === masterPid) ? [stat] : []
+    return stat !== undefined && (masters.includes(stat.parent) || masters.includes(Number(pid))) ? [stat] : []
   })
   return stats
 }

@@ -1,12 +1,12 @@
-// The DNS server on loopback that nginx asks for the names that tenants choose, and for the endpoints of streams. It answers
-// only with addresses that the destination policy allows, so the policy applies after variables and DNS.
+// The DNS server on loopback that nginx asks for the names that tenants choose. It answers only with addresses that the
+// destination policy allows, so the policy applies after variables and DNS.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIP } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
 import type { ControllerOptions } from '@kubewire/nginx-gen'
-import { type EndpointQuery, parseDestinationName, parseEndpointName, whyForbidden } from '@kubewire/nginx-gen/internal'
+import { parseDestinationName, whyForbidden } from '@kubewire/nginx-gen/internal'
 import { type Answer, decode, encode, type Question } from 'dns-packet'
 import type { NameResolver } from './name-resolver.ts'
 
@@ -15,9 +15,7 @@ const rcodes = { noError: 0, serverFailure: 2, nameError: 3, refused: 5 } as con
 /** nginx reads 4 KiB and tries only a few addresses; each record repeats the name. */
 const maxAddresses = 12
 
-interface Sources extends Pick<NameResolver, 'query'> {
-  endpointsFor(query: EndpointQuery): readonly string[]
-}
+type Sources = Pick<NameResolver, 'query'>
 
 /** Starts listening. A controller that takes over shares the port with the one that it replaces. */
 export async function serveNames(resolver: Sources, options: ControllerOptions, log: Log): Promise<Socket> {
@@ -46,9 +44,6 @@ async function answer(
   options: ControllerOptions,
 ): Promise<Answer[] | number> {
   if (type !== 'A' && type !== 'AAAA') return rcodes.refused
-  const service = parseEndpointName(name)
-  // nginx keeps an answer until the end of the second in which its TTL ends.
-  if (service !== undefined) return recordsOf(name, type, resolver.endpointsFor(service), 0)
   const query = parseDestinationName(name)
   if (query === undefined) return rcodes.refused
   const found = isIP(query.host) ? { addresses: [query.host], ttlSeconds: 60 } : await resolver.query(query)
@@ -58,8 +53,7 @@ async function answer(
   return allowed.length === 0 ? rcodes.refused : recordsOf(name, type, allowed, found.ttlSeconds)
 }
 
-function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] | number {
-  if (allowed.length === 0) return rcodes.nameError
+function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {
   // Where not all fit, the window moves so that every address gets traffic.
   const start = allowed.length > maxAddresses ? Math.floor(Math.random() * allowed.length) : 0
   return [...allowed.slice(start), ...allowed.slice(0, start)]

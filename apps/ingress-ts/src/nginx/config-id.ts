@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { text as readBody } from 'node:stream/consumers'
+import { systemClock } from '@kubewire/daemon-kit'
 import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
 
 const socketOf = (runDir: string): string => join(runDir, 'control/id.sock')
@@ -33,12 +34,34 @@ export function withoutConfigId(file: string): { readonly text: string; readonly
 
 /** The id that a worker answers with; `undefined` if none does. */
 export async function runningConfigId(runDir: string): Promise<string | undefined> {
-  const socketPath = socketOf(runDir)
+  return /^configuration-([0-9a-f]+)$/.exec(await askSocket(socketOf(runDir)))?.[1]
+}
+
+/** A new nginx of a small configuration is there after 20 ms. */
+const loadPollMs = 3
+
+/** Resolves when a worker answers with this id. */
+export async function waitForConfig(
+  nginx: { readonly pid: number | undefined },
+  runDir: string,
+  id: string,
+  limitMs: number,
+): Promise<void> {
+  const untilMs = systemClock.nowMs() + limitMs
+  while ((await runningConfigId(runDir)) !== id) {
+    if (nginx.pid === undefined) throw new Error('nginx exited before it loaded the new configuration')
+    if (systemClock.nowMs() > untilMs)
+      throw new Error(`nginx did not load the new configuration within ${limitMs / 1000} s`)
+    await systemClock.sleep(loadPollMs)
+  }
+}
+
+/** The body of a GET on a Unix socket; empty if that fails. */
+export async function askSocket(socketPath: string): Promise<string> {
   // A connection that fails costs more than a look, and an nginx that starts is asked every few milliseconds.
-  if (!existsSync(socketPath)) return undefined
-  const body = await new Promise<string>((resolve, reject) => {
+  if (!existsSync(socketPath)) return ''
+  return new Promise<string>((resolve, reject) => {
     const options = { socketPath, agent: false, signal: AbortSignal.timeout(5000) }
     get(options, (response) => resolve(readBody(response))).on('error', reject)
   }).catch(() => '')
-  return /^configuration-([0-9a-f]+)$/.exec(body)?.[1]
 }

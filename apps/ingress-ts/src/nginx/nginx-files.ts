@@ -2,6 +2,7 @@
 //
 //   nginx.conf  nginx.pid  metrics.sock   lua-HASH → the Lua files beside our bundle (link-lua.ts)
 //   control/ (0700: the control socket and its token)   files/ (password files, CAs)   temp/ (bodies)
+//   streams/ (the nginx for streams: stream-files.ts)
 
 import { randomBytes } from 'node:crypto'
 import {

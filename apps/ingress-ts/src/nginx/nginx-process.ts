@@ -72,7 +72,10 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       return master?.pid
     },
     test: (file) => testFile(options, file),
-    start: async (file) => follow(await startMaster(options, file)),
+    start: async (file) => {
+      isEnding = false
+      follow(await startMaster(options, file))
+    },
     hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
       if (master !== undefined) process.kill(master.pid, 'SIGHUP')

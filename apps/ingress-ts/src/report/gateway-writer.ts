@@ -29,7 +29,7 @@ export interface GatewayWriter {
   onLeader(isLeader: boolean): void
   /** The addresses of the Ingresses. */
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
-  onAccepted(accepted: Accepted): void
+  onAccepted(accepted: Pick<Accepted, 'routes' | 'haveGatewaysChanged'>): void
   onChange(change: StateChange): void
   /** Removes the finalizers, when the last replica stops. */
   release(): Promise<void>

@@ -7,6 +7,7 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NameResolver } from '../names/name-resolver.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createHandover, type NginxParts, retryPush } from './handover.ts'
+import type { StreamSync } from './stream-sync.ts'
 
 /** What the controller works with. */
 export interface ControllerParts extends NginxParts {
@@ -15,6 +16,7 @@ export interface ControllerParts extends NginxParts {
   readonly resolver: NameResolver
   readonly found: RunningNginx | undefined
   readonly report: (report: SyncReport) => void
+  readonly streams: StreamSync & { progress(): object }
 }
 
 /** The running synchronizer. */
@@ -30,9 +32,10 @@ export interface Controller {
 
 /** Creates the controller; nothing runs before the first event. */
 export function createController(parts: ControllerParts): Controller {
-  const { pipeline, state, resolver, files, nginx, push, flags } = parts
+  const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   let renderedVersions = {}
+  let syncs = 0
   let timer: NodeJS.Timeout | undefined
   const parallelTests = Math.min(availableParallelism() + 1, 4)
   const candidates = Array.from({ length: parallelTests }, (_, at) => `${files.candidateFile}.${at}`)
@@ -46,6 +49,7 @@ export function createController(parts: ControllerParts): Controller {
       renderedVersions = state.seenVersions()
     },
     settle: async (names, hasStarted) => {
+      if (hasStarted) streams.note()
       const following = names && resolver.follow(names)
       // Before the start nothing is served, so waiting delays nobody.
       if (!hasStarted) await following
@@ -58,6 +62,8 @@ export function createController(parts: ControllerParts): Controller {
     test: async (candidate) => {
       const file = candidates.pop() ?? files.candidateFile
       try {
+        // A TLS port that gains an HTTPS listener moves here, and a reload fails on a port that is in use.
+        await streams.freePortsFor(candidate.text)
         await files.writeFiles(candidate.files)
         await files.writeCandidate(candidate.text, file)
         const rejection = await nginx.test(file)
@@ -70,7 +76,12 @@ export function createController(parts: ControllerParts): Controller {
     takeOver: push.takeOver,
     hasOldWorkers: nginx.hasOldWorkers,
     report: (report) => {
-      if (report.kind === 'accepted') Object.assign(progress, { syncs: progress.syncs + 1, versions: renderedVersions })
+      if (report.kind === 'accepted') {
+        syncs++
+        // Not before the first sync: an nginx that was taken over may hold the ports of the streams until then.
+        streams.note()
+        if (streams.isSettled()) Object.assign(progress, { syncs, versions: renderedVersions })
+      }
       if (report.kind === 'reloaded')
         Object.assign(progress, { reloads: progress.reloads + 1, reasons: report.reasons })
       parts.report(report)
@@ -86,15 +97,15 @@ export function createController(parts: ControllerParts): Controller {
     note: (change) => {
       if (pipeline.note(change)) synchronizer.dispatch({ kind: 'changed' })
     },
-    progress: () => ({
-      ...progress,
-      // A change that nothing depends on starts no sync.
-      ...(synchronizer.state.phase === 'idle' && progress.syncs > 0 && { versions: state.seenVersions() }),
-      pid: nginx.pid,
-      quarantined: pipeline.quarantine.list('ingress').map(({ key }) => key),
-    }),
+    progress: () => {
+      // A sync counts once both nginx have it. A change that nothing depends on starts none.
+      if (synchronizer.state.phase === 'idle' && syncs > 0 && streams.isSettled())
+        Object.assign(progress, { syncs, versions: state.seenVersions() })
+      const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)
+      return { ...progress, pid: nginx.pid, streams: streams.progress(), quarantined }
+    },
     close: async () => {
-      await synchronizer.close()
+      await Promise.all([synchronizer.close(), streams.close()])
       clearTimeout(timer)
     },
   }

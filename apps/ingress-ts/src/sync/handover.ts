@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import type { DataChange, IngressFlags } from '@kubewire/nginx-gen'
 import type { ReloadRequest, SyncPort } from '@kubewire/nginx-gen/internal'
-import { runningConfigId, withConfigId } from '../nginx/config-id.ts'
+import { waitForConfig, withConfigId } from '../nginx/config-id.ts'
 import { type DataPush, PushError, takenOver } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
@@ -20,6 +20,7 @@ export interface NginxParts {
 
 /** Old workers accept connections for 100 ms after the new ones start (ngx_master_process_cycle). */
 const oldWorkersMs = 500
+const loadLimitMs = 60_000
 
 /** What a reload that is under way leaves for the new workers. */
 interface Handed {
@@ -52,7 +53,7 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
     await files.writeConfig(config.text)
     if (isStart) await nginx.start(files.configFile)
     else await drainConnections(parts).then(nginx.reload)
-    await waitForConfig(parts, config.id)
+    await waitForConfig(nginx, files.runDir, config.id, loadLimitMs)
     // An old worker would put a push into its old dictionaries, or handle it with the code of another release.
     if (isResized || isForeign) await systemClock.sleep(oldWorkersMs)
     if (isStart || isResized || isForeign) await push.takeOver()
@@ -99,20 +100,6 @@ async function drainConnections({ push, flags, log }: NginxParts): Promise<void>
     await systemClock.sleep(drainMs)
   } catch (error) {
     log.warn('connections are not drained before the reload', { error: error instanceof Error ? error.message : '' })
-  }
-}
-
-const loadLimitMs = 60_000
-
-/** A new nginx of a small configuration is there after 20 ms. */
-const loadPollMs = 3
-
-async function waitForConfig({ nginx, files }: NginxParts, id: string): Promise<void> {
-  const untilMs = systemClock.nowMs() + loadLimitMs
-  while ((await runningConfigId(files.runDir)) !== id) {
-    if (nginx.pid === undefined) throw new Error('nginx exited before it loaded the new configuration')
-    if (systemClock.nowMs() > untilMs) throw new Error('nginx did not load the new configuration within a minute')
-    await systemClock.sleep(loadPollMs)
   }
 }
 

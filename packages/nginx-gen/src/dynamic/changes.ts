@@ -45,10 +45,8 @@ export function reloadReasons(before: Model, after: Model): readonly string[] {
     ...changedKeys(before.settings, after.settings).map((key) => `setting ${key} changed`),
     ...serverReasons(before.servers, after.servers),
     ...changedKeys(
-      Object.fromEntries(
-        before.stream.map((s) => [`${s.protocol} ${s.port}`, s.backend ? { ...s, endpoints: [] } : s]),
-      ),
-      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s.backend ? { ...s, endpoints: [] } : s])),
+      Object.fromEntries(before.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
+      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
     ).map((port) => `stream service ${port} changed`),
     ...changedKeys(namesOf(before.files), namesOf(after.files)).map(() => 'content of a file changed'),
   ]

@@ -12,7 +12,6 @@ export interface StreamService {
   readonly acceptsProxyProtocol: boolean
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
-  readonly backend?: StreamBackend
 }
 
 /** A share of a route's connections. Without a backend they are closed. */
@@ -28,6 +27,5 @@ export interface StreamBackend {
   readonly port: number
   /** The ports of its endpoints, sorted. */
   readonly targetPorts: readonly number[]
-  /** Absent where nginx asks the controller for the addresses. */
-  readonly endpoints?: readonly BackendEndpoint[]
+  readonly endpoints: readonly BackendEndpoint[]
 }

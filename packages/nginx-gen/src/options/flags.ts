@@ -79,7 +79,7 @@ export const ingressFlags: IngressFlagTable = {
   'stream-port': {
     kind: 'int',
     default: 10247,
-    help: 'Ignored: nothing listens on this port, but it must be free at startup.',
+    help: 'UDP port on loopback that the nginx for streams uses internally.',
   },
   profiling: { kind: 'bool', default: true, help: 'Ignored: there is no profiler endpoint.' },
   'profiler-port': {

@@ -1,6 +1,6 @@
 // The connections of a worker, and the share of them that TCP and UDP sessions may hold.
 
-import { type ConfigNode, directive } from '../config/node.ts'
+import { type ConfigNode, directive, interpolated } from '../config/node.ts'
 import type { Model } from '../model/model.ts'
 import { defaultConnections } from '../settings/workers.ts'
 
@@ -12,16 +12,26 @@ export function connectionsOf({ settings, options }: Model): number {
   return Math.floor((files * 3) / 4)
 }
 
-/** The counters, for the `stream` block. Each worker has its own connections, so the key is its process ID. */
+/** The counters, for the `stream` block. Each worker has its own connections, so the keys have its process ID. */
 export function renderSessionZones(): readonly ConfigNode[] {
-  return ['stream_sessions', 'udp_sessions'].map((zone) => directive('limit_conn_zone', '$pid', `zone=${zone}:1m`))
+  return [
+    directive('limit_conn_zone', '$pid', 'zone=stream_sessions:1m'),
+    directive('limit_conn_zone', '$pid', 'zone=udp_sessions:1m'),
+    directive('limit_conn_zone', interpolated('$pid $server_port'), 'zone=port_sessions:1m'),
+  ]
 }
 
-/** The budget of a stream server. It leaves a quarter of the connections to HTTP, and UDP leaves a quarter to TCP. */
-export function renderSessionLimits(isUdp: boolean, model: Model): readonly ConfigNode[] {
+/**
+ * The budget of a stream server. UDP leaves half of the connections to TCP. Beside HTTP, streams leave it a quarter. In an nginx
+ * of their own, a port that is full, as in a loop, leaves an eighth to the other ports.
+ */
+export function renderSessionLimits(isUdp: boolean, model: Model, isAlone: boolean): readonly ConfigNode[] {
   const connections = connectionsOf(model) || defaultConnections
   // A session holds two connections, and nginx counts to 65,535.
-  const limit = (zone: string, share: number): ConfigNode =>
-    directive('limit_conn', zone, Math.min(Math.ceil((connections * share) / 2), 65_535))
-  return [limit('stream_sessions', 3 / 4), ...(isUdp ? [limit('udp_sessions', 1 / 2)] : [])]
+  const sessions = Math.min(connections / 2, 65_535)
+  const limit = (zone: string, share: number): ConfigNode => directive('limit_conn', zone, Math.ceil(sessions * share))
+  return [
+    limit('stream_sessions', isAlone ? 7 / 8 : 3 / 4),
+    isUdp ? limit('udp_sessions', 1 / 2) : limit('port_sessions', 3 / 4),
+  ]
 }

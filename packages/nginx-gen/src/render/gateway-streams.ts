@@ -5,28 +5,21 @@ import type { GatewayStream } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
 import { renderSessionLimits } from './connections.ts'
 import { listenAddresses, listenArgument } from './listeners.ts'
-import { renderChoice, renderPass } from './stream-target.ts'
+import { renderChoice, renderPass, renderScriptedPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
+/** The hostnames of a port with their targets; none while the protections of the ConfigMap cannot be applied. */
+export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): GatewayStream['hosts'] {
+  return gateway?.denied === undefined ? hosts : []
+}
+
 /** The server of one port, and what it needs in the `stream` block. */
-export function renderGatewayStream(stream: GatewayStream, model: Model): readonly ConfigNode[] {
+export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
-  const hosts = model.gateway?.denied === undefined ? stream.hosts : []
-  const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
-  const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
-    hostname,
-    ...renderChoice(targets, options),
-  }))
-  const variable = `$gateway_${localPort}`
-  const byName = block(
-    'map',
-    ['$ssl_preread_server_name', variable],
-    [
-      directive('hostnames'),
-      ...choices.map(({ hostname, value }) => directive(hostname === '*' ? 'default' : mapKey(hostname), value)),
-    ],
-  )
+  const { nodes, pass } = mode.isScripted
+    ? { nodes: [], pass: renderScriptedPass(options) }
+    : renderTargets(stream, model)
   const isProxied = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
   // Without reuseport, the datagrams of one session would reach different workers.
   const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : isProxied ? ['proxy_protocol'] : []
@@ -36,16 +29,38 @@ export function renderGatewayStream(stream: GatewayStream, model: Model): readon
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     ...renderSourceRanges(stream, model),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
-    ...renderSessionLimits(protocol === 'UDP', model),
+    ...renderSessionLimits(protocol === 'UDP', model, mode.isAlone),
     ...(protocol === 'UDP' ? [] : [directive('proxy_half_close', 'on')]),
     ...renderTimeouts(stream, model),
-    ...renderPass(protocol === 'TLS' ? interpolated(variable) : (choices[0]?.value ?? literal('')), options),
+    ...pass,
   ]
-  return [
-    ...choices.flatMap(({ nodes }) => nodes),
-    ...(protocol === 'TLS' ? [byName] : []),
-    block('server', [], server),
-  ]
+  return [...nodes, block('server', [], server)]
+}
+
+/** The targets as text: `pass` for the server, and `nodes` for the `stream` block. */
+function renderTargets(
+  stream: GatewayStream,
+  model: Model,
+): { readonly nodes: readonly ConfigNode[]; readonly pass: readonly ConfigNode[] } {
+  const { options } = model
+  const hosts = servedHosts(stream, model)
+  const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
+  const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
+    hostname,
+    ...renderChoice(targets, options),
+  }))
+  const nodes = choices.flatMap((one) => one.nodes)
+  if (stream.protocol !== 'TLS') return { nodes, pass: renderPass(choices[0]?.value ?? literal(''), options) }
+  const variable = `$gateway_${stream.localPort}`
+  const byName = block(
+    'map',
+    ['$ssl_preread_server_name', variable],
+    [
+      directive('hostnames'),
+      ...choices.map(({ hostname, value }) => directive(hostname === '*' ? 'default' : mapKey(hostname), value)),
+    ],
+  )
+  return { nodes: [...nodes, byName], pass: renderPass(interpolated(variable), options) }
 }
 
 /** The access rules of a port: those of its Gateway, or else of the ConfigMap. */

@@ -49,9 +49,6 @@ export function renderTree(render: RenderModel, router?: Router, own: RenderMode
 
 function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   const { settings, options } = model
-  // nginx counts the processors of the machine, of which a container may use a few only.
-  const isCounted = settings['worker-processes'] === 'auto' && options.cpus !== undefined
-  const mainSettings = isCounted ? { ...settings, 'worker-processes': String(options.cpus) } : settings
   const modules = [
     ...(model.options.balancing === 'dynamic' ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
     'ngx_http_headers_more_filter_module',
@@ -62,11 +59,22 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   ]
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
+    ...renderProcess(model, paths, settings['main-snippet']),
+  ]
+}
+
+/** The main context after its modules, and `events`. */
+export function renderProcess(model: Model, paths: ConfigPaths, snippet: string): ConfigNode[] {
+  const { settings, options } = model
+  // nginx counts the processors of the machine, of which a container may use a few only.
+  const isCounted = settings['worker-processes'] === 'auto' && options.cpus !== undefined
+  const mainSettings = isCounted ? { ...settings, 'worker-processes': String(options.cpus) } : settings
+  return [
     directive('pid', literal(paths.pidFile)),
     ...(paths.user === undefined ? [] : [directive('user', literal(paths.user))]),
     renderErrorLog(model, paths),
     ...renderSettingsOf('main', mainSettings),
-    ...(settings['main-snippet'] === '' ? [] : [raw(settings['main-snippet'])]),
+    ...(snippet === '' ? [] : [raw(snippet)]),
     block(
       'events',
       [],

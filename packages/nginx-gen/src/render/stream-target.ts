@@ -2,16 +2,38 @@
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, literal } from '../config/node.ts'
-import { endpointName } from '../destinations/endpoint-name.ts'
 import { destinationName, renderDestinationResolver } from '../destinations/query-name.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
-import type { StreamBackend, StreamTarget } from '../model/stream.ts'
+import type { StreamTarget } from '../model/stream.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 
 /** The target that closes a connection. nginx logs "no live upstreams" with this name. */
 const noEndpoints = 'no-endpoints'
-const closingUpstream = block('upstream', [noEndpoints], [directive('server', '0.0.0.1:1', 'down')])
+/** The upstream of that target. */
+export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
+
+/** How an nginx serves its streams. */
+export interface StreamMode {
+  /** It serves no HTTP. */
+  readonly isAlone: boolean
+  /** `stream-script.ts` picks the targets. */
+  readonly isScripted: boolean
+}
+
+/** Passes to what the script picks. */
+export function renderScriptedPass({ streamPort, ipv6 }: ControllerOptions): readonly ConfigNode[] {
+  return [
+    directive('resolver', `127.0.0.1:${streamPort}`, ...(ipv6 ? [] : ['ipv6=off'])),
+    directive('proxy_pass', '$stream_target'),
+  ]
+}
+
+/** An `upstream` block. Without endpoints it closes connections. */
+export function renderUpstream(name: string, endpoints: readonly BackendEndpoint[]): ConfigNode {
+  const servers = endpoints.map(({ address, port }) => directive('server', literal(joinHostPort(address, port))))
+  return block('upstream', [name], servers.length > 0 ? servers : [directive('server', '0.0.0.1:1', 'down')])
+}
 
 /** Resolves the name at each connection: in a constant `proxy_pass`, a name that does not exist would stop every reload. */
 export function renderNamedTarget(
@@ -38,15 +60,11 @@ export function renderChoice(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
 ): { readonly value: ReturnType<typeof literal>; readonly nodes: readonly ConfigNode[] } {
-  const shares = targets.flatMap(({ weight, backend }) => {
-    const addresses = backend === undefined ? [] : addressesOf(backend, options)
-    return (addresses.length === 0 ? [noEndpoints] : addresses).map((address, _, all) => ({
-      address,
-      weight: weight / all.length,
-    }))
-  })
-  const closing = shares.every(({ address }) => address !== noEndpoints) && shares.length > 0 ? [] : [closingUpstream]
-  if (shares.length < 2) return { value: literal(shares[0]?.address ?? noEndpoints), nodes: closing }
+  const picked = targets.map((one) => ({ ...targetOf(one, options), weight: one.weight }))
+  const shares = picked.map(({ address, weight }) => ({ address, weight }))
+  const upstreams = picked.flatMap(({ upstream }) => upstream ?? [])
+  if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
+  if (shares.length === 1) return { value: literal(shares[0].address), nodes: upstreams }
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
   // nginx takes hundredths of a percent, and no share of 0. The largest share gets the remainder.
   const [largest, ...others] = shares.toSorted((a, b) => b.weight - a.weight)
@@ -59,17 +77,21 @@ export function renderChoice(
   return {
     value: interpolated(variable),
     nodes: [
-      ...closing,
+      ...upstreams,
       block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))]),
     ],
   }
 }
 
-function addressesOf(backend: StreamBackend, options: ControllerOptions): readonly string[] {
-  return (
-    backend.endpoints?.map((one) => addressOf(one, backend.service.namespace ?? 'default', options)) ??
-    backend.targetPorts.map((targetPort) => `${endpointName({ ...backend, targetPort })}:${targetPort}`)
-  )
+function targetOf(
+  { backend }: StreamTarget,
+  options: ControllerOptions,
+): { readonly address: string; readonly upstream?: ConfigNode } {
+  const [first, second] = backend?.endpoints ?? []
+  if (backend === undefined || first === undefined) return { address: noEndpoints, upstream: closingUpstream }
+  if (second === undefined) return { address: addressOf(first, backend.service.namespace ?? 'default', options) }
+  const address = `stream-${hashText(JSON.stringify(backend.endpoints))}`
+  return { address, upstream: renderUpstream(address, backend.endpoints) }
 }
 
 function addressOf({ address, port }: BackendEndpoint, namespace: string, { host }: ControllerOptions): string {

@@ -1,9 +1,10 @@
 // The `stream` block: TCP and UDP services, the stream listeners of Gateways, and SSL passthrough.
 
-import { joinHostPort, parseIp } from '@kubewire/kube-model'
+import { parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, raw } from '../config/node.ts'
 import type { Model } from '../model/model.ts'
 import type { StreamService } from '../model/stream.ts'
+import { settings as settingTable } from '../settings/registry.ts'
 import { renderSessionLimits, renderSessionZones } from './connections.ts'
 import { renderGatewayPassthrough } from './gateway-passthrough.ts'
 import { renderGatewayStream } from './gateway-streams.ts'
@@ -14,56 +15,80 @@ import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
 import { unique } from './server.ts'
-import { renderChoice, renderNamedTarget, renderPass } from './stream-target.ts'
+import { renderNamedTarget, renderScriptedPass, renderUpstream, type StreamMode } from './stream-target.ts'
 
 /** The whole block; nothing when no port is exposed. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
-  const { settings, options } = model
-  const snippet = [settings['stream-snippet'], ...model.streamSnippets].filter((text) => text !== '')
+  const { options } = model
+  const snippets = streamSnippetsOf(model)
   const streams = model.gateway?.streams ?? []
   const named = [...streams, ...(model.gateway?.passthrough ?? [])]
   const names =
     named.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
   const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
-  if (model.stream.length + named.length === 0 && !options.sslPassthrough && snippet.length === 0) return []
+  const hasPorts = model.stream.length + named.length > 0 || options.sslPassthrough
+  if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
   return [
     block(
       'stream',
       [],
       [
-        ...renderStreamLogs(model, paths),
-        renderErrorLog(model, paths),
-        ...renderStreamRealIp(model),
-        ...renderResolver(model, paths),
-        ...(model.stream.length + streams.length > 0 ? renderSessionZones() : []),
-        ...(hasMaps
-          ? [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
-          : []),
-        ...model.stream.filter((service) => !service.backend && !isLookedUp(service, model, paths)).map(renderUpstream),
+        ...renderStreamSettings(model, paths),
+        ...(hasMaps ? renderMapSizes(names) : []),
         ...unique([
-          ...model.stream.flatMap(({ backend }) =>
-            backend ? renderChoice([{ weight: 1, backend }], options).nodes : [],
-          ),
-          ...model.stream.map((service) => renderService(service, model, paths)),
-          ...streams.flatMap((stream) => renderGatewayStream(stream, model)),
+          ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
           ...renderGatewayPassthrough(model, paths.streamDir),
         ]),
         ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
-        ...snippet.map((text) => raw(text)),
+        ...snippets.map((text) => raw(text)),
       ],
     ),
   ]
 }
 
-function upstreamName({ protocol, port }: StreamService): string {
-  return `${protocol.toLowerCase()}-${port}`
+/** The snippets of the ConfigMap and of Ingresses. */
+export function streamSnippetsOf({ settings, streamSnippets }: Model): readonly string[] {
+  return [settings['stream-snippet'], ...streamSnippets].filter((text) => text !== '')
 }
 
-function renderUpstream(service: StreamService): ConfigNode {
-  const servers = service.endpoints.map(({ address, port }) =>
-    directive('server', literal(joinHostPort(address, port))),
-  )
-  return block('upstream', [upstreamName(service)], servers)
+/** What holds for all servers of a `stream` block. */
+export function renderStreamSettings(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+  return [
+    ...renderStreamLogs(model, paths),
+    renderErrorLog(model, paths),
+    ...renderStreamRealIp(model),
+    ...renderResolver(model, paths),
+  ]
+}
+
+/** Room in maps for this many host names. */
+export function renderMapSizes(names: number): readonly ConfigNode[] {
+  return [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
+}
+
+/** The TCP and UDP services and the stream listeners of Gateways. */
+export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
+  const streams = model.gateway?.streams ?? []
+  if (model.stream.length + streams.length === 0) return []
+  const listed = mode.isScripted ? [] : model.stream.filter((service) => !isLookedUp(service, model, paths))
+  return [
+    ...renderSessionZones(),
+    ...listed.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
+    ...unique([
+      ...model.stream.map((service) => renderService(service, model, paths, mode)),
+      ...streams.flatMap((stream) => renderGatewayStream(stream, model, mode)),
+    ]),
+  ]
+}
+
+/** The daemon quarantines a setting only if this file fails `nginx -t`, even if the streams run in another nginx. */
+function hasLogToTest({ settings, options }: Model): boolean {
+  const keys = ['log-format-stream', 'stream-access-log-path'] as const
+  return options.host !== undefined && keys.some((key) => settings[key] !== settingTable[key].fallback)
+}
+
+function upstreamName({ protocol, port }: StreamService): string {
+  return `${protocol.toLowerCase()}-${port}`
 }
 
 /** Whether nginx looks the endpoint up at each connection: in an upstream a name that does not exist stops every change. */
@@ -78,10 +103,11 @@ function renderStreamRealIp({ settings }: Model): ConfigNode[] {
   return settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
 }
 
-function renderService(service: StreamService, model: Model, paths: ConfigPaths): ConfigNode {
+function renderService(service: StreamService, model: Model, paths: ConfigPaths, mode: StreamMode): ConfigNode {
   const { settings } = model
   const isUdp = service.protocol === 'UDP'
-  const options = [...(isUdp ? ['udp'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
+  // Without reuseport, the datagrams of one session would reach different workers.
+  const options = [...(isUdp ? ['udp', 'reuseport'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
   return block(
     'server',
     [],
@@ -89,25 +115,20 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths)
       ...listenAddresses(model).map((address) =>
         directive('listen', listenArgument(address, service.port), ...options),
       ),
-      ...renderSessionLimits(isUdp, model),
+      ...renderSessionLimits(isUdp, model, mode.isAlone),
       isUdp ? directive('proxy_responses', settings['proxy-stream-responses']) : directive('proxy_half_close', 'on'),
       directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
       directive('proxy_next_upstream', settings['proxy-stream-next-upstream'] ? 'on' : 'off'),
       directive('proxy_next_upstream_timeout', literal(settings['proxy-stream-next-upstream-timeout'])),
       directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
-      ...renderTarget(service, model, paths),
+      ...(mode.isScripted ? renderScriptedPass(model.options) : renderTarget(service, model, paths)),
       ...(service.sendsProxyProtocol ? [directive('proxy_protocol', 'on')] : []),
     ],
   )
 }
 
 function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
-  const {
-    backend,
-    endpoints: [first],
-  } = service
-  if (backend !== undefined)
-    return renderPass(renderChoice([{ weight: 1, backend }], model.options).value, model.options)
+  const [first] = service.endpoints
   return first === undefined || !isLookedUp(service, model, paths)
     ? [directive('proxy_pass', upstreamName(service))]
     : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)

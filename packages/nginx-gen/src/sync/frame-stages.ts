@@ -10,6 +10,7 @@ import type { Model } from '../model/model.ts'
 import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
 import { defaultConfigPaths } from '../render/paths.ts'
 import { createRenderer } from '../render/render.ts'
+import type { StreamNginxOptions } from '../render/stream-nginx.ts'
 import { renderFrame, withClasses } from '../routes/frame.ts'
 import { routingOf } from '../routes/routing.ts'
 import type { SettingsClass } from '../routes/settings-class.ts'
@@ -22,6 +23,7 @@ import type { Stage, Table } from './graph.ts'
 import type { IngressStages } from './ingress-stages.ts'
 import type { BackendClaim } from './outputs.ts'
 import type { StageParts } from './stage-parts.ts'
+import { addStreamStage, type WantedStreams } from './stream-stage.ts'
 
 /** The frame, and what it was rendered from. */
 export interface WantedFrame {
@@ -40,18 +42,21 @@ export interface FrameStages {
   readonly singles: readonly Stage[]
   readonly frameStage: Stage
   readonly frames: Table<WantedFrame>
+  readonly wantedStreams: Table<WantedStreams>
   /** The model of the whole cluster. */
   model(): Model
 }
 
 /** Adds the stages to the graph. */
 export function addFrameStages(
-  { graph, outputs, settings }: StageParts,
+  parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
   options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
     readonly sharedDicts: () => DictionarySizes
+    readonly streamNginx?: StreamNginxOptions | undefined
   },
 ): FrameStages {
+  const { graph, outputs, settings } = parts
   const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
   const frames = graph.table<WantedFrame>({ hasJournal: true })
   const staticRenderer = createRenderer()
@@ -83,25 +88,28 @@ export function addFrameStages(
   const join = (hosts: Hosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
     ...modelOf(settings(), hosts),
     backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
-    stream: streams.get('') ?? [],
-    ...(gateways && {
-      gateway: { ...gateways, streams: gateway.streams.get('') ?? [], passthrough: gateway.passthrough.get('') ?? [] },
-    }),
+    ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
   })
+  const withStreams = (model: Model, isIncluded: boolean): Model => ({
+    ...model,
+    stream: isIncluded ? (streams.get('') ?? []) : [],
+    ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
+  })
+  // An extension that changes the whole tree expects the streams in it.
+  const areStreamsApart = (): boolean =>
+    options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
   const frameStage = graph.stage('frame', () => {
     const { isRouted, extension, model: base } = settings()
     const gateways = gateway.gateways.get('')
     const hasBackends = base.options.balancing === 'static' || extension?.transform !== undefined
-    const model = {
-      ...join(
-        ingress.hosts('frame'),
-        ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
-        hasBackends,
-      ),
-      tableNames: outputs.tableNames.values(),
-    }
+    const joined = join(
+      ingress.hosts('frame'),
+      ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
+      hasBackends,
+    )
+    const model = { ...withStreams(joined, !areStreamsApart()), tableNames: outputs.tableNames.values() }
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
     const own = { filesDir, sharedDicts: options.sharedDicts(), defaultCertificate: `${filesDir}/${certificate.name}` }
@@ -119,12 +127,18 @@ export function addFrameStages(
     const text = printConfig(extension?.transform?.(tree, model) ?? tree)
     frames.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
   })
+  const apart = addStreamStage(
+    parts,
+    () => withStreams((frames.get('') as WantedFrame).model, areStreamsApart()),
+    options,
+  )
   return {
-    singles: [flagStage, frameStage],
+    singles: [flagStage, frameStage, apart.stage],
+    wantedStreams: apart.wanted,
     frameStage,
     frames,
     model: () => {
-      const model = join(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true)
+      const model = withStreams(join(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true), true)
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
       return { ...model, tls: { ...model.tls, certificates } }
     },

@@ -388,10 +388,3 @@ it('without Lua, the endpoints are in nginx.conf', () => {
   world.put(...backend('shop/tea', '10.9.9.1')).pipeline.update()
   expect(world.pipeline.frame.textWith([])).toContain('server 10.9.9.1:8080;')
 })
-
-it('a stream server gets the endpoints of its Service', () => {
-  const { pipeline } = new Simulation(around)
-  expect(
-    pipeline.endpointsFor({ service: { namespace: 'shop', name: 'tea' }, port: 80, targetPort: 8080, protocol: 'TCP' }),
-  ).toEqual(['10.20.3.4'])
-})

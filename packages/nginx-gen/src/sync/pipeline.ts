@@ -1,11 +1,10 @@
 // From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
 // A start or a new ConfigMap is the same with every cell marked.
 
-import { deepEqual, type Ingress, keyOf, objectKey, type Problem, type ServicePort } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { type Claimant, claimsOf } from '../claims/claims.ts'
-import type { EndpointQuery } from '../destinations/endpoint-name.ts'
 import type { NginxState } from '../dynamic/changes.ts'
 import { type DictionarySizes, grownDictionaries } from '../dynamic/dictionary-sizes.ts'
 import { defaultExtendedOptions } from '../model/extended-options.ts'
@@ -16,10 +15,10 @@ import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quaranti
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
 import { defaultConfigPaths } from '../render/paths.ts'
+import type { StreamNginxOptions } from '../render/stream-nginx.ts'
 import { type Routing, routingOf } from '../routes/routing.ts'
 import { translateBase } from '../translate/model-parts.ts'
 import { createSelector } from '../translate/select.ts'
-import { queriedEndpoints } from '../translate/stream-backend.ts'
 import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { Graph, type Stage, type Table } from './graph.ts'
@@ -29,10 +28,14 @@ import { withLastGoodPairs } from './last-good-pairs.ts'
 import { Outputs } from './outputs.ts'
 import { Quarantine, type Quarantined } from './quarantine.ts'
 import type { Settings } from './stage-parts.ts'
+import type { WantedStreams } from './stream-stage.ts'
 import { addVersionStages, type VersionStages } from './version-stages.ts'
 
 /** What the pipeline renders with. */
-export type PipelineOptions = Omit<StateRendererOptions, 'resolve'>
+export interface PipelineOptions extends Omit<StateRendererOptions, 'resolve'> {
+  /** Without it, the streams are in the frame. */
+  readonly streamNginx?: StreamNginxOptions | undefined
+}
 
 /** The pipeline. */
 export class Pipeline {
@@ -42,8 +45,9 @@ export class Pipeline {
   readonly view: ClusterView
   options: PipelineOptions
   extension: NamedExtension | undefined
+  /** What the nginx for streams has confirmed; its caller sets it. */
+  acceptedStreams: WantedStreams | undefined
   readonly #graph = new Graph()
-  readonly #lastTargetPorts = new WeakMap<ServicePort, number>()
   readonly #settingStage: Stage
   readonly #versions: VersionStages
   readonly #ingress: IngressStages
@@ -79,6 +83,10 @@ export class Pipeline {
 
   get frame(): WantedFrame {
     return this.#frame.frames.get('') as WantedFrame
+  }
+
+  get streams(): WantedStreams | undefined {
+    return this.#frame.wantedStreams.get('')
   }
 
   /** Marks what a change affects; false if that is nothing. */
@@ -175,17 +183,6 @@ export class Pipeline {
     return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
   }
 
-  /** The addresses for a DNS query of a stream server. They follow the cluster without a sync. */
-  endpointsFor(query: EndpointQuery): readonly string[] {
-    const options = { ...defaultExtendedOptions, ...this.options.options }
-    return queriedEndpoints(
-      query,
-      this.view.snapshot(),
-      (namespace, name) => this.view.slicesOf(objectKey(namespace, name)),
-      options,
-    )
-  }
-
   hasNewFrame(): boolean {
     return this.frame.id !== this.#frame.frames.committed('')?.id
   }
@@ -199,14 +196,18 @@ export class Pipeline {
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
     const { gateways, routes, complete } = this.gateway
     const [frame, gateway] = [this.#frame.frames.committed(''), gateways.committed('')]
-    if (frame === undefined || gateway === undefined) return undefined
+    const isApart = this.options.streamNginx !== undefined
+    const apart = this.acceptedStreams?.model
+    if (frame === undefined || gateway === undefined || (isApart && apart === undefined)) return undefined
     const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
       (key) => routes.committed(key) ?? [],
     )
-    const { streams = [], passthrough = [] } = frame.model.gateway ?? {}
+    const stream = [...frame.model.stream, ...(apart?.stream ?? [])]
+    const streams = [frame.model, apart].flatMap((model) => model?.gateway?.streams ?? [])
+    const passthrough = frame.model.gateway?.passthrough ?? []
     return {
       ...frame,
-      model: { ...frame.model, gateway: { ...complete(gateway, listed, false), streams, passthrough } },
+      model: { ...frame.model, stream, gateway: { ...complete(gateway, listed, false), streams, passthrough } },
     }
   }
 
@@ -240,7 +241,6 @@ export class Pipeline {
       context: {
         ...base.context,
         rejectionOf: (content) => quarantine.reasonOf(content),
-        lastTargetPorts: this.#lastTargetPorts,
       },
       texts,
       extension,

@@ -23,6 +23,7 @@ export const stageOrder = [
   'flag-services', // the default backend, and the TCP and UDP services
   'backends', // a backend with its endpoints
   'frame', // nginx.conf without its settings classes
+  'stream-nginx', // the configuration and the tables of the nginx for streams
 ] as const
 
 /** The name of a stage. */

@@ -1,6 +1,6 @@
 // What the stages of a translation hand to each other, before it is a model.
 
-import type { ClusterSnapshot, Ingress, ObjectRef, Problem, ServicePort } from '@kubewire/kube-model'
+import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { Backend, CanaryPolicy, CookieAffinity } from '../model/backend.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
 import type { FeatureValues } from '../model/location.ts'
@@ -33,8 +33,6 @@ export interface ReadContext {
   readonly unapplied?: readonly string[]
   /** Takes the place of `GatewayOptions.rejected`. */
   readonly rejectionOf?: (key: string) => string | undefined
-  /** The number that each named target port last had. Without Pods, no EndpointSlice says it. */
-  readonly lastTargetPorts?: WeakMap<ServicePort, number>
 }
 
 /** A server while the model is built. */

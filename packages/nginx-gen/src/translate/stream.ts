@@ -5,7 +5,6 @@ import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewi
 import type { StreamService } from '../model/stream.ts'
 import type { ReadContext } from './drafts.ts'
 import { endpointsOf, type SlicesOf } from './endpoints.ts'
-import { streamBackend } from './stream-backend.ts'
 
 /** Exposed ports, TCP first, by number. */
 export function streamServices(
@@ -73,8 +72,9 @@ function readStream(
   )
   if (found === undefined) return `Service ${namespace}/${name} has no ${protocol} port ${quoteFound(servicePort)}`
   const endpoints = endpointsOf(service, found, protocol, slicesOf, context.options)
-  const backend = streamBackend(service, found, protocol, slicesOf, context)
-  if (backend.targetPorts.length === 0) return `Service ${namespace}/${name} has no ready endpoint`
+  // In the daemon the port stays open, so that a restart of the last Pod needs no reload.
+  const staysOpen = context.options.host !== undefined && service.spec?.type !== 'ExternalName'
+  if (endpoints.length === 0 && !staysOpen) return `Service ${namespace}/${name} has no ready endpoint`
   const isProxy = (word: string | undefined): boolean => protocol === 'TCP' && word?.toUpperCase() === 'PROXY'
   return {
     protocol,
@@ -85,7 +85,6 @@ function readStream(
     // COMPAT: with a further word behind it the second one does not count (getStreamServices).
     sendsProxyProtocol: isProxy(sends) && rest.length === 0,
     endpoints,
-    ...(backend.endpoints === undefined && { backend }),
   }
 }
 

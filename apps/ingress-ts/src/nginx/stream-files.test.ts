@@ -1,0 +1,18 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { createStreamFiles } from './stream-files.ts'
+
+it('removes the table of a port at once, and that of a backend one change later', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const files = createStreamFiles(dir)
+  const after = (...names: string[]) => {
+    files.writeTables(new Map(names.map((name) => [name, 'row\n'])))
+    return readdirSync(join(dir, 'streams/tables'))
+  }
+  expect(after('a', 'tcp-1')).toEqual(['a', 'tcp-1'])
+  expect(after('b', 'tcp-2')).toEqual(['a', 'b', 'tcp-2'])
+  expect(after('b', 'tcp-1')).toEqual(['b', 'tcp-1'])
+})

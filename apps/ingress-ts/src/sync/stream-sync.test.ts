@@ -1,0 +1,110 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { createStreamSync } from './stream-sync.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const clock = { nowMs: () => Date.now(), sleep: (ms) => new Promise((done) => setTimeout(done, ms)) }
+
+function start() {
+  const world = { calls: [], accepted: [], isOwner: true, isBroken: false, hasOldWorkers: false, wanted: undefined }
+  const nginx = {
+    pid: undefined,
+    loaded: undefined,
+    files: { writeTables: (tables) => world.calls.push(`write ${tables}`), forgetTables: () => {} },
+    load: async (text) => {
+      if (world.isBroken) throw new Error('the port is in use')
+      world.calls.push(`load ${text}`)
+      Object.assign(nginx, { pid: 7, loaded: text })
+    },
+    quit: async () => Object.assign(nginx, { pid: undefined, loaded: undefined }),
+    hasOldWorkers: () => world.hasOldWorkers,
+    isAnswering: async () => !world.isBroken,
+  }
+  const sync = createStreamSync({
+    ...{ nginx, clock, reloadsPerSecond: 0.1, wanted: () => world.wanted, isOwner: async () => world.isOwner },
+    report: (report) => report.kind === 'accepted' && world.accepted.push(report.streams.text),
+  })
+  const want = (text, tables = '', settings = {}, stream = []) => {
+    world.wanted = { text, tables, hasStreams: text !== 'none', model: { settings, stream } }
+    sync.note()
+    return vi.advanceTimersByTimeAsync(10)
+  }
+  return { world, nginx, sync, want }
+}
+
+it('starts no nginx without streams, and is not ready before it knows', async () => {
+  const { world, sync, want } = start()
+  expect(await sync.whyNotServing()).toBeDefined()
+  await want('none')
+  expect([world.calls, await sync.whyNotServing(), sync.isSettled()]).toEqual([[], undefined, true])
+})
+
+it('writes endpoints at once while a reload waits for the rate limit, and accepts only what is loaded', async () => {
+  const { world, want } = start()
+  await want('a', '1')
+  await want('b', '2')
+  await want('c', '3')
+  expect([world.calls, world.accepted]).toEqual([['write 1', 'load a', 'write 2', 'write 3'], ['a']])
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect([world.calls.at(-1), world.accepted]).toEqual(['load c', ['a', 'c']])
+})
+
+it('waits for old workers with enable-serial-reloads', async () => {
+  const { world, nginx, want } = start()
+  await want('a')
+  world.hasOldWorkers = true
+  await want('b', '', { 'enable-serial-reloads': true })
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(nginx.loaded).toBe('a')
+  world.hasOldWorkers = false
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(nginx.loaded).toBe('b')
+})
+
+it('stays healthy while a first stream cannot start, but not when nginx stops answering', async () => {
+  const { world, sync, want } = start()
+  await want('none')
+  world.isBroken = true
+  await want('a')
+  expect([await sync.whyNotServing(), sync.isSettled()]).toEqual([undefined, false])
+  world.isBroken = false
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(sync.isSettled()).toBe(true)
+  world.isBroken = true
+  expect(await sync.whyNotServing()).toMatch(/does not answer/)
+})
+
+it('keeps an nginx whose streams come back before its last session has ended', async () => {
+  const { world, nginx, want } = start()
+  await want('a')
+  world.hasOldWorkers = true
+  for (const text of ['none', 'b']) {
+    await want(text)
+    await vi.advanceTimersByTimeAsync(20_000)
+    expect([nginx.pid, nginx.loaded]).toEqual([7, text])
+  }
+})
+
+it('leaves nginx and its tables to a controller that has taken over', async () => {
+  const { world, nginx, sync, want } = start()
+  await want('a', '1')
+  world.isOwner = false
+  await want('b', '2')
+  nginx.pid = undefined
+  sync.noteExit()
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(world.calls).toEqual(['write 1', 'load a'])
+})
+
+it('lets the other nginx wait only for a port that it still holds', async () => {
+  const { sync, want } = start()
+  await want('a', '', {}, [{ protocol: 'TCP', port: 9000 }])
+  await want('b')
+  const freed = []
+  for (const port of ['80', '[::]:9000']) void sync.freePortsFor(`  listen ${port} ssl;`).then(() => freed.push(port))
+  await vi.advanceTimersByTimeAsync(9000)
+  expect(freed).toEqual(['80'])
+  await vi.advanceTimersByTimeAsync(2000)
+  expect(freed).toHaveLength(2)
+})
