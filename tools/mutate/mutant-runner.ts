@@ -11,7 +11,6 @@ interface Request {
   readonly mutant?: { readonly id: string; readonly fileName: string; readonly location: { start: { line: number } } }
   /** Whether its code runs while the modules load. */
   readonly isStatic?: boolean
-  readonly hitLimit?: number | undefined
 }
 
 interface Coverage {
@@ -77,8 +76,7 @@ class Judge {
       switches.currentTestId = id
       const before = process.cpuUsage()
       const failureMessage = await this.runner.run(test)
-      const { user, system } = process.cpuUsage(before)
-      const ms = (user + system) / 1000
+      const ms = cpuMsSince(before)
       tests.push({ id, name: test.name, ms, timeSpentMs: ms, status: failureMessage ? 1 : 0, failureMessage })
     }
     switches.currentTestId = undefined
@@ -86,13 +84,12 @@ class Judge {
     return { status: 'complete', tests, mutantCoverage: switches.mutantCoverage }
   }
 
-  async tryMutant({ isStatic, hitLimit }: Request, mutant: NonNullable<Request['mutant']>): Promise<object> {
+  async tryMutant({ isStatic }: Request, mutant: NonNullable<Request['mutant']>): Promise<object> {
     this.timings ??= JSON.parse(readFileSync(timingsFile, 'utf8')) as NonNullable<Judge['timings']>
     const { tests, coverage } = this.timings
     const kills = this.kills.get(mutant.fileName) ?? []
     const { line } = mutant.location.start
     const covering = tests.filter(({ id }) => coverage.perTest[id]?.[mutant.id] !== undefined)
-    switches.hitLimit = hitLimit
     let verdict = await this.tryLoaded(mutant.id, chooseTests(covering, line, kills, budgetMs))
     if (verdict === undefined && isStatic)
       verdict = await this.tryFromStart(mutant.id, chooseTests(tests, line, kills, budgetMs))
@@ -117,7 +114,7 @@ class Judge {
 
   private async tryFromStart(mutant: string, tests: readonly TimedTest[]): Promise<Verdict> {
     this.loaded = undefined
-    Object.assign(switches, { activeMutant: mutant, hitCount: 0 })
+    switchOn(mutant, this.timings?.coverage.static)
     const loaded = await this.runner.load().catch(() => undefined)
     switches.activeMutant = undefined
     return loaded === undefined ? { status: 'killed', killedBy: [] } : this.firstFailure(loaded, tests, mutant)
@@ -128,9 +125,12 @@ class Judge {
     tests: readonly TimedTest[],
     mutant?: string,
   ): Promise<Verdict> {
-    Object.assign(switches, { activeMutant: mutant, hitCount: 0 })
+    const before = process.cpuUsage()
     try {
       for (const { id, ms } of tests) {
+        // A mutant can make the tests slower than they were timed.
+        if (cpuMsSince(before) > budgetMs) break
+        switchOn(mutant, this.timings?.coverage.perTest[id])
         const test = loaded.get(id)
         const outcome = test && (await within(10_000 + 10 * ms, this.runner.run(test)))
         if (outcome !== undefined) return { status: outcome === timedOut ? 'timeout' : 'killed', killedBy: [id] }
@@ -140,6 +140,16 @@ class Judge {
       switches.activeMutant = undefined
     }
   }
+}
+
+/** A mutant that runs far more often than its code did is in an endless loop, and then throws. */
+function switchOn(mutant: string | undefined, usualHits: Record<string, number> = {}): void {
+  Object.assign(switches, { activeMutant: mutant, hitCount: 0, hitLimit: 1000 + 100 * (usualHits[mutant ?? ''] ?? 0) })
+}
+
+function cpuMsSince(before: NodeJS.CpuUsage): number {
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1000
 }
 
 const timedOut = Symbol('timed out')

@@ -28,8 +28,8 @@ function createTestRunner() {
       await nextMessage()
     },
     dryRun: () => ask({}),
-    mutantRun: ({ activeMutant, mutantActivation, hitLimit }) =>
-      ask({ mutant: activeMutant, isStatic: mutantActivation === 'static', hitLimit }),
+    mutantRun: ({ activeMutant, mutantActivation }) =>
+      ask({ mutant: activeMutant, isStatic: mutantActivation === 'static' }),
     dispose: () => channel.close(),
   }
 }
