@@ -58,7 +58,6 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
 
   test('one form explains a connection and marks the hop that fails', async () => {
     await page.goto(url)
-    await page.getByText('Explain', { exact: true }).click()
     await page.locator('#ask-source').fill('pod/shop/toolbox')
     await page.locator('#ask-target').fill('http://tea:81')
     await page.locator('#ask-target').press('Enter')
@@ -69,6 +68,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
 
   test('a name that is typed lights up the plugins, and the address leads back to it', async () => {
     await page.goto(url)
+    await page.locator('.tab', { hasText: 'Name' }).click()
     await page.getByRole('combobox', { name: 'Name' }).fill('tea.shop.svc.cluster.local')
     await page.keyboard.press('Enter')
     await page.getByRole('heading', { name: 'Answers 10.96.10.1' }).waitFor()
@@ -79,9 +79,24 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
     await other.getByRole('heading', { name: 'Answers 10.96.10.1' }).waitFor()
   })
 
-  test('an HTTPRoute on the map leads to its listener, rule and backend', async () => {
+  test.each([
+    ['a way from outside', '.ways .is-reaches', 'a client outside → https://'],
+    ['a caller', '.callers a', ' → svc/shop/coffee:80'],
+  ])('a click on %s explains that connection, with names whole', async (_, link, question) => {
     await page.goto(url)
-    await page.getByTitle('Trace GET http://menu.example.org/?drink=coffee').click()
+    const row = page.locator('.row', {
+      has: page.getByRole('button', { name: 'Show Service shop/coffee', exact: true }),
+    })
+    await row.locator(link).first().click()
+    await page.getByRole('heading', { name: /^The configuration allows it/ }).waitFor()
+    expect((await litTitles())[0]).toContain(question)
+    const isCut = (cards) =>
+      cards.some((card) => card.scrollWidth > card.clientWidth || card.scrollHeight > card.clientHeight + 1)
+    expect(await page.locator('.card, .card-title').evaluateAll(isCut)).toBe(false)
+  })
+
+  test('an HTTPRoute leads to its listener, rule and backend', async () => {
+    await page.goto(`${url}#url?url=${encodeURIComponent('http://menu.example.org/?drink=coffee')}`)
     await page.getByRole('heading', { name: 'Goes to shop/coffee:80' }).waitFor()
     expect(await litTitles()).toEqual(expect.arrayContaining(['menu.example.org:80', 'shop/menu', 'shop_coffee_80']))
   })
@@ -118,6 +133,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
 
   test('a URL that is pasted into the field of a name is asked as a URL', async () => {
     await page.goto(url)
+    await page.locator('.tab', { hasText: 'Name' }).click()
     await page.getByRole('combobox', { name: 'Name' }).fill('http://nowhere.example.org/')
     await page.keyboard.press('Enter')
     await page.getByRole('heading', { name: 'No Ingress matches this request' }).waitFor()

@@ -9,6 +9,7 @@ export { explainGateway, printMatch, routeHints } from './explain/explain-gatewa
 export { fillCluster } from './explain/fill-cluster.ts'
 export { summarizeOutcomes } from './explain/packet-summary.ts'
 export { parsePlace } from './explain/proxy-place.ts'
+export { type CalledPorts, type Callers, callersOfServices, type ServiceCallers } from './explain/reach/callers.ts'
 export { isDeniedByGateway } from './explain/reach/dns-hop.ts'
 export { furtherFailures } from './explain/reach/hop.ts'
 export { explainOtherController } from './explain/reach/other-controller.ts'
@@ -22,7 +23,14 @@ export { describeSkipped } from './input/describe-skipped.ts'
 export { digestOf } from './input/digest.ts'
 export { parseFieldPath } from './input/field-path.ts'
 export { findController } from './input/find-controller.ts'
-export { routesOf, type ServedRule, type ServedStream, servedRules, servedStreams } from './input/gateway-input.ts'
+export {
+  routesOf,
+  type ServedRule,
+  type ServedStream,
+  servedRules,
+  servedStreams,
+  writtenRoute,
+} from './input/gateway-input.ts'
 export { translateInput } from './input/ingress-input.ts'
 export { isUnreadable } from './input/input.ts'
 export { nftOptionsOf, usesNftables } from './input/nft-input.ts'

@@ -252,7 +252,9 @@ describe('with a Gateway', () => {
   test('the map has a stream port, and its question is answered', async () => {
     const way = routed.summary.services.flatMap(({ ways }) => ways).find(({ isStream }) => isStream)
     expect(way?.path).toBe(':5432 TCP')
-    expect((await routed.ask({ kind: 'explain', from: '', to: way?.url ?? '' })).headline).toMatch(/^Reaches/)
+    expect((await routed.ask({ kind: 'explain', from: '', to: way?.url ?? '' })).headline).toMatch(
+      /^The configuration allows it/,
+    )
   })
 
   test('no card shows the name of a settings class', async () => {

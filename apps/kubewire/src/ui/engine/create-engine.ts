@@ -1,11 +1,12 @@
 // The libraries over one input, for the page: pure but for being slow the first time something is asked of a part.
 // Runs in a worker, so that a question about thousands of objects never holds up the page.
 
-import { explain, type Input, type RuleFinding } from '@kubewire/analysis'
+import { type Diagnosis, explain, type Input, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import {
   askName,
   type ClusterDns,
+  callersOfServices,
   corefileOf,
   explainOtherController,
   findController,
@@ -49,17 +50,28 @@ import { namePath } from '../path/name-path.ts'
 import { createObjectIndex } from '../path/object-index.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
-import type { ConnectionAsked, ExplainAsked, NameAsked, Question, UrlAsked } from './question.ts'
-import { type ClusterSummary, summarizeCluster } from './summarize-cluster.ts'
+import { assumedAddresses, withoutAddresses } from './assumed-addresses.ts'
+import {
+  type ConnectionAsked,
+  clientName,
+  type ExplainAsked,
+  type NameAsked,
+  type Question,
+  type UrlAsked,
+} from './question.ts'
+import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
+import { type ServiceSurvey, surveyService } from './survey-service.ts'
 
 /** What the page can ask. Answers reject with `UsageError` or `InputError` where the question means nothing here. */
 export interface Engine {
   readonly summary: ClusterSummary
   ask(question: Question): Promise<PathAnswer>
+  /** Who may call a Service of the summary, and what `explain` says about its ways from outside. */
+  survey(service: MapService): Promise<ServiceSurvey>
   /** Problems of the generators: of reading, of the Corefile, of Services, of Ingresses. */
   problems(): readonly Problem[]
   findings(): readonly RuleFinding[]
-  /** The object as the generators see it; `undefined` when there is none. */
+  /** The object as it was read, or else as it is assumed; `undefined` when there is none. */
   object(ref: ObjectRef): unknown
 }
 
@@ -127,10 +139,21 @@ export function createEngine(document: ClusterDocument): Engine {
       throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
     return namePath(listener, asked.type, answer, index())
   }
-  const askExplain = async ({ from, to: words }: ExplainAsked): Promise<PathAnswer> => {
+  const diagnose = ({ from, to: words }: ExplainAsked): Promise<Diagnosis> => {
     const [to = '', method = 'GET'] = words.split(/\s+/).reverse()
-    const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
-    return hopPath(from, to, await explain(input, { from, to, method }, options))
+    return explain(input, { from, to, method }, { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile })
+  }
+  const answer = async (question: Question): Promise<PathAnswer> => {
+    switch (question.kind) {
+      case 'explain':
+        return hopPath(question.from, question.to, await diagnose(question))
+      case 'name':
+        return askForName(question)
+      case 'connection':
+        return askConnection(question)
+      case 'url':
+        return askUrl(question)
+    }
   }
   const routed = (): readonly [ReturnType<typeof servedRules>, ReturnType<typeof servedStreams>] => {
     if (routesOf(snapshot).length === 0) return [[], []]
@@ -143,33 +166,25 @@ export function createEngine(document: ClusterDocument): Engine {
       ),
     ]
   }
-  const clients = podIndex(input.objects).all.map(
-    ({ ref }) => `${ref.kind.toLowerCase().replace('deployment', 'deploy')}/${ref.namespace}/${ref.name}`,
-  )
+  const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
+  const assumed = isCluster ? new Map<string, string>() : assumedAddresses(input.objects, snapshot)
+  const callersOf = once(() => callersOfServices(input))
   return {
     summary: {
       clients: [...new Set(clients)],
-      ...summarizeCluster(document, snapshot, ...routed()),
+      ...summarizeCluster(document, snapshot, assumed, ...routed()),
     },
-    ask: async (question) => {
-      switch (question.kind) {
-        case 'explain':
-          return askExplain(question)
-        case 'name':
-          return askForName(question)
-        case 'connection':
-          return askConnection(question)
-        case 'url':
-          return askUrl(question)
-      }
-    },
+    ask: async (question) => withoutAddresses(await answer(question), assumed),
+    survey: async (service) =>
+      withoutAddresses(await surveyService(service, callersOf()(service.ref), diagnose), assumed),
     problems: () => uniqueProblems([...read, ...generatorProblems(snapshot, flags, dns, ingress)]),
     findings: () => document.findings ?? [],
     object: ({ kind, namespace, name }) => {
       const collection = snapshotKinds[kind] ?? gatewayKinds[kind as GatewayKind]
       const isWanted = (one: KubeObject): boolean =>
         one.kind === kind && one.metadata?.name === name && (one.metadata.namespace ?? namespace) === namespace
-      return (snapshot as GatewaySnapshot)[collection]?.get(name, namespace) ?? input.objects.find(isWanted)
+      const found = input.objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
+      return found && withoutAddresses(found, assumed)
     },
   }
 }

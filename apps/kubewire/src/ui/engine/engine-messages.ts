@@ -5,6 +5,7 @@ import type { ObjectRef, Problem } from '@kubewire/kube-model'
 import type { PathAnswer } from '../path/path.ts'
 import type { Question } from './question.ts'
 import type { ClusterSummary } from './summarize-cluster.ts'
+import type { ServiceSurvey } from './survey-service.ts'
 
 /** Page to worker. */
 export type EngineRequest =
@@ -17,6 +18,8 @@ export type EngineRequest =
 /** Worker to page. */
 export type EngineReply =
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
+  /** Follows `loaded`, for one Service after the other. */
+  | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'answered'; readonly turn: number; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly turn: number; readonly message: string }

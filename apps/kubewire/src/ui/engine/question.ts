@@ -1,5 +1,7 @@
 // The kinds of question, as the page, the engine and the address bar know them.
 
+import type { ObjectRef } from '@kubewire/kube-model'
+
 /** A name asked of DNS. */
 export interface NameAsked {
   readonly kind: 'name'
@@ -43,3 +45,8 @@ export type Question = ExplainAsked | NameAsked | ConnectionAsked | UrlAsked
 
 /** The kind of a question. */
 export type QuestionKind = Question['kind']
+
+/** A Pod or workload as `ExplainAsked.from` names it. */
+export function clientName({ kind, namespace, name }: ObjectRef): string {
+  return `${kind.toLowerCase().replace(/^deployment$/, 'deploy')}/${namespace}/${name}`
+}

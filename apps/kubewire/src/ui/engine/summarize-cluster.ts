@@ -1,7 +1,7 @@
 // What the page knows of the cluster without asking: who is there, for the map and for completing what is typed.
 // Small next to the objects themselves; the objects stay in the worker.
 
-import type { ServedRule, ServedStream } from '@kubewire/analysis/internal'
+import { type ServedRule, type ServedStream, writtenRoute } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
@@ -22,21 +22,23 @@ import type { ClusterDocument } from '../cluster-document.ts'
 export interface MapService {
   readonly ref: ObjectRef
   readonly type: string
-  /** First cluster IP, `headless`, or the external name. */
+  /** The first cluster IP if the input states it, `headless`, or the external name. */
   readonly address: string
   /** `http 80/TCP`. */
   readonly ports: readonly string[]
   readonly firstPort: number | undefined
   readonly ways: readonly MapWay[]
-  readonly endpoints: readonly MapEndpoint[]
+  /** Absent if the input has no EndpointSlice or running Pod for it. */
+  readonly endpoints?: readonly MapEndpoint[]
+  /** An Ingress or route names it, but the input does not have it. */
+  readonly isMissing?: boolean
 }
 
-/** A host and path that leads to a Service. */
+/** A way from outside to a Service: a host and path, a load balancer or a node port. */
 export interface MapWay {
   readonly url: string
   readonly host: string
   readonly path: string
-  readonly ingress: ObjectRef
   /** Only some requests take it. */
   readonly isCanary: boolean
   /** A TLS, TCP or UDP port: `url` is then `HOST:PORT`, and `path` names the port. */
@@ -65,25 +67,46 @@ export interface ClusterSummary {
   readonly pods: readonly string[]
 }
 
-/** Reads the snapshot once. */
+/** Reads the snapshot once. The addresses in `assumed`, and the objects that have them, are left out. */
 export function summarizeCluster(
   document: ClusterDocument,
   snapshot: GatewaySnapshot,
+  assumed: ReadonlyMap<string, string>,
   rules: readonly ServedRule[] = [],
   streams: readonly ServedStream[] = [],
 ): ClusterSummary {
   const ways = waysByService(snapshot)
   const slices = slicesByService(snapshot)
-  const routes = groupBy(rules, ({ target }) => target.backend && keyOf(target.backend.service))
+  const routes = groupBy(rules, (rule) => backendKey(snapshot, rule))
   const ports = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
+  const waysOf = (key: string): readonly MapWay[] =>
+    distinctWays([
+      ...(ways.get(key) ?? []),
+      ...(routes.get(key) ?? []).map(routeWay),
+      ...(ports.get(key) ?? []).map(streamWay),
+    ])
+  const services = sortedObjects(snapshot.services).map((service) => {
+    const known = mapService(service, waysOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
+    const { endpoints = [], ...rest } = known
+    const isRead = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
+    return { ...(isRead ? known : rest), address: assumed.has(known.address) ? '' : known.address }
+  })
+  const missing = [...new Set([...ways.keys(), ...routes.keys(), ...ports.keys()])].flatMap((key): MapService[] => {
+    const [namespace = '', name] = key?.split('/') ?? []
+    if (key === undefined || name === undefined || snapshot.services.get(name, namespace) !== undefined) return []
+    const type = document.isCluster ? 'not found' : 'not in the files'
+    const ref = { kind: 'Service', namespace, name }
+    return [{ ref, type, address: '', ports: [], firstPort: undefined, ways: waysOf(key), isMissing: true }]
+  })
+  const written = (kind: string): number => document.objects.filter((object) => object.kind === kind).length
   return {
     source: document.source,
     generation: document.generation,
     failure: document.failure,
     counts: (
       [
-        ['namespaces', snapshot.namespaces.size],
-        ['nodes', snapshot.nodes.size],
+        ['namespaces', written('Namespace')],
+        ['nodes', written('Node')],
         ['services', snapshot.services.size],
         ['ingresses', snapshot.ingresses.size],
         [
@@ -93,18 +116,13 @@ export function summarizeCluster(
             0,
           ),
         ],
-        ['endpoint slices', snapshot.endpointSlices.size],
-        ['pods', snapshot.pods.size],
+        ['endpoint slices', written('EndpointSlice')],
+        ['pods', written('Pod')],
       ] as const
     ).filter(([, count]) => count > 0),
-    services: sortedObjects(snapshot.services).map((service) => {
-      const key = keyOf(service)
-      return mapService(
-        service,
-        [...(ways.get(key) ?? []), ...(routes.get(key) ?? []).map(routeWay), ...(ports.get(key) ?? []).map(streamWay)],
-        slices.get(key) ?? [],
-      )
-    }),
+    services: [...services, ...missing].sort(
+      (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
+    ),
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
     pods: sortedObjects(snapshot.pods)
       .filter(({ status }) => status?.podIP !== undefined)
@@ -122,9 +140,26 @@ function mapService(service: Service, ways: readonly MapWay[], slices: readonly 
       ({ name, port, protocol = 'TCP' }) => `${name === undefined ? '' : `${name} `}${port}/${protocol}`,
     ),
     firstPort: ports[0]?.port,
-    ways,
+    ways: [...ways, ...ownWays(service)],
     endpoints: endpointsOf(slices),
   }
+}
+
+/** A host and path that several listeners serve is shown once, with HTTPS if it has that. */
+function distinctWays(ways: readonly MapWay[]): readonly MapWay[] {
+  return [...groupBy(ways, ({ host, path }) => host + path).values()].flatMap(
+    (alike) => alike.find(({ url }) => url.startsWith('https:')) ?? alike.slice(0, 1),
+  )
+}
+
+function ownWays(service: Service): readonly MapWay[] {
+  const { type, ports = [], externalIPs = [] } = service.spec ?? {}
+  const host = type === 'LoadBalancer' ? 'load balancer' : type === 'NodePort' ? 'node port' : externalIPs[0]
+  if (host === undefined) return []
+  return ports.map(({ port, protocol = 'TCP' }) => {
+    const name = protocol === 'TCP' ? String(port) : `${port}/${protocol.toLowerCase()}`
+    return { url: `svc/${keyOf(service)}:${name}`, host, path: ` → ${name}`, isCanary: false, isStream: true }
+  })
 }
 
 /** One entry a Pod, or an address where no Pod is named; a second family is no second endpoint. */
@@ -170,7 +205,7 @@ function waysByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly 
       const key = `${ingress.metadata?.namespace}/${name}`
       const named = host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
       const url = `${secured.has(host) ? 'https' : 'http'}://${named}${path.startsWith('/') ? literalStart(path) : '/'}`
-      ways.set(key, [...(ways.get(key) ?? []), { url, host, path, ingress: refOf(ingress, 'Ingress'), isCanary }])
+      ways.set(key, [...(ways.get(key) ?? []), { url, host, path, isCanary }])
     }
     for (const { host = '', http } of rules) {
       for (const { path = '/', backend } of http?.paths ?? []) add(host, path, backend)
@@ -180,7 +215,15 @@ function waysByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly 
   return ways
 }
 
-function routeWay({ route, listener: { object }, hostname, match }: ServedRule): MapWay {
+/** A backend that was not found is not resolved, so its name comes from the route as written. */
+function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedRule): string | undefined {
+  if (target.backend !== undefined) return keyOf(target.backend.service)
+  const [{ kind = 'Service', namespace = route.namespace, name } = {}] =
+    writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs ?? []
+  return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
+}
+
+function routeWay({ listener: { object }, hostname, match }: ServedRule): MapWay {
   const host = hostname === anyHostname ? '' : hostname
   // The listeners of a Gateway that is not in the input have made-up low ports.
   const port = object.port < 80 || object.port === (object.protocol === 'HTTPS' ? 443 : 80) ? '' : `:${object.port}`
@@ -190,15 +233,15 @@ function routeWay({ route, listener: { object }, hostname, match }: ServedRule):
     .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
     .join('')
   const url = `${object.protocol.toLowerCase()}://${host.replace(/^\*/, 'any') || 'any-host.example.org'}${port}${start}${query}`
-  return { url, host, path: path + query, ingress: route, isCanary: false }
+  return { url, host, path: path + query, isCanary: false }
 }
 
-function streamWay({ route, listener: { object }, hostname, port }: ServedStream): MapWay {
+function streamWay({ listener: { object }, hostname, port }: ServedStream): MapWay {
   const host = hostname === anyHostname ? '' : hostname
   const { protocol } = object
   const url = `${host.replace(/^\*/, 'any') || 'any-host.example.org'}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
   const path = port === undefined ? ` ${protocol}` : `:${port} ${protocol}`
-  return { url, host, path, ingress: route, isCanary: false, isStream: true }
+  return { url, host, path, isCanary: false, isStream: true }
 }
 
 /** The part of a path before its first sign of an expression: something that can be asked for. */

@@ -33,7 +33,7 @@ const kinds: readonly (readonly [kind: QuestionKind, label: string, key: string]
 
 /** Makes the forms. */
 export function createAskForm(state: () => PageState, emit: (event: PageEvent) => void): AskForm {
-  let kind: QuestionKind = 'name'
+  let kind: QuestionKind = 'explain'
   const onChange = (): void => emit({ kind: 'drafted', question: fields[kind].read() })
   const combobox: MakeCombobox = (id, label, placeholder, isRequired = false) =>
     createCombobox({

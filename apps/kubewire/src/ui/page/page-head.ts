@@ -16,7 +16,7 @@ export interface PageHead {
 export function createPageHead(): PageHead {
   const source = h('p', { class: 'source' })
   const counts = h('p', { class: 'counts' })
-  const live = h('span', { class: 'live', role: 'status' })
+  const lost = h('span', { class: 'lost', role: 'status' })
   const map = h('a', { href: '#map', 'aria-keyshortcuts': 'm' }, 'Map')
   const badge = h('span', { class: 'badge' })
   const findings = h('a', { href: '#findings', 'aria-keyshortcuts': 'f' }, 'Findings', badge)
@@ -30,7 +30,7 @@ export function createPageHead(): PageHead {
       h('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawMark(), 'kubewire'),
       h('div', { class: 'cluster' }, source, counts),
       h('nav', { 'aria-label': 'Views' }, map, findings),
-      live,
+      lost,
     ),
     failure,
   )
@@ -54,8 +54,7 @@ export function createPageHead(): PageHead {
       failure.textContent = why === undefined ? '' : `This view may be out of date: ${why}`
     },
     showLive: (isLive) => {
-      live.className = isLive ? 'live is-live' : 'live is-lost'
-      live.textContent = isLive ? 'live' : 'not connected'
+      lost.textContent = isLive ? '' : 'not connected'
     },
   }
 }

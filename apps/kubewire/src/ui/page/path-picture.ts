@@ -16,7 +16,11 @@ export interface PathPicture {
 
 /** Draws a path; `onChoose` gets the id of a card that was clicked. */
 export function createPathPicture(path: Path, onChoose: (card: string) => void): PathPicture {
-  const element = h('div', { class: 'picture', role: 'group', 'aria-label': 'Trace diagram' })
+  const element = h('div', {
+    class: path.isList ? 'picture is-list' : 'picture',
+    role: 'group',
+    'aria-label': 'Trace diagram',
+  })
   let layout: PathLayout | undefined
   let chosen = ''
   let width = 0
@@ -44,9 +48,15 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
     width = element.clientWidth
     layout = layoutPath(path, width)
     const hadFocus = element.contains(document.activeElement)
-    element.classList.toggle('is-down', layout.flow === 'down')
-    styled(element, { height: `${layout.height}px` })
-    element.replaceChildren(drawWires(layout), ...layout.cards.map((placed) => drawCard(placed, onChoose)))
+    if (path.isList) element.replaceChildren(...layout.cards.map((placed) => drawCard(placed, onChoose)))
+    else {
+      element.classList.toggle('is-down', layout.flow === 'down')
+      styled(element, { height: `${layout.height}px` })
+      element.replaceChildren(
+        drawWires(layout),
+        ...layout.cards.map((placed) => place(drawCard(placed, onChoose), placed)),
+      )
+    }
     mark()
     if (hadFocus) element.querySelector<HTMLButtonElement>('[tabindex="0"]')?.focus()
   }
@@ -63,14 +73,14 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
   }
 }
 
-function drawCard({ card, x, y, width, height, share }: PlacedCard, onChoose: (card: string) => void): HTMLElement {
+function drawCard({ card, share }: PlacedCard, onChoose: (card: string) => void): HTMLElement {
   const classes = [
     'card',
     `is-${card.kind}`,
     card.isLit ? 'is-lit' : 'is-dim',
     ...(card.tone === 'plain' ? [] : [`is-${card.tone}`]),
   ]
-  const button = h(
+  return h(
     'button',
     {
       type: 'button',
@@ -84,6 +94,9 @@ function drawCard({ card, x, y, width, height, share }: PlacedCard, onChoose: (c
     card.note !== undefined && h('span', { class: 'card-note' }, card.note),
     !card.isLit && h('span', { class: 'unseen' }, '(not taken)'),
   )
+}
+
+function place(button: HTMLElement, { card, x, y, width, height }: PlacedCard): HTMLElement {
   return styled(button, {
     left: `${x}px`,
     top: `${y}px`,

@@ -34,6 +34,9 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
     drawn = answer
     picture = createPathPicture(answer.path, (card) => emit({ kind: 'card-chosen', card }))
     stage.replaceChildren(picture.element)
+    // A list shows every step already.
+    steps.hidden = answer.path.isList === true
+    element.classList.toggle('has-list', steps.hidden)
     steps.replaceChildren(h('h2', {}, 'All steps'), drawSteps([answer.explanation], openObject))
   }
   return {
@@ -66,7 +69,7 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
 const marks = { good: '✓', bad: '✕', plain: '→' } as const
 const toneWords = { good: 'Succeeded', bad: 'Failed', plain: 'Result' } as const
 
-function drawVerdict({ tone, headline, remarks }: PathAnswer): readonly HTMLElement[] {
+function drawVerdict({ tone, headline, remarks, assumptions = [] }: PathAnswer): readonly HTMLElement[] {
   return [
     h(
       'div',
@@ -75,7 +78,17 @@ function drawVerdict({ tone, headline, remarks }: PathAnswer): readonly HTMLElem
       h('h1', {}, headline),
     ),
     ...(remarks.length === 0 ? [] : [h('ul', { class: 'remarks' }, ...remarks.map((remark) => h('li', {}, remark)))]),
+    ...(assumptions.length === 0 ? [] : [drawAssumptions(assumptions)]),
   ]
+}
+
+function drawAssumptions(assumptions: NonNullable<PathAnswer['assumptions']>): HTMLElement {
+  return h(
+    'details',
+    { class: 'assumptions' },
+    h('summary', {}, 'Nothing was sent. It still fails unless …'),
+    h('ul', {}, ...assumptions.map(({ what, check }) => h('li', {}, what, h('code', {}, check)))),
+  )
 }
 
 function drawRefusal(message: string, summary: ClusterSummary | undefined): readonly HTMLElement[] {

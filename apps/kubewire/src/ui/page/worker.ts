@@ -18,6 +18,7 @@ async function answer(request: EngineRequest): Promise<void> {
       const loading = load()
       engine = loading
       reply({ kind: 'loaded', summary: (await loading).summary })
+      await surveyServices(loading)
       return
     }
     if (engine === undefined) return
@@ -44,6 +45,17 @@ async function load(): Promise<Engine> {
   const response = await fetch('/cluster.json')
   if (!response.ok) throw new Error(`the server returned ${response.status}: ${(await response.text()).trim()}`)
   return createEngine((await response.json()) as ClusterDocument)
+}
+
+/** Pauses between Services, so that questions are answered meanwhile. It ends when another input is loaded. */
+async function surveyServices(loading: Promise<Engine>): Promise<void> {
+  const ready = await loading
+  for (const service of ready.summary.services) {
+    await new Promise((resolve) => setTimeout(resolve))
+    const survey = await ready.survey(service)
+    if (engine !== loading) return
+    reply({ kind: 'surveyed', ref: service.ref, survey })
+  }
 }
 
 async function ask(ready: Engine, { turn, question }: EngineRequest & { readonly kind: 'ask' }): Promise<EngineReply> {

@@ -21,14 +21,12 @@ const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
   partly: 'bad',
   unknown: 'plain',
 }
-// Hops follow each other downwards in columns of this length.
-const hopsPerColumn = 3
 
 /** Draws the hops in their order. */
 export function hopPath(
   from: string,
   to: string,
-  { verdict, summary, cause, fix, hops, notes }: Diagnosis,
+  { verdict, summary, cause, fix, hops, notes, assumptions = [] }: Diagnosis,
 ): PathAnswer {
   const linesOf = (steps: readonly Explanation[] = []): Card['lines'] =>
     steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...linesOf(step.steps)])
@@ -41,34 +39,45 @@ export function hopPath(
       id: `hop-${at}`,
       kind: isPassed ? kind : 'outcome',
       label: isPassed ? label : `${label}: ${words[hop.verdict].toLowerCase()}`,
-      title: object === undefined ? (isPassed ? 'passes' : words[hop.verdict]) : printRef(object),
+      title: object === undefined ? '' : printRef(object),
       note: hop.what,
       tone: isPassed && (at < hops.length - 1 || verdict !== 'reaches') ? 'plain' : tones[hop.verdict],
-      layer: 1 + Math.floor(at / (hops.length > 4 ? hopsPerColumn : 1)),
+      layer: 1 + at,
       lines: [
-        ...(hop.cause ? [{ text: hop.cause.field || 'cause', note: hop.cause.message, isLit: true }] : []),
+        ...(hop.cause && hop.cause.message !== hop.what
+          ? [{ text: hop.cause.field || 'cause', note: hop.cause.message, isLit: true }]
+          : []),
         ...linesOf(hop.steps).slice(0, 60),
       ],
       objects: hop.objects,
     }
   })
   const all = [
-    { ...plainCard, id: 'asked', kind: 'question', label: from || 'a client outside', title: to, layer: 0 } as const,
+    {
+      ...plainCard,
+      id: 'asked',
+      kind: 'question',
+      label: 'question',
+      title: `${from || 'a client outside'} → ${to}`,
+      layer: 0,
+    } as const,
     ...cards,
   ]
   const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
+  const because = [subject, summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message].filter(Boolean).join(': ')
   return {
-    headline: `${words[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
+    headline: `${verdict === 'reaches' ? 'The configuration allows it' : words[verdict]}: ${summary.slice(summary.indexOf(': ') + 2)}`,
     tone: tones[verdict],
     remarks: [
-      ...(cause ? [`Cause: ${subject && `${subject}: `}${cause.message}`] : []),
+      ...(because === '' ? [] : [`Cause: ${because}`]),
       ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
       ...furtherFailures(hops).map(
         (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
       ),
       ...notes,
     ],
-    path: { cards: all, wires: cards.map(({ id }, at) => ({ from: all[at]?.id ?? '', to: id, isLit: true })) },
+    assumptions,
+    path: { cards: all, wires: [], isList: true },
     explanation: {
       where: 'verdict',
       what: verdict,

@@ -52,6 +52,8 @@ export interface Wire {
 export interface Path {
   readonly cards: readonly Card[]
   readonly wires: readonly Wire[]
+  /** The cards follow each other, and are shown as a list with all their text. */
+  readonly isList?: boolean
 }
 
 /** The answer to one question. */
@@ -61,6 +63,8 @@ export interface PathAnswer {
   readonly tone: Tone
   /** What to know about the headline: masqueraded, assumed, only a running nginx knows. */
   readonly remarks: readonly string[]
+  /** What could still fail, each with a command that checks it. */
+  readonly assumptions?: readonly { readonly what: string; readonly check: string }[]
   readonly path: Path
   readonly explanation: Explanation
 }

@@ -38,7 +38,11 @@ const goodWidth = 190
 const mostWidth = 236
 const leastGap = 28
 const mostGap = 64
-const cardHeight = 74
+const leastHeight = 74
+// A title is monospaced, and wraps at any character.
+const titleCharWidth = 8.3
+const titleLineHeight = 18
+const titleInset = 26
 // In a stack, what is not on the way is only named.
 const dimHeight = 36
 const rowGap = 18
@@ -50,13 +54,14 @@ const margin = 2
 export function layoutPath(path: Path, width: number): PathLayout {
   const layers = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
   const isWideEnough = layers * leastWidth + (layers - 1) * leastGap <= width - 2 * margin
-  return isWideEnough ? across(path, width, layers) : down(path, width)
+  return isWideEnough && !path.isList ? across(path, width, layers) : down(path, width)
 }
 
 function across(path: Path, width: number, layers: number): PathLayout {
   const room = width - 2 * margin
   const gap = Math.min(mostGap, Math.max(leastGap, (room - layers * goodWidth) / Math.max(1, layers - 1)))
   const cardWidth = Math.min(mostWidth, Math.floor((room - gap * (layers - 1)) / layers))
+  const cardHeight = leastHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
   const columns = columnsOf(path, layers)
   const hasRows = path.cards.some(({ row }) => row !== undefined)
   const rows = hasRows
@@ -87,11 +92,17 @@ function down(path: Path, width: number): PathLayout {
     .sort((a, b) => (a.card.row ?? 0) - (b.card.row ?? 0) || a.card.layer - b.card.layer || a.at - b.at)
   let y = margin
   for (const { card } of ordered) {
-    const height = card.isLit ? cardHeight : dimHeight
+    const height = (card.isLit ? leastHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
     places.set(card.id, { card, x: gutter, y, width: width - gutter - margin, height, share: shareOf(path, card.id) })
     y += height + stackGap
   }
   return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...joined(path, places, lineDown) }
+}
+
+/** The height of a title's further lines. */
+function wrappedHeight({ title }: Card, width: number): number {
+  const perLine = Math.max(1, Math.floor((width - titleInset) / titleCharWidth))
+  return titleLineHeight * Math.max(0, Math.ceil(title.length / perLine) - 1)
 }
 
 /** Cards by column; within one, near the cards that lead to them, so that wires cross little. */

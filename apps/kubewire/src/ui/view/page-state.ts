@@ -4,6 +4,7 @@ import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import type { ConnectionAsked, ExplainAsked, NameAsked, Question, QuestionKind, UrlAsked } from '../engine/question.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
+import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { type Address, printAddress } from './address.ts'
 
@@ -35,6 +36,8 @@ export interface PageState {
   /** Card whose lines are shown; empty: none. */
   readonly card: string
   readonly summary: ClusterSummary | undefined
+  /** By `printRef` of the Service. */
+  readonly surveys: { readonly [service: string]: ServiceSurvey }
   readonly problems: readonly Problem[] | undefined
   readonly findings: readonly RuleFinding[] | undefined
   /** What the map is narrowed to. */
@@ -49,6 +52,7 @@ export interface PageState {
 /** What can happen. */
 export type PageEvent =
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
+  | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'moved'; readonly address: Address }
@@ -78,12 +82,12 @@ export interface PageStep {
 }
 
 // Services that the map shows at first, and more each time.
-const mapPortion = 60
+const mapPortion = 300
 
 /** The page before anything is known. */
 export const emptyPage: PageState = {
   view: 'map',
-  form: 'name',
+  form: 'explain',
   drafts: {
     explain: { kind: 'explain', from: '', to: '' },
     name: { kind: 'name', name: '', type: 'A', client: '' },
@@ -95,6 +99,7 @@ export const emptyPage: PageState = {
   answer: { kind: 'none' },
   card: '',
   summary: undefined,
+  surveys: {},
   problems: undefined,
   findings: undefined,
   filter: '',
@@ -107,11 +112,13 @@ export const emptyPage: PageState = {
 export function stepPage(state: PageState, event: PageEvent): PageStep {
   switch (event.kind) {
     case 'loaded': {
-      const next = { ...state, summary: event.summary, failure: event.summary.failure }
+      const next = { ...state, summary: event.summary, surveys: {}, failure: event.summary.failure }
       // What is shown may have changed with the input.
       const again = state.asked === undefined ? { state: next, effects: [] } : ask(next, state.asked)
       return { state: again.state, effects: [...again.effects, { kind: 'check' }] }
     }
+    case 'surveyed':
+      return only({ ...state, surveys: { ...state.surveys, [printRef(event.ref)]: event.survey } })
     case 'checked':
       return only({ ...state, problems: event.problems, findings: event.findings })
     case 'failed':

@@ -13,7 +13,9 @@ export interface SampleQuestion {
 /** A name, a connection and a URL that lead somewhere, as far as there are any. */
 export function sampleQuestions(summary: ClusterSummary): readonly SampleQuestion[] {
   const samples: SampleQuestion[] = []
-  const reachable = summary.services.filter(({ endpoints }) => endpoints.some(({ isReady }) => isReady))
+  const reachable = summary.services.filter(
+    ({ endpoints, isMissing }) => endpoints?.some(({ isReady }) => isReady) ?? !isMissing,
+  )
   const [named] = [...reachable, ...summary.services]
   if (named !== undefined) {
     const name = `${named.ref.name}.${named.ref.namespace}.svc.cluster.local`

@@ -67,5 +67,6 @@ export function printBackends(backends: readonly Backend[]): string {
     .map(({ peer, ip, port }) =>
       peer.kind === 'pod' && peer.pod.isAddressAssumed ? `${peer.pod.name}:${port}` : joinHostPort(ip.text, port),
     )
-  return `${backends.length} ready ${backends.length === 1 ? 'endpoint' : 'endpoints'} (${shown.join(', ')}${backends.length > 3 ? ', …' : ''})`
+  const state = backends.every(({ peer }) => peer.kind === 'pod' && peer.pod.isAddressAssumed) ? 'assumed' : 'ready'
+  return `${backends.length} ${state} ${backends.length === 1 ? 'endpoint' : 'endpoints'} (${shown.join(', ')}${backends.length > 3 ? ', …' : ''})`
 }

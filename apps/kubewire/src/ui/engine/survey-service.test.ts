@@ -1,0 +1,79 @@
+import { readManifests } from '@kubewire/analysis'
+import { expect, it } from 'vitest'
+import { createEngine } from './create-engine.ts'
+
+const path = (at, name) => `{path: ${at}, pathType: Prefix, backend: {service: {name: ${name}, port: {number: 80}}}}`
+const app = (name, type) => `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: ${name}, namespace: shop}
+spec:
+  selector: {matchLabels: {app: ${name}}}
+  template: {metadata: {labels: {app: ${name}}}, spec: {containers: [{name: main, image: main}]}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: ${name}, namespace: shop}
+spec: {type: ${type}, selector: {app: ${name}}, ports: [{port: 80}]}
+---`
+const text = `${app('web', 'ClusterIP')}${app('old', 'ClusterIP')}${app('db', 'LoadBalancer')}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: front, namespace: shop}
+spec:
+  ingressClassName: nginx
+  rules: [{host: shop.example.org, http: {paths: [${path('/', 'web')}, ${path('/', 'old')}, ${path('/blog', 'blog')}]}}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: db, namespace: shop}
+spec: {podSelector: {matchLabels: {app: db}}, ingress: [{from: [{podSelector: {matchLabels: {app: web}}}]}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: wiki, namespace: shop}
+spec: {parentRefs: [{name: edge}], hostnames: [wiki.example.org], rules: [{backendRefs: [{name: wiki, port: 80}]}]}
+`
+const engine = createEngine({
+  source: 'files',
+  isCluster: false,
+  generation: 1,
+  objects: readManifests([{ name: 'shop.yaml', text }]).objects,
+  others: [],
+  problems: [],
+  positions: [],
+  today: '2030-01-01',
+  flags: { ingress: {}, 'cluster-cidr': [], 'masquerade-all': false },
+})
+const serviceNamed = (name) => engine.summary.services.find(({ ref }) => ref.name === name)
+
+it.each([
+  ['an Ingress path', 'web', 'reaches'],
+  ['a path that another rule takes', 'old', 'unknown'],
+  ['a path to a Service that is not in the files', 'blog', 'unknown'],
+  ['a route to a Service that is not in the files', 'wiki', 'unknown'],
+  ['a load balancer that a policy closes', 'db', 'fails'],
+])('the map marks %s', async (_, name, verdict) => {
+  const { verdicts } = await engine.survey(serviceNamed(name))
+  expect(Object.values(verdicts).map((one) => one.verdict)).toEqual([verdict])
+})
+
+it('shows no address or readiness that the files do not state', async () => {
+  const shown = JSON.stringify([
+    engine.summary,
+    engine.object(serviceNamed('web').ref),
+    ...(await Promise.all(
+      [
+        { kind: 'explain', from: 'deploy/shop/old', to: 'http://web' },
+        { kind: 'name', name: 'web.shop.svc.cluster.local', type: 'A', client: '' },
+        { kind: 'url', method: 'GET', url: 'http://shop.example.org/', headers: [] },
+        { kind: 'connection', from: '192.0.2.99', to: 'service/shop/web', protocol: '', node: '' },
+      ].map(async (question) => {
+        const { headline, remarks, path, explanation } = await engine.ask(question)
+        return [headline, remarks, path.cards.map(({ id: _, ...card }) => card), explanation]
+      }),
+    )),
+  ])
+  expect(shown).toContain('Answers ‹IP of shop/web›')
+  expect(shown.match(/.{30}(?:\b10(?:\.\d+){3}|isReady|\d ready).{10}/g)).toBeNull()
+})

@@ -1,0 +1,39 @@
+// What the map says about one Service. Every verdict comes from `explain`, so a click on it shows the same.
+
+import type { Diagnosis } from '@kubewire/analysis'
+import type { ServiceCallers } from '@kubewire/analysis/internal'
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import type { ExplainAsked } from './question.ts'
+import type { MapService } from './summarize-cluster.ts'
+
+/** Who may call a Service, and which of its ways from outside work. */
+export interface ServiceSurvey extends ServiceCallers {
+  /** By `MapWay.url`. */
+  readonly verdicts: { readonly [url: string]: Pick<Diagnosis, 'verdict' | 'summary'> }
+}
+
+/** A way that cannot be asked about is `unknown`. */
+export async function surveyService(
+  { ref, ways }: MapService,
+  callers: ServiceCallers,
+  explain: (asked: ExplainAsked) => Promise<Diagnosis>,
+): Promise<ServiceSurvey> {
+  const verdicts: Record<string, ServiceSurvey['verdicts'][string]> = {}
+  for (const to of new Set(ways.map(({ url }) => url))) {
+    verdicts[to] = await explain({ kind: 'explain', from: '', to }).then(
+      (diagnosis) => verdictFor(ref, diagnosis),
+      (error: Error) => ({ verdict: 'unknown', summary: error.message }),
+    )
+  }
+  return { ...callers, verdicts }
+}
+
+/** Another rule may take the URL, or this one may need a header. That the URL works then says nothing about the Service. */
+function verdictFor(
+  service: ObjectRef,
+  { verdict, summary, backends = [] }: Diagnosis,
+): ServiceSurvey['verdicts'][string] {
+  const isReached = backends.some((one) => one.service !== undefined && printRef(one.service) === printRef(service))
+  if (verdict !== 'reaches' || isReached) return { verdict, summary }
+  return { verdict: 'unknown', summary: `${summary}, which is not ${printRef(service)}` }
+}
