@@ -234,23 +234,34 @@ it('a route whose Gateway is not in the files is unknown, is linted, and counts 
   expect(diff(without(), without(tcp(api))).exposed[0].question).toBe('listener tcp to Service shop/api:80')
 })
 
-it("the source ranges of a Gateway's parameters count in explain and diff", async () => {
-  const withData = (data) => {
-    const objects = cluster('kubewire', [
-      tcp(api),
-      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name: 'office' }, data },
-    ])
-    objects.find(({ kind }) => kind === 'Gateway').spec.infrastructure = {
-      parametersRef: { group: '', kind: 'ConfigMap', name: 'office' },
+it.each(['load-balancer-source-ranges', 'allowlist-source-range'])(
+  "%s of a Gateway's parameters counts in explain and diff",
+  async (key) => {
+    const withData = (data) => {
+      const objects = cluster('kubewire', [
+        tcp(api),
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name: 'office' }, data },
+      ])
+      objects.find(({ kind }) => kind === 'Gateway').spec.infrastructure = {
+        parametersRef: { group: '', kind: 'ConfigMap', name: 'office' },
+      }
+      return objects
     }
-    return objects
-  }
-  const office = withData({ 'load-balancer-source-ranges': '198.51.100.0/24' })
-  const verdict = async (from) => (await explain(office, { from, to: port })).verdict
-  expect(await Promise.all(['198.51.100.1', '192.0.2.1', ''].map(verdict))).toEqual(['reaches', 'fails', 'unknown'])
-  expect(diff(withData({ 'load-balancer-source-ranges': '10.0.0.0/8' }), withData({})).lostProtections).toMatchObject([
-    { before: '10.0.0.0/8', after: 'any client' },
-  ])
+    const office = withData({ [key]: '198.51.100.0/24' })
+    const verdict = async (from) => (await explain(office, { from, to: port })).verdict
+    expect(await Promise.all(['198.51.100.1', '192.0.2.1', ''].map(verdict))).toEqual(['reaches', 'fails', 'unknown'])
+    expect(diff(withData({ [key]: '10.0.0.0/8' }), withData({})).lostProtections).toMatchObject([
+      { before: '10.0.0.0/8', after: 'any client' },
+    ])
+  },
+)
+
+it.each(['kubewire', 'istio'])('a TLSRoute of class %s shares its port with HTTPS', async (className) => {
+  const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'later' }] } }
+  const objects = cluster(className, [tls('db.example.net')], [https])
+  expect((await ask(objects, byName))[1]).toMatch(/reaches.*TLSRoute shop\/main/s)
+  expect(errors(objects)).toEqual([])
+  expect(diff(cluster(className, [], [https]), objects).exposed[0].question).toContain('for db.example.net')
 })
 
 it("follows a port of ingress-nginx's tcp-services", async () => {

@@ -76,7 +76,13 @@ function proxyAnnotation<T>(
   })
 }
 
-const gatewayTimeout = 'HTTPRoute: timeouts.backendRequest, a deadline for the whole request and not an idle timeout'
+const gatewayTimeout =
+  'HTTPRoute: timeouts.backendRequest, a deadline for the whole request and not an idle timeout; or an ExtensionRef of ingress-ts'
+
+const byExtension = <T>(annotation: Annotation<T>): Annotation<T> => ({
+  ...annotation,
+  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
+})
 
 const connectTimeout = defineAnnotation({
   ...proxyAnnotation('proxy-connect-timeout', integer, 'seconds to connect to the backend', 1),
@@ -90,21 +96,24 @@ const readTimeout = defineAnnotation({
   ...proxyAnnotation('proxy-read-timeout', integer, 'seconds between two reads from the backend', 1),
   gatewayApi: gatewayTimeout,
 })
-const bodySize = defineAnnotation({
-  ...proxyAnnotation('proxy-body-size', bodySizeValue, 'largest request body; 0 is no limit', 1, 'Medium'),
-  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
-})
-const clientBodyBufferSize = defineAnnotation({
+const bodySize = byExtension(
+  proxyAnnotation('proxy-body-size', bodySizeValue, 'largest request body; 0 is no limit', 1, 'Medium'),
+)
+const clientBodyBufferSize = byExtension({
   ...proxyAnnotation('client-body-buffer-size', memorySize, 'part of a request body that stays in memory', 2),
   invalid: 'refuse',
 })
-const buffering = proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', 1)
-const buffersNumber = proxyAnnotation('proxy-buffers-number', integerFrom(2), 'number of buffers for a response', 2)
-const bufferSize = proxyAnnotation(
-  'proxy-buffer-size',
-  memorySize,
-  'size of one response buffer, which must hold the response headers',
-  1,
+const buffering = byExtension(proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', 1))
+const buffersNumber = byExtension(
+  proxyAnnotation('proxy-buffers-number', integerFrom(2), 'number of buffers for a response', 2),
+)
+const bufferSize = byExtension(
+  proxyAnnotation(
+    'proxy-buffer-size',
+    memorySize,
+    'size of one response buffer, which must hold the response headers',
+    1,
+  ),
 )
 const busyBuffersSize = proxyAnnotation(
   'proxy-busy-buffers-size',
@@ -118,7 +127,9 @@ const maxTempFileSize = proxyAnnotation(
   'largest temporary file of a response',
   2,
 )
-const requestBuffering = proxyAnnotation('proxy-request-buffering', onOff, 'reads a request body before sending it', 1)
+const requestBuffering = byExtension(
+  proxyAnnotation('proxy-request-buffering', onOff, 'reads a request body before sending it', 1),
+)
 const httpVersion = proxyAnnotation('proxy-http-version', oneOf(['1.0', '1.1']), 'HTTP version to the backend', 2)
 const cookieDomain = proxyAnnotation(
   'proxy-cookie-domain',

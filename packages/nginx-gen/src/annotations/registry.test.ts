@@ -1,13 +1,22 @@
 import { expect, it } from 'vitest'
+import { accessAnnotations, extensionAnnotations } from '../translate/gateway-extensions.ts'
 import { gatewayEquivalentOf } from './registry.ts'
 
 it.each([
   ['canary-weight', 'weight'],
   ['canary-by-header', 'matches.headers'],
-  ['whitelist-source-range', 'ExtensionRef'],
+  ['auth-url', 'ExternalAuth'],
+  ['ssl-passthrough', 'TLSRoute'],
   ['proxy-read-timeout', 'timeouts.backendRequest'],
 ])('names the Gateway API field for %s', (name, field) => {
   expect(gatewayEquivalentOf(name)).toContain(field)
+})
+
+it.each([
+  ['ExtensionRef', extensionAnnotations],
+  ['parametersRef', accessAnnotations],
+])('names %s for every annotation that it takes', (place, names) => {
+  expect(names.filter((name) => !gatewayEquivalentOf(name).includes(place))).toEqual([])
 })
 
 it.each(['load-balance', 'auth-keepalive', 'canary-misspelt'])('names nothing for %s', (name) => {

@@ -82,6 +82,7 @@ const forwardedPrefix = defineAnnotation({
   fallback: 'no header',
   summary: 'X-Forwarded-Prefix to send when rewrite-target applies',
   tier: 2,
+  gatewayApi: 'HTTPRoute: RequestHeaderModifier filter, or an ExtensionRef of ingress-ts',
 })
 
 /** See the file header. */

@@ -28,7 +28,7 @@ export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, so
 const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
 
 /** The annotations that an ExtensionRef can carry. */
-const extensionAnnotations: readonly string[] = [
+export const extensionAnnotations: readonly string[] = [
   ...accessAnnotations,
   ...namesOf(rateLimit),
   ...unverifiedKeys,

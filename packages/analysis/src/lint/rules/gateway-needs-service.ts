@@ -38,7 +38,7 @@ export const gatewayNeedsService: LintRule = {
           finding(
             one,
             'spec',
-            `a Gateway with an address or infrastructure annotations is not served on the shared address; ${advice}`,
+            `a Gateway with an address, parameters or infrastructure annotations is not served on the shared address by default; ${advice}`,
           ),
         ),
       ...gatewayFaults(onShared.value)
