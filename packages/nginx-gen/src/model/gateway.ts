@@ -8,7 +8,6 @@ import type {
   ResolvedRoute,
   ServiceBackend,
 } from '@kubewire/kube-model/gateway'
-import type { SourceRanges } from '../annotations/source-ranges.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { CompressionSettings } from '../settings/compression.ts'
 import type { FeatureValues } from './location.ts'
@@ -81,7 +80,7 @@ export interface GatewayStream {
   readonly localPort: number
   readonly parameters: GatewayParameters
   /** Those of the Gateway; absent where it sets nothing for its routes. */
-  readonly sourceRanges?: SourceRanges
+  readonly sourceRanges?: { readonly allowed: readonly string[]; readonly denied: readonly string[] }
   /** By server name; `*` takes all others. Connections to a name without targets are closed. */
   readonly hosts: readonly {
     readonly hostname: string
