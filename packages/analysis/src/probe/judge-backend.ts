@@ -1,12 +1,12 @@
 // One backend: whether it listens, whether packets get to it, and what it makes of the request.
 
-import { type Ip, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import type { Check } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
 import { type Backend, portField, type Way } from './plan-probe.ts'
-import { isConnected, isGood, printReply, type Reply, type Socket } from './read-output.ts'
+import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
 import { checkSeconds } from './scripts.ts'
 
 /** What the prediction contributes to a cause. */
@@ -189,7 +189,7 @@ function socketFault(
 }
 
 function notListening(name: string, backend: Backend, sockets: readonly Socket[] | undefined): Hop {
-  const { check, protocol, pod } = backend
+  const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
   const place = portField(backend)
   const twin = sockets?.find(({ port }) => port === check.port)
@@ -205,6 +205,13 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
   const open = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
   const all = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
   const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
+  const wanted = open ? `port ${open}` : 'the port of the process'
+  if (isLoopback(backend.ip))
+    return fails('backend', {
+      what: `the connection stays in ${name}, which does not listen on port ${check.port}${all && `, only on ${all}`}`,
+      object: pod?.ref,
+      fix: 'to call another Pod, use the name of its Service',
+    })
   if (sockets !== undefined && all === '')
     return fails('backend', {
       what: `${what}, or on any other`,
@@ -214,7 +221,10 @@ function notListening(name: string, backend: Backend, sockets: readonly Socket[]
   return fails('backend', {
     what: sockets ? `${what}, only on ${all}` : `${what}${declared && `; it declares ${declared}`}`,
     ...place,
-    fix: `use ${open ? `port ${open}` : 'the port of the process'}, or make it listen on 0.0.0.0:${check.port}`,
+    fix:
+      call?.service.spec?.clusterIP === 'None' && call.port === check.port
+        ? `a headless Service does not map ports: connect to ${wanted}`
+        : `use ${wanted}, or make it listen on 0.0.0.0:${check.port}`,
   })
 }
 
@@ -265,8 +275,4 @@ function blocked(
       ? `the cause is beyond what was seen: check the firewall and the network plugin ${nodes.length > 1 ? 'on and between the nodes' : 'on node'} ${nodes.join(' and ')}`
       : "the cause is beyond what was seen: check the endpoint's address, its process and the firewalls on the way",
   })
-}
-
-function isLoopback({ family, value }: Ip): boolean {
-  return family === 4 ? value >> 24n === 127n : value === 1n
 }

@@ -38,10 +38,16 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
     return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
   })
   const isAllBad = each.length === way.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
-  // The request that the user asked about counts for more than an imitation of its last part.
-  const isOverruled = works && isAllBad
+  // The request that the user asked about counts for more than an imitation of its last part, but not for more than itself.
+  const isImitation = way.front !== undefined || [...direct.values()].every((reply) => reply === undefined)
+  const isOverruled = works && isAllBad && isImitation
   const unseen: Hop[][] = works ? Array.from({ length: way.backendCount - each.length }, () => []) : []
-  const behind = isOverruled ? [] : shared([...each.map((hop) => [hop]), ...unseen], 'endpoints')
+  const behind = (isOverruled ? [] : shared([...each.map((hop) => [hop]), ...unseen], 'endpoints')).map(
+    (hop): Hop =>
+      works && hop.verdict === 'fails'
+        ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
+        : hop,
+  )
   // Outside the cluster, a direct connection may well be what is not meant to work.
   const proxy = way.service === undefined && way.backendCount === 0 ? judgeProxy(seen) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
@@ -89,7 +95,7 @@ function judgeConnection(
   const last = exchanges.at(-1)
   const own = [...seen.direct].map(([backend, reply]) => (reply?.status ? reply : backends.get(backend)?.forwarded))
   const answer = (exchange: Exchange): Hop | undefined => judgeAnswer(seen, exchange, behind, own, suspects)
-  if (last !== undefined && isConnected(last.reply)) {
+  if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
     const certificate = settings.isInsecure ? undefined : judgeCertificate(exchanges, suspects)
     const hops = [answer(last) ?? judgeRedirect(exchanges, suspects), judgeProxy(seen)].flatMap((hop) => hop ?? [])
     // A certificate that some clients accept must not hide a fault that all meet.
@@ -97,11 +103,18 @@ function judgeConnection(
   }
   const byAddress = way.clusterIp && seen.clusterIp && { check: way.clusterIp, reply: seen.clusterIp }
   const attempt = name?.verdict === 'fails' ? byAddress : last
-  const { check } = way.front ?? {}
-  return [
-    attempt && !isConnected(attempt.reply) ? judgeUnconnected(scene, seen, attempt, behind, suspects) : undefined,
-    check && seen.front && isConnected(seen.front) ? answer({ check, reply: seen.front }) : undefined,
-  ].flatMap((hop) => hop ?? [])
+  const { check, name: controller, pod } = way.front ?? {}
+  const unconnected =
+    attempt && !isConnected(attempt.reply) ? judgeUnconnected(scene, seen, attempt, behind, suspects) : undefined
+  if (seen.front?.outcome === 'refused')
+    return [
+      (unconnected ? fails : unknown)('service', {
+        what: `${controller} refuses connections to its port ${check?.port}`,
+        object: way.service ? refOf(way.service, 'Service') : pod?.ref,
+        fix: "connect to a port of the controller, or correct its Service's targetPort",
+      }),
+    ]
+  return [unconnected, check && seen.front && answer({ check, reply: seen.front })].flatMap((hop) => hop ?? [])
 }
 
 /** The destination did not accept the connection. */
@@ -130,12 +143,6 @@ function judgeUnconnected(
       fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
     })
   }
-  if (front?.outcome === 'refused')
-    return fails('service', {
-      what: `${what}: ${way.front?.name} does not listen on port ${way.front?.check?.port}`,
-      object: object ?? way.front?.pod?.ref,
-      fix: "connect to a port of the controller, or correct its Service's targetPort",
-    })
   const beyond = front?.status ? `, although ${way.front?.name} answers ${front.status} through a port-forward` : ''
   return fails('service', {
     what: `${what}${beyond}${policy ? `; ${printRef(policy)} may apply` : ''}`,

@@ -32,6 +32,17 @@ const outside = (annotations = {}, more = {}) => ({
   ...more,
   outputs: { ...more.outputs, 'here resolve': more.outputs?.['here resolve'] ?? '203.0.113.1 STREAM' },
 })
+const behindController = (outputs, errors) => ({
+  to: 'https://10.96.0.5',
+  headers: ['Host: shop.test'],
+  objects: [
+    ...outside().objects,
+    pod('edge', '10.244.2.1', { containers: [{ name: 'main', args: ['/nginx-ingress-controller'] }] }),
+    service('edge', { clusterIP: '10.96.0.5', ports: [{ port: 443, targetPort: 8443 }] }),
+  ],
+  outputs,
+  errors,
+})
 const rewriting = {
   ...to('api', { path: { type: 'PathPrefix', value: '/shop' } }),
   filters: [{ type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/v2' } } }],
@@ -89,6 +100,46 @@ it.each([
     'does not speak TLS',
   ],
   ['gRPC', { outputs: { ...all(closed), forward: 'Connected\nHTTP/2 frame' } }, 'fails Pod api-1', 'only HTTP/2'],
+  [
+    'a backend that fails now and then',
+    { outputs: { '10.244.1.1': answer(500) } },
+    'partly Pod api-1',
+    'one connection worked, but',
+  ],
+  [
+    'a sidecar on loopback',
+    {
+      to: 'http://localhost:8080',
+      sockets: ['tcp 0100007F:1F90'],
+      outputs: { resolve: '127.0.0.1 STREAM', '10.244': refused },
+    },
+    'reaches client',
+    'gets 200',
+  ],
+  [
+    'localhost in place of a Service',
+    { to: 'localhost:5432', outputs: { resolve: '127.0.0.1 STREAM', tcp: refused } },
+    'fails Pod client',
+    'use the name of its Service',
+  ],
+  [
+    "a headless Service's port",
+    { objects: [service('api', { clusterIP: 'None' })], outputs: { ...all(refused), resolve: '10.244.1.1 STREAM' } },
+    targetPort,
+    'does not map ports: connect to port 8080',
+  ],
+  [
+    'a controller that fails for a client without TLS tools',
+    behindController({ 'client https': 'no tool\nConnected', 'forward https': answer(502) }),
+    'fails Ingress shop',
+    'answers 502',
+  ],
+  [
+    'a controller that does not listen',
+    behindController({ 'client https': refused }, { 'forward.*pod/edge': forwardRefused }),
+    'fails Service edge',
+    'refuses connections to its port 8443',
+  ],
   ['a database', { outputs: { ' https? ': closed } }, 'fails Pod api-1', 'without an HTTP response'],
   ['a missing path', { to: 'http://api/cups', outputs: { '/cups': answer(404) } }, 'fails Pod api-1', '404 for /cups'],
   ['a wrong Host', { outputs: all(answer(404)) }, 'fails Pod api-1', 'but 200 with Host localhost'],

@@ -52,10 +52,13 @@ export function judge(
     judged.map(({ hops }) => hops),
     'client Pods',
   )
-  const notes = [
-    ...predicted.notes.filter((note) => !works || !note.includes('assumed')),
-    ...judged.flatMap((one) => one.notes),
-  ]
+  const isSettled = (note: string): boolean =>
+    observed.some(
+      ({ stage }) =>
+        (stage === 'backend' && note.includes('assumed to listen')) ||
+        (stage === 'dns' && note.includes('DNS is assumed')),
+    )
+  const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...judged.flatMap((one) => one.notes)]
   const hops = merge(predicted.hops, observed, seen, works, notes)
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined

@@ -5,6 +5,7 @@ import { answer, pod, probeIn } from '../testing/probe-world.ts'
 import { printCommand } from './commands.ts'
 import { printProbe } from './observe.ts'
 import { shellScript } from './scripts.ts'
+import { sessionOf } from './session.ts'
 
 const noShell = 'exec: "sh": executable file not found in $PATH'
 const linesOf = async (world) => (await probeIn(world)).commands.map(printCommand)
@@ -115,6 +116,17 @@ it.each([
   const { probed, commands } = await probeIn(world)
   expect(probed.probe).toMatchObject({ basis: 'predicted', gaps: [gap], changes: [] })
   expect(commands.filter(({ kubectl }) => kubectl.includes('debug'))).toEqual([])
+})
+
+it('does not blame a Pod for a runtime that cannot forward ports', async () => {
+  const { plan } = await probeIn({})
+  const [{ pod, check }] = plan.ways[0].backends
+  const session = sessionOf(plan, async () => ({
+    stdout: 'Connected\n',
+    stderr: 'error forwarding port 8080: socat not found',
+  }))
+  expect(await session.forward(pod, check)).toBeUndefined()
+  expect([...session.gaps]).toEqual([expect.stringContaining('socat not found')])
 })
 
 describe('with an image', () => {

@@ -13,6 +13,7 @@ import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Check, meshContainers, type ProbeOptions, type Settings } from './commands.ts'
+import { isLoopback } from './read-output.ts'
 
 /** An endpoint, with the request that it gets. */
 export interface Backend {
@@ -23,7 +24,7 @@ export interface Backend {
   readonly call: ServiceCall | undefined
   /** The controller is not simulated, so it may send another path or protocol. */
   readonly isGuess: boolean
-  /** Only its sockets are listed, since it is not TCP or not ready. */
+  /** Only its sockets are listed, since it is not TCP, not ready, or the client's own loopback address. */
   readonly isLeftAlone: boolean
 }
 
@@ -234,8 +235,11 @@ function frontOf(scene: Scene, route: Legs['route'], request: Check, before: rea
 function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): readonly Backend[] {
   const backends = new Map<string, Backend>()
   let route: Legs['route'] | undefined
+  let loopback: Ip | undefined
   for (const leg of legs) {
     if (leg.hop === 'route') route = leg.given
+    if (leg.hop === 'address')
+      loopback = isLoopback(leg.given.ip) && leg.given.from.kind === 'pod' ? leg.given.ip : undefined
     // Egress alone is evaluated for DNS Pods and controllers.
     if (leg.hop !== 'policy' || leg.given.directions.join() === 'egress') continue
     const { flow, call } = leg.given
@@ -251,12 +255,12 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
     const check = { ...request, ...(sent ?? guess), address: to.ip.text, port }
     backends.set(key, {
       pod,
-      ip: to.ip,
+      ip: loopback ?? to.ip,
       protocol,
       check,
       call,
       isGuess: isRouted && (sent === undefined || route?.entrance.isOther === true),
-      isLeftAlone: protocol !== 'TCP',
+      isLeftAlone: protocol !== 'TCP' || loopback !== undefined,
     })
   }
   const call = legs.findLast((leg) => leg.hop === 'service')?.given

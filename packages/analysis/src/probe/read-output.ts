@@ -169,3 +169,8 @@ const outcomes = {
 export function printReply({ outcome, status, location }: Reply): string {
   return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomes[outcome]
 }
+
+/** Whether an address is in 127.0.0.0/8, or is ::1. */
+export function isLoopback({ family, value }: Ip): boolean {
+  return family === 4 ? value >> 24n === 127n : value === 1n
+}

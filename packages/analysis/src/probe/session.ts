@@ -85,7 +85,8 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
     async check(place, checks) {
       if (place === 'here') {
         const results = await Promise.all(checks.map((one) => run(localCommand(settings, one))))
-        if (results.some(({ failure }) => failure === 'deadline')) gaps.add(late)
+        for (const { failure } of results)
+          if (failure) gaps.add(failure === 'deadline' ? late : 'Node failed on this machine')
         return results.map(({ stdout, failure }) => (failure ? '' : stdout))
       }
       const result = await exec(place, (container) => execCommand(settings, place, checks, container), true)
@@ -116,7 +117,10 @@ export function sessionOf(plan: ProbePlan, run: Run): Session {
       // kubectl accepts the local connection before the Pod does.
       if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
       const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)
-      const isBroken = reply?.outcome === 'refused' || /error creating .*stream|socat not found/.test(result.stderr)
+      // A runtime that cannot forward also closes the connection, which says nothing about the Pod.
+      const isError =
+        /error (?:creating|forwarding)/.test(result.stderr) && !/reset by peer|broken pipe/.test(result.stderr)
+      const isBroken = reply?.outcome === 'refused' || (isError && reply?.status === undefined)
       if (reply !== undefined && !isBroken) return reply
       gaps.add(whyNot(result, pod, 'create pods/portforward'))
       return undefined

@@ -1,4 +1,4 @@
-// `kubewire explain --probe` on the live cluster: it names each fault, ends in time, and changes nothing unasked.
+// `kubewire explain --probe` on the live cluster: it names each fault, and changes nothing unasked.
 
 import assert from 'node:assert/strict'
 import { testImage } from '../../images/sources.ts'
