@@ -21,6 +21,7 @@ import { type InputValues, inputFlags, manyObjects, pathsOf, readFiles } from '.
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
 import { commandRunner } from '../probe/run-command.ts'
+import { scripts } from '../probe/scripts.ts'
 
 const flags = {
   from: {
@@ -95,6 +96,7 @@ export const command: Command = defineCommand({
     if (values.probe) {
       const plan = await planProbe(input, question, {
         ...options,
+        scripts,
         kubectlFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>
           values[name] ? `--${name}=${values[name]}` : [],
         ),

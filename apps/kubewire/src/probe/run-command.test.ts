@@ -10,6 +10,7 @@ import { planProbe, probe } from '@kubewire/analysis/internal'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
 import { commandRunner } from './run-command.ts'
+import { scripts } from './scripts.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
 const path = process.env.PATH.split(':')
@@ -54,7 +55,11 @@ it.each([
       spec: { containers: [{ name: 'main' }] },
     },
   ])
-  const probed = await probe(await planProbe(input, question, {}), await explain(input, question), commandRunner())
+  const probed = await probe(
+    await planProbe(input, question, { scripts }),
+    await explain(input, question),
+    commandRunner(),
+  )
   server.close()
   expect(requests).toEqual([['HEAD', `/${hostile}`, 'shop.test', `${hostile} *`]])
   expect(probed.probe.connections).toEqual([expect.stringContaining('gets 302')])

@@ -3,7 +3,9 @@
 import { escapeLine } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { shellWord } from '../report/escape.ts'
-import { nodeScript, shellScript } from './scripts.ts'
+
+/** How long one connection may take. The scripts end by themselves, even if kubectl is stopped. */
+export const checkSeconds = 6
 
 /** One lookup or connection. `host` is the Host header, and gives the TLS server name. */
 export interface Check {
@@ -14,8 +16,10 @@ export interface Check {
   readonly path: string
 }
 
-/** What the user has chosen. */
+/** What the caller chooses. */
 export interface ProbeOptions {
+  /** The constant programs for `sh -c` and `node -e`; see `probe/scripts.ts` of the command line. */
+  readonly scripts: { readonly sh: string; readonly node: string }
   /** Such as `--context=prod`. */
   readonly kubectlFlags?: readonly string[]
   /** The image for ephemeral containers. Without it, none is added. */
@@ -48,7 +52,14 @@ export interface CommandResult {
 
 /** Runs checks in a container. */
 export function execCommand(settings: Settings, pod: KnownPod, checks: readonly Check[], container?: string): Command {
-  const words = ['sh', '-c', shellScript, 'kubewire-probe', ...requestWords(settings), ...checks.flatMap(checkWords)]
+  const words = [
+    'sh',
+    '-c',
+    settings.scripts.sh,
+    'kubewire-probe',
+    ...requestWords(settings),
+    ...checks.flatMap(checkWords),
+  ]
   return exec(settings, pod, container, words)
 }
 
@@ -60,7 +71,7 @@ export function socketsCommand(settings: Settings, pod: KnownPod, container?: st
 
 /** Runs a check on this machine. */
 export function localCommand(settings: Settings, check: Check): Command {
-  return { node: () => ['-e', nodeScript, '--', ...requestWords(settings), ...checkWords(check)] }
+  return { node: () => ['-e', settings.scripts.node, '--', ...requestWords(settings), ...checkWords(check)] }
 }
 
 /** Runs a check against the Pod's loopback address, which needs nothing in its image. */
@@ -68,7 +79,7 @@ export function forwardCommand(settings: Settings, pod: KnownPod, check: Check):
   return {
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
     node: (port = 'LOCAL_PORT') => [
-      ...['-e', nodeScript, '--', ...requestWords(settings)],
+      ...['-e', settings.scripts.node, '--', ...requestWords(settings)],
       ...checkWords({ ...check, address: '127.0.0.1' }).with(2, port),
     ],
   }
@@ -93,18 +104,20 @@ export function debugCommands(
   }
 }
 
-const variables = new Map([
-  [shellScript, 'sh_script'],
-  [nodeScript, 'node_script'],
-])
+const variablesOf = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
+  new Map([
+    [scripts.sh, 'sh_script'],
+    [scripts.node, 'node_script'],
+  ])
 
 /** The assignments that the lines of `printCommand` need. */
-export function printScripts(): string {
-  return [...variables].map(([script, name]) => `${name}=${shellWord(script)}\n`).join('')
+export function printScripts(options: ProbeOptions): string {
+  return [...variablesOf(options)].map(([script, name]) => `${name}=${shellWord(script)}\n`).join('')
 }
 
 /** A line for a shell. */
-export function printCommand({ kubectl: args, node }: Command): string {
+export function printCommand(options: ProbeOptions, { kubectl: args, node }: Command): string {
+  const variables = variablesOf(options)
   const quote = (word: string): string =>
     variables.has(word) ? `"$${variables.get(word)}"` : word.split('\n').map(escapeLine).map(shellWord).join("'\n'")
   const programs = [args && ['kubectl', ...args], node && ['node', ...node()]]

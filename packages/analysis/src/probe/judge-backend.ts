@@ -3,11 +3,10 @@
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
 import { declaredPorts } from '../input/pod-index.ts'
-import type { Check } from './commands.ts'
+import { type Check, checkSeconds } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
 import { type Backend, portField, type Way } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
-import { checkSeconds } from './scripts.ts'
 
 /** What the prediction contributes to a cause. */
 export interface Suspects {

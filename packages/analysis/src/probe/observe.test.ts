@@ -1,14 +1,14 @@
 // What a probe may and may not do on a production cluster.
 import { describe, expect, it } from 'vitest'
 import { ingress, object } from '../testing/objects.ts'
-import { answer, pod, probeIn } from '../testing/probe-world.ts'
+import { answer, pod, probeIn, scripts } from '../testing/probe-world.ts'
 import { printCommand } from './commands.ts'
 import { printProbe } from './observe.ts'
-import { shellScript } from './scripts.ts'
 import { sessionOf } from './session.ts'
 
 const noShell = 'exec: "sh": executable file not found in $PATH'
-const linesOf = async (world) => (await probeIn(world)).commands.map(printCommand)
+const print = (command) => printCommand({ scripts }, command)
+const linesOf = async (world) => (await probeIn(world)).commands.map(print)
 const redirect = (location) => answer(302, `Location: ${location}`)
 
 it('takes one exec in the client and one in each backend if all is well', async () => {
@@ -77,9 +77,9 @@ it('keeps text from the cluster out of shell code, flags and the request line', 
     '--',
     'sh',
     '-c',
-    shellScript,
+    scripts.sh,
   ])
-  expect(printCommand({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9'$/)
+  expect(print({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9'$/)
 })
 
 it.each([
@@ -167,6 +167,6 @@ it.each([
 ])('the dry run has every command that %j runs', async (world) => {
   const { plan, commands } = await probeIn(world)
   const printed = printProbe(plan).replaceAll(/^# /gm, '').split('\n')
-  const run = commands.map((command) => printCommand(command).replace(/(exec \S+ --container=)\S+/, '$1main'))
+  const run = commands.map((command) => print(command).replace(/(exec \S+ --container=)\S+/, '$1main'))
   expect(printed).toEqual(expect.arrayContaining(run))
 })

@@ -100,11 +100,13 @@ export function printProbe(plan: ProbePlan): string {
     ...backends.map(({ pod }) => pod),
   ])
   const section = (title: string, commands: readonly Command[]): string =>
-    commands.length === 0 ? '' : `\n# ${title}\n${commands.map((command) => `${printCommand(command)}\n`).join('')}`
+    commands.length === 0
+      ? ''
+      : `\n# ${title}\n${commands.map((command) => `${printCommand(settings, command)}\n`).join('')}`
   const conditional = (title: string, commands: readonly Command[]): string =>
     section(title, commands).replaceAll(/^(?=[^#\n])/gm, '# ')
   return [
-    printScripts(),
+    printScripts(settings),
     section(
       `The name and the connections. At most ${mostRedirects} redirects within the host are followed in the same way.`,
       batches.flatMap(([place, checks]) =>

@@ -92,8 +92,8 @@ export async function planProbe(
   checkProbe(question)
   const target = readTarget(question)
   const legs: AnyLeg[] = []
-  const scene: Scene = { ...sceneOf(input, options), onLeg: (leg) => void legs.push(leg as AnyLeg) }
-  await followQuestion(scene, question)
+  const scene = sceneOf(input, options)
+  await followQuestion(scene, question, (leg) => legs.push(leg as AnyLeg))
   const clients = byClient(legs)
   const gaps = new Set<string>()
   const known = new Map<string, Backend>()

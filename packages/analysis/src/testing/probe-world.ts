@@ -10,7 +10,7 @@ import { object, service } from './objects.ts'
 import { runningCluster } from './outcome.ts'
 
 /** What differs from a healthy cluster, in which `client` calls `http://api`. */
-export interface World extends Partial<Question>, ProbeOptions {
+export interface World extends Partial<Question>, Partial<ProbeOptions> {
   readonly objects?: readonly KubeObject[]
   readonly replicas?: number
   /** The output of the checks whose `PLACE KIND ADDRESS PORT HOST PATH` matches; PLACE is a Pod, `here` or `forward`. */
@@ -20,6 +20,9 @@ export interface World extends Partial<Question>, ProbeOptions {
   /** The error of the kubectl commands that match. */
   readonly errors?: { readonly [pattern: string]: string }
 }
+
+/** The stand-in for kubectl runs neither. */
+export const scripts: ProbeOptions['scripts'] = { sh: 'the shell script', node: 'the Node script' }
 
 /** A running Pod with the label `app`, which is its name without a number. */
 export function pod(name: string, address: string, spec: object = {}, isReady = true): KubeObject {
@@ -51,7 +54,7 @@ export async function probeIn(
   const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
   const input = runningCluster([...byName.values()])
   const question = { from: 'pod/client', to: 'http://api', ...world }
-  const plan = await planProbe(input, question, world)
+  const plan = await planProbe(input, question, { scripts, ...world })
   const commands: Command[] = []
   const probed = await probe(plan, await explain(input, question), async (command) => {
     commands.push(command)

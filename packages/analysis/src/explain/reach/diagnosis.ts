@@ -5,12 +5,16 @@ import { isVendorNetworking } from '../../input/vendor-objects.ts'
 import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
 import { follow } from './hops.ts'
 import { lookUp } from './look-up.ts'
-import { next, type Plan, split } from './plan.ts'
+import { type Leg, next, type Plan, split } from './plan.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
 import type { Scene } from './scene.ts'
 
 /** The hops of a question; several client Pods are followed one by one. */
-export async function followQuestion(scene: Scene, question: Question): Promise<readonly Hop[]> {
+export async function followQuestion(
+  scene: Scene,
+  question: Question,
+  onLeg?: (leg: Leg) => void,
+): Promise<readonly Hop[]> {
   const target = readTarget(question)
   const clients = readClients(scene, question)
   if ('stage' in clients) return [clients]
@@ -21,7 +25,7 @@ export async function followQuestion(scene: Scene, question: Question): Promise<
     else if (target.ip !== undefined) plans.push([next('address', { from, target, ip: target.ip })])
     else plans.push([next('name', { from, target, lookup: await lookUp(scene, from, target.host, namespace) })])
   }
-  return follow(scene, [split(plans, 'client Pods')])
+  return follow(scene, [split(plans, 'client Pods')], onLeg)
 }
 
 /** What could not be read or rendered may be the very policy or Service that decides. */

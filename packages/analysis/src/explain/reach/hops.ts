@@ -34,22 +34,23 @@ const hops: { readonly [Name in keyof Legs]: (scene: Scene, given: Legs[Name]) =
   backend: backendHop,
 }
 
-/** Follows a plan until it ends or fails. */
-export function follow(scene: Scene, plan: Plan): readonly Hop[] {
+/** Follows a plan until it ends or fails. `onLeg` is called before each hop, depth first. */
+export function follow(scene: Scene, plan: Plan, onLeg?: (leg: Leg) => void): readonly Hop[] {
   const path: Hop[] = []
   const ahead = [...plan]
   for (let item = ahead.shift(); item !== undefined; item = ahead.shift()) {
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
-    else if ('hop' in item) ahead.unshift(...take(scene, item))
-    else ahead.unshift(...item.join(item.branches.map((branch) => follow(scene, branch))))
+    else if ('hop' in item) {
+      onLeg?.(item)
+      ahead.unshift(...take(scene, item))
+    } else ahead.unshift(...item.join(item.branches.map((branch) => follow(scene, branch, onLeg))))
   }
   return path
 }
 
-function take<Name extends keyof Legs>(scene: Scene, leg: Leg<Name>): Plan {
-  scene.onLeg?.(leg)
-  return hops[leg.hop](scene, leg.given)
+function take<Name extends keyof Legs>(scene: Scene, { hop, given }: Leg<Name>): Plan {
+  return hops[hop](scene, given)
 }
 
 /** Policies that deny the DNS query often deny the connection too, so that path goes on. */

@@ -7,7 +7,6 @@ import type { BackendReference, WebRequest } from './entrance.ts'
 import { either, type Hop, shared } from './hop.ts'
 import type { Lookup } from './look-up.ts'
 import type { Target } from './read-question.ts'
-import type { SentRequest } from './sent-request.ts'
 
 /** What each hop is given. */
 export interface Legs {
@@ -91,6 +90,13 @@ export interface RouteResult {
   readonly location?: string | undefined
   /** What a backend gets, if that is known. */
   sends?(service: Service): SentRequest
+}
+
+/** What a controller sends to a backend. `tcp` stands for any protocol other than HTTP/1.1, such as gRPC or FastCGI. */
+export interface SentRequest {
+  readonly kind: 'http' | 'https' | 'tcp'
+  readonly host: string
+  readonly path: string
 }
 
 /** The way to one hop. */

@@ -18,7 +18,6 @@ import type { ProxySettings } from '../../input/proxy-input.ts'
 import { type Peer, privateNetworks } from '../../policy/network-policy.ts'
 import { type PolicyIndex, policyIndex } from '../../policy/policy-index.ts'
 import { type Arrival, fails, type Hop, type Trouble, unknown } from './hop.ts'
-import type { Leg } from './plan.ts'
 
 /** Options of `explain`. */
 export interface ExplainOptions {
@@ -43,8 +42,6 @@ export interface Scene {
   /** Filled in as connections arrive. */
   readonly arrivals: Arrival[]
   knows(kind: string, namespace?: string): boolean
-  /** Called before each hop, depth first. */
-  onLeg?(leg: Leg): void
 }
 
 /** Builds the indexes. */

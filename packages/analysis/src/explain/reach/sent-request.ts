@@ -5,13 +5,7 @@ import type { ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
 import type { RequestOutcome } from '@kubewire/nginx-gen'
 import type { WebRequest } from './entrance.ts'
 import { nginx } from './ingress-rules.ts'
-
-/** `tcp` stands for any protocol other than HTTP/1.1, such as gRPC or FastCGI. */
-export interface SentRequest {
-  readonly kind: 'http' | 'https' | 'tcp'
-  readonly host: string
-  readonly path: string
-}
+import type { SentRequest } from './plan.ts'
 
 /** By the simulated location of an Ingress. */
 export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {

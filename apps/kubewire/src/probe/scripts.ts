@@ -1,11 +1,10 @@
 // The two programs of a probe. They are constant: every name, address and header reaches them as an argument.
-// They pass on what their tools print; read-output.ts interprets it. Neither follows a redirect or uses a proxy.
+// They pass on what their tools print; analysis/probe/read-output.ts interprets it. Neither follows a redirect or uses a proxy.
 
-/** How long one connection may take. The scripts end by themselves, even if kubectl is stopped. */
-export const checkSeconds = 6
+import { checkSeconds, type ProbeOptions } from '@kubewire/analysis/internal'
 
 /** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH. It has no single quote. */
-export const nodeScript: string = String.raw`
+const nodeScript = String.raw`
 const [method, headers, kind, address, port, host, path] = process.argv.slice(1), net = require("net"), tls = require("tls")
 let got = ""
 const end = (why) => {
@@ -36,7 +35,7 @@ else {
  * They count against the container's memory limit, so only the first may start Node. wget is not used, since that of
  * BusyBox always follows redirects; nor is `timeout`, since that of BusyBox leaves a zombie under most entry points.
  */
-export const shellScript: string = String.raw`
+const shellScript = String.raw`
 set -f; export LC_ALL=C; unset NODE_OPTIONS; method=$1 headers=$2; shift 2; IFS='
 '
 has() { command -v "$1" >/dev/null 2>&1; }
@@ -97,3 +96,6 @@ while [ $# -ge 5 ]; do
 done
 wait
 `
+
+/** Both, as `planProbe` takes them. */
+export const scripts: ProbeOptions['scripts'] = { sh: shellScript, node: nodeScript }
