@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import { type RunnerTestCase, TestRunner } from 'vitest'
 import { chooseTests, type Kill, type TimedTest } from './choose-tests.ts'
 import { type SingleTests, singleTests } from './single-tests.ts'
+import { type Coverage, cpuMs, Switches } from './switches.ts'
 
 interface Request {
   /** Without one, every test runs and is timed. */
@@ -13,23 +14,9 @@ interface Request {
   readonly isStatic?: boolean
 }
 
-interface Coverage {
-  readonly static: Record<string, number>
-  readonly perTest: Record<string, Record<string, number>>
-}
-
-/** What Stryker's instrumented code reads and writes. */
-interface Switches {
-  activeMutant?: string | undefined
-  currentTestId?: string | undefined
-  hitCount?: number | undefined
-  hitLimit?: number | undefined
-  mutantCoverage: Coverage
-}
-
 type Verdict = { readonly status: 'killed' | 'timeout'; readonly killedBy: readonly string[] } | undefined
 
-const switches: Switches = { mutantCoverage: { static: {}, perTest: {} } }
+const switches = new Switches()
 const budgetMs = 1000 * Number(process.env['KUBEWIRE_MUTATE_SECONDS'])
 /** Left by the process that timed the tests, for the others. */
 const timingsFile = resolve('test-timings.json')
@@ -74,9 +61,9 @@ class Judge {
     const tests = []
     for (const [id, test] of this.loaded) {
       switches.currentTestId = id
-      const before = process.cpuUsage()
+      const before = cpuMs()
       const failureMessage = await this.runner.run(test)
-      const ms = cpuMsSince(before)
+      const ms = cpuMs() - before
       tests.push({ id, name: test.name, ms, timeSpentMs: ms, status: failureMessage ? 1 : 0, failureMessage })
     }
     switches.currentTestId = undefined
@@ -114,7 +101,7 @@ class Judge {
 
   private async tryFromStart(mutant: string, tests: readonly TimedTest[]): Promise<Verdict> {
     this.loaded = undefined
-    switchOn(mutant, this.timings?.coverage.static)
+    switches.switchOn(mutant, this.timings?.coverage.static, Number.POSITIVE_INFINITY)
     const loaded = await this.runner.load().catch(() => undefined)
     switches.activeMutant = undefined
     return loaded === undefined ? { status: 'killed', killedBy: [] } : this.firstFailure(loaded, tests, mutant)
@@ -125,14 +112,14 @@ class Judge {
     tests: readonly TimedTest[],
     mutant?: string,
   ): Promise<Verdict> {
-    const before = process.cpuUsage()
+    const endMs = mutant === undefined ? Number.POSITIVE_INFINITY : cpuMs() + 2 * budgetMs
     try {
       for (const { id, ms } of tests) {
-        // A mutant can make the tests slower than they were timed.
-        if (cpuMsSince(before) > budgetMs) break
-        switchOn(mutant, this.timings?.coverage.perTest[id])
+        switches.switchOn(mutant, this.timings?.coverage.perTest[id], endMs)
         const test = loaded.get(id)
         const outcome = test && (await within(10_000 + 10 * ms, this.runner.run(test)))
+        // A mutant can make the tests slower than they were timed. That is not noticing it.
+        if (switches.wasCutShort) break
         if (outcome !== undefined) return { status: outcome === timedOut ? 'timeout' : 'killed', killedBy: [id] }
       }
       return undefined
@@ -140,16 +127,6 @@ class Judge {
       switches.activeMutant = undefined
     }
   }
-}
-
-/** A mutant that runs far more often than its code did is in an endless loop, and then throws. */
-function switchOn(mutant: string | undefined, usualHits: Record<string, number> = {}): void {
-  Object.assign(switches, { activeMutant: mutant, hitCount: 0, hitLimit: 1000 + 100 * (usualHits[mutant ?? ''] ?? 0) })
-}
-
-function cpuMsSince(before: NodeJS.CpuUsage): number {
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / 1000
 }
 
 const timedOut = Symbol('timed out')

@@ -167,7 +167,11 @@ export class Simulation {
   }
 
   async settled(): Promise<this> {
-    if (await this.run(2000)) throw new Error(`the sync does not end: ${this.calls.slice(-10)}`)
+    const setbacks = (): number => this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
+    const before = setbacks()
+    for (let calls = 0; await this.run(10); calls += 10) {
+      if (calls > 400 || setbacks() > before + 8) throw new Error(`the sync does not end: ${this.calls.slice(-10)}`)
+    }
     return this
   }
 
