@@ -76,7 +76,7 @@ function compare(inputs: readonly [Input, Input], options: NonNullable<Parameter
     diffProxy(...inputs, options.proxy),
     diffDns(...inputs, options.corefile),
   ]
-  const exposure = exposureChanges(...inputs)
+  const exposure = exposureChanges(...inputs, options.ingress)
   const connections = connectionChanges(...inputs)
   const modelled = parts.flatMap((part) => part.changes)
   const ofRequests = modelled.filter(({ verdict }) => verdict === 'lost-protection')

@@ -3,8 +3,10 @@
 import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
+import { servedPaths } from '../explain/reach/served-paths.ts'
 import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../input/access.ts'
 import { routesOf, servedRules, servedStreams, writtenRoute } from '../input/gateway-input.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
@@ -32,8 +34,8 @@ export interface ExposureChanges {
 }
 
 /** Compares the openings of two inputs. */
-export function exposureChanges(before: Input, after: Input): ExposureChanges {
-  const [old, now] = [openingsOf(before), openingsOf(after)]
+export function exposureChanges(before: Input, after: Input, options: IngressOptions = {}): ExposureChanges {
+  const [old, now] = [openingsOf(before, options), openingsOf(after, options)]
   const exposed: EffectChange[] = []
   const lostProtections: EffectChange[] = []
   const closed: EffectChange[] = []
@@ -76,11 +78,11 @@ function admitsMore(ranges: readonly string[], than: readonly string[]): boolean
   return than.length > 0 && !parse(ranges.length === 0 ? ['0.0.0.0/0'] : ranges).every(isCovered)
 }
 
-function openingsOf(input: Input): ReadonlyMap<string, Opening> {
+function openingsOf(input: Input, options: IngressOptions): ReadonlyMap<string, Opening> {
   const all = [
     ...[...input.snapshot.services].flatMap(serviceOpenings),
     ...hostOpenings(input),
-    ...ingressOpenings(input),
+    ...ingressOpenings(input, options),
     ...routeOpenings(input.snapshot),
   ]
   // Of several for one URL, the most open one counts.
@@ -158,26 +160,23 @@ function hostOpenings({ objects }: Input): readonly Opening[] {
   })
 }
 
-function ingressOpenings({ snapshot }: Input): readonly Opening[] {
-  return [...snapshot.ingresses].flatMap((ingress) => {
-    const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {}
+function ingressOpenings(input: Input, options: IngressOptions): readonly Opening[] {
+  const pathsOf = servedPaths(input, options)
+  return [...input.snapshot.ingresses].flatMap((ingress) => {
+    const { tls = [] } = ingress.spec ?? {}
     const annotations = ingress.metadata?.annotations ?? {}
     if (annotations['nginx.ingress.kubernetes.io/canary'] === 'true') return []
     const name = classOf(ingress)
     const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
     const isInternal = isInternalName(name) || hasInternalAnnotation(annotations) || isPrivateAlb
     const { ranges, guards } = annotated(ingress)
-    const places = [
-      ...rules.flatMap(({ host = '*', http }) => (http?.paths ?? []).map(({ path = '/' }) => [host, path])),
-      ...(defaultBackend ? [['*', '/']] : []),
-    ]
-    return places.map(([host = '', path = '']) => {
+    return pathsOf(ingress).map(({ host, path }) => {
       const hasTls = tls.some(
         ({ hosts }) => hosts?.some((one) => one === host || one === host.replace(/^[^.]+/, '*')) ?? true,
       )
       const how = `${printRef(refOf(ingress))}, class ${name ?? 'default'}${isInternal ? ' (internal)' : ''}`
       return {
-        subject: `host ${host}`,
+        subject: `host ${host || '*'}`,
         what: path.replace(/(.)\/$/, '$1'),
         how,
         isInternal,

@@ -61,6 +61,14 @@ export function findController(input: Input, given: IngressOptions = {}): Contro
   return { snapshot, translation, options, others }
 }
 
+/** The controller of `findController`, and unless a class is given, one for each other class that looks like its kind. */
+export function controllersOf(input: Input, given: IngressOptions = {}): readonly [Controller, ...Controller[]] {
+  const main = findController(input, given)
+  const classes = given.ingressClass === undefined ? nginxClasses(main) : []
+  const { watchWithoutClass: _takenByMain, ...rest } = given
+  return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
+}
+
 /** The classes among these Ingresses that look like ingress-nginx's, by controller, name or annotations. */
 export function nginxClasses({ others, snapshot }: Controller): readonly string[] {
   const names = others.flatMap((ingress) => {

@@ -15,7 +15,7 @@ import { classOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
 import { isReadKind } from '../input/api-versions.ts'
 import { listNames } from '../input/describe-skipped.ts'
-import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
+import { type Controller, controllersOf } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -134,12 +134,8 @@ function lintPart(
   readonly foreignGateways: readonly string[]
 } {
   // An Ingress without a class is checked too; `ingress-of-nobody` tells that it may not be served.
-  const main = findController(input, { ...options.ingress, watchWithoutClass: true })
-  const classes = options.ingress?.ingressClass === undefined ? nginxClasses(main) : []
-  const controllers = [
-    main,
-    ...classes.map((ingressClass) => findController(input, { ...options.ingress, ingressClass })),
-  ]
+  const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
+  const [main] = controllers
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
   const run = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
   const views = controllers.map(viewOf)

@@ -215,9 +215,12 @@ async function compare(lines: string, seed: number, asked: readonly string[]) {
 }
 
 describe.each(Object.entries(searching))('autopath with %s', (_name, lines) => {
-  it.each(seeds.slice(0, process.env.KUBEWIRE_THOROUGH ? 3 : 1))('leaves out only search list entries that do not exist, seed %i', async (seed) => {
-    await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
-  })
+  it.each(seeds.slice(0, process.env.KUBEWIRE_THOROUGH ? 3 : 1))(
+    'leaves out only search list entries that do not exist, seed %i',
+    async (seed) => {
+      await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
+    },
+  )
 })
 
 it('autopath asks the cache only for the name that can exist', async () => {

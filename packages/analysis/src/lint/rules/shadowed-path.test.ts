@@ -1,26 +1,22 @@
-import { snapshotOf } from '@kubewire/kube-model'
-import { ingress } from '@kubewire/kube-model/testing'
-import { expect, test } from 'vitest'
-import { shadowedPath } from './shadowed-path.ts'
+import { expect, it } from 'vitest'
+import { ingress, textOf } from '../../testing/objects.ts'
+import { lint } from '../lint.ts'
 
-const rules = (path: string) => ({
-  rules: [{ host: 'shop.example.org', http: { paths: [{ path, pathType: 'Prefix', backend: {} }] } }],
-})
+const made = (name, day, paths, annotations) => {
+  const one = ingress(name, paths, annotations)
+  return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${day}T00:00:00Z` } }
+}
+const tea = ['/tea Prefix tea']
 
-test('the later Ingress by name is named; a canary shares its path on purpose', () => {
-  const snapshot = snapshotOf([
-    ingress('shop/a', rules('/tea')),
-    ingress('shop/b', rules('/tea')),
-    ingress('shop/c', rules('/milk')),
-    ingress('shop/d', rules('/tea'), { 'nginx.ingress.kubernetes.io/canary': 'true' }),
-  ])
-  expect(shadowedPath.check(snapshot)).toMatchObject([
-    { object: { name: 'b' }, message: 'Ingress shop/a defines shop.example.org/tea too: only the older one is served' },
-  ])
-})
-
-test('of Ingresses that were created in the same second, the last by name is served', () => {
-  const objects = ['shop/a', 'shop/b'].map((key) => ingress(key, rules('/tea')))
-  for (const { metadata } of objects) Object.assign(metadata, { creationTimestamp: '2026-01-01T00:00:00Z' })
-  expect(shadowedPath.check(snapshotOf(objects))).toMatchObject([{ object: { name: 'a' } }])
+it.each([
+  ['the newer of two', [made('a', 1, tea), made('b', 2, tea)], ['b 0']],
+  ['the first by name, within one second', [made('a', 1, tea), made('b', 1, tea)], ['a 0']],
+  ['a type that nginx treats alike', [made('a', 1, tea), made('b', 2, ['/tea ImplementationSpecific tea'])], ['b 0']],
+  ['a path twice in one Ingress', [made('a', 1, [...tea, '/tea ImplementationSpecific milk'])], ['a 1']],
+  ['not another path', [made('a', 1, tea), made('b', 2, ['/milk Prefix tea', '/tea Exact tea'])], []],
+  ['not a canary', [made('a', 1, tea), made('b', 2, ['/tea Prefix milk'], { canary: 'true' })], []],
+  ['not behind a rejected Ingress', [made('a', 1, tea, { 'configuration-snippet': 'x;' }), made('b', 2, tea)], []],
+])('finds %s', (_, objects, expected) => {
+  const { findings } = lint(textOf(objects), { only: ['shadowed-path'] })
+  expect(findings.map(({ object, path }) => `${object.name} ${path.at(-2)}`)).toEqual(expected)
 })

@@ -1,20 +1,18 @@
-// Two Ingresses with one host and path: the older one serves it, the other one's rule is dead
-// (ingress-nginx: Ingresses in order of creation, the first to name a path keeps it).
+// Two rules with one host and path. The controller's model has the older one, and reports the other.
 
-import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { isCanary } from '../ingress-annotations.ts'
-import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { oldestFirst } from '../oldest-first.ts'
+import { keyOf } from '@kubewire/kube-model'
+import type { LintRule } from '../lint-rule.ts'
+import { translationOf } from '../translation-of.ts'
 
 /** The rule. */
 export const shadowedPath: LintRule = {
   id: 'shadowed-path',
   severity: 'warning',
   summary: 'two Ingresses define the same host and path',
-  docs: 'The oldest Ingress wins a host and path. The API server accepts the newer Ingress, but that path of it has no effect.',
+  docs: 'The oldest Ingress wins a host and path. The API server accepts the newer Ingress, but that path of it has no effect. Manifests have no age, so the order in which they are applied decides.',
   example: `apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: a, namespace: shop}
+metadata: {name: a, namespace: shop, creationTimestamp: "2026-01-01T00:00:00Z"}
 spec:
   ingressClassName: nginx
   rules:
@@ -23,28 +21,21 @@ spec:
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: b, namespace: shop}
+metadata: {name: b, namespace: shop, creationTimestamp: "2026-02-01T00:00:00Z"}
 spec:
   ingressClassName: nginx
   rules:
     - host: shop.example.org
       http: {paths: [{path: /tea, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
-  check: (snapshot) => {
-    const owners = new Map<string, Ingress>()
-    const findings: LintFinding[] = []
-    for (const ingress of oldestFirst(snapshot.ingresses).filter((candidate) => !isCanary(candidate))) {
-      for (const [r, { host = '', http }] of (ingress.spec?.rules ?? []).entries()) {
-        for (const [p, { path = '/', pathType = '' }] of (http?.paths ?? []).entries()) {
-          const key = `${host} ${pathType} ${path}`
-          const owner = owners.get(key) ?? ingress
-          owners.set(key, owner)
-          if (owner === ingress) continue
-          const message = `${printRef(refOf(owner))} defines ${host}${path} too: only the older one is served`
-          findings.push(finding(ingress, `spec.rules[${r}].http.paths[${p}]`, message))
-        }
-      }
-    }
-    return findings
-  },
+  check: (snapshot) =>
+    translationOf(snapshot)
+      .problems.filter(({ code }) => code === 'NGX_CONFLICT')
+      .map(({ object, path, message }) => ({
+        object,
+        path,
+        message: message.endsWith(` ${keyOf({ metadata: object })}`)
+          ? 'an earlier path of this Ingress matches the same requests, and is served'
+          : `${message}: only the older one is served`,
+      })),
 }

@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest'
+import { toInput } from '../../input/to-input.ts'
+import { ingress, textOf } from '../../testing/objects.ts'
+import { servedPaths } from './served-paths.ts'
+
+const tea = ['/tea Prefix tea']
+const fallback = { defaultBackend: { service: { name: 'tea', port: { number: 80 } } } }
+const older = {
+  ...ingress('older', ['/old Prefix tea']),
+  metadata: { name: 'older', creationTimestamp: '2000-01-01T00:00:00Z' },
+}
+const pathsOf = (one) => {
+  const input = toInput(
+    textOf([older, { ...one, metadata: { ...one.metadata, creationTimestamp: '2001-01-01T00:00:00Z' } }]),
+  )
+  const paths = servedPaths(input)(input.snapshot.ingresses.get('front', 'default'))
+  return [...new Set(paths.map(({ host, path }) => host + path))].sort()
+}
+
+it.each([
+  ['its paths', ingress('front', tea), ['shop.test/tea']],
+  ['no path that an older one has', ingress('front', [...tea, '/old Prefix tea']), ['shop.test/tea']],
+  [
+    'its aliases',
+    ingress('front', tea, { 'server-alias': 'b.test' }, { host: 'a.test' }),
+    ['a.test/tea', 'b.test/tea'],
+  ],
+  ['any host', ingress('front', tea, {}, { host: '' }), ['/tea']],
+  [
+    'its default backend on its host',
+    ingress('front', tea, {}, { host: 'a.test', ...fallback }),
+    ['a.test/', 'a.test/tea'],
+  ],
+  [
+    'the same under a second nginx class',
+    ingress('front', tea, { 'server-alias': 'b.test' }, { ingressClassName: 'nginx-2' }),
+    ['b.test/tea', 'shop.test/tea'],
+  ],
+  ['what it declares if it is rejected', ingress('front', tea, { 'configuration-snippet': 'x;' }), ['shop.test/tea']],
+  [
+    'what it declares for another controller',
+    ingress('front', ['/old Prefix tea'], {}, { ingressClassName: 'traefik', ...fallback }),
+    ['/', 'shop.test/old'],
+  ],
+])('an Ingress serves %s', (_, one, expected) => {
+  expect(pathsOf(one)).toEqual(expected)
+})

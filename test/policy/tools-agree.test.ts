@@ -1,0 +1,108 @@
+// `referee.kernel.ts` compares `explain` with the daemons. On the same clusters, this compares the other tools with `explain`.
+
+import { diff, explain, lint } from '@kubewire/analysis'
+import { assertThat, loadCluster } from '@kubewire/testing'
+import { expect, it } from 'vitest'
+import { seeded } from '../differential/seeded.ts'
+import { seededAttempt, seededCluster } from './referee-cluster.ts'
+
+const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 1)
+const endMs = Date.now() + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
+const clusters = process.env.KUBEWIRE_THOROUGH ? 4 : 1
+
+const load = (objects) => loadCluster(objects, { isComplete: true })
+const nameOf = ({ namespace, name }) => `${namespace}/${name}`
+const holds = (check) => {
+  try {
+    check()
+    return true
+  } catch (error) {
+    if (error.code === 'ERR_ASSERTION') return false
+    throw error
+  }
+}
+
+/** Requests for a host, and connections from the client Pod to a Service. */
+function questionsFor(random, objects) {
+  return Array.from({ length: 60 }, () => seededAttempt(random, objects)).flatMap(
+    ({ client, question, headers, path }) => {
+      if (client === 'client') return [question]
+      return headers.host === undefined || headers['x-canary']
+        ? []
+        : [{ from: question.from, to: `http://${headers.host}${path}` }]
+    },
+  )
+}
+
+async function answers(cluster, questions) {
+  const all = []
+  for (const question of questions)
+    all.push({ question, ...(await explain(cluster.input, question, cluster.explainOptions)) })
+  return all
+}
+
+function compareMatchers(cluster, { question: { from, to }, verdict, backends, hops }) {
+  const services = new Set(backends.map(({ service }) => nameOf(service)))
+  if (from.startsWith('pod/')) {
+    const pods = backends.map(({ workload, port }) => `pod/${nameOf(workload)}:${port}`).join(' ')
+    for (const name of services) assertThat(cluster).toDeliver(from, `svc/${name}:${new URL(to).port || 80}`, pods)
+    return
+  }
+  // explain follows a redirect.
+  const redirect = /^answers (\d+) to (.*)/.exec(hops.find(({ stage }) => stage === 'route')?.what)
+  if (redirect !== null) return assertThat(cluster).toServe(to, redirect[1])
+  const served = [...cluster.input.snapshot.services]
+    .map(({ metadata }) => nameOf(metadata))
+    .filter((name) => holds(() => assertThat(cluster).toServe(to, `svc/${name}`)))
+  // toServe names a backend even if it has no endpoint.
+  expect(served, to).toEqual(verdict === 'reaches' ? [...services].sort() : expect.arrayContaining([...services]))
+}
+
+function compareLint(findings, { question, hops }) {
+  for (const { cause, what } of hops.filter(({ verdict }) => verdict !== 'reaches')) {
+    const rules = findings
+      .filter(({ object }) => cause.object && nameOf(object) === nameOf(cause.object))
+      .map(({ rule }) => rule)
+    if (cause.object?.kind === 'Ingress' && /does not exist|has no port/.test(what))
+      expect(rules, `${question.to}: ${what}`).toContain('ingress-backend-missing')
+    if (cause.field === 'spec.selector') expect(rules, `${question.to}: ${what}`).toContain('service-without-endpoints')
+  }
+}
+
+function compareDiff(before, after, [old, now], changed) {
+  const outcome = ({ verdict, backends }) => JSON.stringify([verdict, backends])
+  const differing = now.filter((answer, at) => outcome(answer) !== outcome(old[at]))
+  if (differing.length === 0) return 0
+  const result = diff(before.input, after.input)
+  const what = `${changed.kind} ${nameOf(changed.metadata)} changes ${differing[0].question.to}`
+  expect(result.changes.length + result.exposed.length + result.cut.length, what).toBeGreaterThan(0)
+  if (/Ingress|Route/.test(changed.kind)) expect(after.routes(), what).not.toBe(before.routes())
+  return 1
+}
+
+it('the matchers, lint, diff and routes() agree with explain', async () => {
+  let changes = 0
+  for (let seed = firstSeed; seed < firstSeed + clusters || Date.now() < endMs; seed++) {
+    const random = seeded(seed)
+    const objects = seededCluster(random)
+    const questions = questionsFor(random, objects)
+    const cluster = load(objects)
+    const all = await answers(cluster, questions)
+    const { findings } = lint(cluster.input, { isComplete: true })
+    for (const answer of all) {
+      compareMatchers(cluster, answer)
+      compareLint(findings, answer)
+    }
+    const working = all.filter(({ verdict }) => verdict === 'reaches')
+    for (const answer of working.slice(0, 4)) {
+      const { kind, ...ref } = random.pick(
+        answer.hops.flatMap((hop) => hop.objects).filter(({ name }) => name !== 'toolbox'),
+      )
+      const removed = objects.find((one) => one.kind === kind && nameOf(one.metadata) === nameOf(ref))
+      if (removed === undefined) continue
+      const without = load(objects.filter((one) => one !== removed))
+      changes += compareDiff(without, cluster, [await answers(without, [answer.question]), [answer]], removed)
+    }
+  }
+  expect(changes).toBeGreaterThan(0)
+})
