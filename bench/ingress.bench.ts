@@ -6,6 +6,7 @@
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
 // `original OURS THEIRS [hosts]` compares with ingress-nginx; each path is the root file system of an image.
+// With `metrics` in place of the hosts, it measures only requests with metrics.
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -24,7 +25,8 @@ else if (words.includes('gateway'))
   console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('neighbour')) console.table(await measureInNamespace('neighbour', given ?? 1000))
-else if (words[0] === 'original') console.table(await measureInNamespace('original', hosts, imageRoots()))
+else if (words[0] === 'original')
+  console.table(await measureInNamespace('original', hosts, [...imageRoots(), ...words.slice(3)]))
 else if (words.includes('start')) console.table(await measureInNamespace('start', hosts))
 else if (words.includes('requests')) console.table(await measureRequests(hosts))
 else if (words.includes('data')) console.table(await measureForm(hosts, 'data'))

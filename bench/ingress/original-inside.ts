@@ -10,7 +10,8 @@ import { mustRun, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { cpuPerRequest, median, msUntilServed, pssMiB, runTimeMs, startBackend, sumOverTree } from './peer-measures.ts'
 
-const [, largest, , , ...roots] = process.argv.slice(2)
+const [, largest, , , ourRoot = '', theirRoot = '', only] = process.argv.slice(2)
+const roots = [ourRoot, theirRoot]
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-original-'))
 const port = 8000
 /** ingress-nginx syncs at most 0.3 times a second. */
@@ -119,6 +120,13 @@ async function changeMs(api: MiniApiServer): Promise<number> {
   return median(rounds)
 }
 
+function measureMetrics(root: string): Promise<Row> {
+  return withController(root, { hosts: 100, flags: ['--enable-metrics'] }, async (pid) => ({
+    'CPU per request with metrics, µs': await requestCost(pid),
+    'p99 with metrics, ms': await p99Ms(),
+  }))
+}
+
 async function measure(root: string): Promise<Row> {
   const memory = (pid: number): number => Math.round(sumOverTree(pid, pssMiB))
   const atSize = (hosts: number): Promise<Row> =>
@@ -132,10 +140,7 @@ async function measure(root: string): Promise<Row> {
       'PSS at 100 hosts, MiB': memory(pid),
       'endpoint change among 500, worker CPU ms': await endpointChangeMs(pid, api),
     }))),
-    ...(await withController(root, { hosts: 100, flags: ['--enable-metrics'] }, async (pid) => ({
-      'CPU per request with metrics, µs': await requestCost(pid),
-      'p99 with metrics, ms': await p99Ms(),
-    }))),
+    ...(await measureMetrics(root)),
     ...(await atSize(1000)),
     ...(Number(largest) > 1000 && (await atSize(Number(largest)))),
   }
@@ -152,7 +157,7 @@ try {
     const { environment = {} } = existsSync(`${root}.json`) ? JSON.parse(readFileSync(`${root}.json`, 'utf8')) : {}
     const words = Object.entries(environment).map((pair) => pair.join('='))
     writeFileSync(`${dir}/environment`, [path, 'POD_NAME=bench', 'POD_NAMESPACE=shop', ...words].join(' '))
-    results.push(await measure(root))
+    results.push(await (only === 'metrics' ? measureMetrics : measure)(root))
   }
   const [ours = {}, original = {}] = results
   const rows = Object.entries(ours).map(([name, value]) => [

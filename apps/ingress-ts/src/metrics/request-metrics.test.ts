@@ -131,3 +131,26 @@ describe('request metrics', () => {
     expect(await metrics.text()).not.toContain('ingress="tea"')
   })
 })
+
+it.each([1, 2, 3])('requests that share a row count like a row of numbers for each, seed %i', async (seed) => {
+  let state = seed
+  const pick = (items) => {
+    state = (state * 48_271) % 2_147_483_647
+    return items[state % items.length]
+  }
+  const times = Object.entries({ '0.000': 0, '0.100': 0.1, '12.345': 12.345, '-': -1, '': -1, '-, -': -1 }).concat(
+    Object.entries({ '5.000, 0.002': 0.002, '0.004 : -': 0.004, '-, 0.300 : 1.500': 1.5 }),
+  )
+  const sizes = [0, 10, 11, 1000, 2 ** 33].map((size) => [String(size), size])
+  const [single, shared] = [[], new Map()]
+  for (let count = 0; count < 500; count++) {
+    const names = row(pick(['tea.example.org', 'a.wild.example.org', 'unknown.test']), pick(['200', '502'])).slice(0, 8)
+    const values = [sizes, times, times, times, times, sizes, sizes].map(pick)
+    single.push([...names, ...values.map(([, number]) => number)])
+    shared.set(names.join(), [...(shared.get(names.join()) ?? names), ...values.map(([text]) => text)])
+  }
+  const ours = (text) => text.split('\n').filter((line) => line.startsWith('nginx_ingress'))
+  const wanted = ours(await exposition({}, single))
+  expect(wanted.length).toBeGreaterThan(100)
+  expect(ours(await exposition({}, [...shared.values()]))).toEqual(wanted)
+})

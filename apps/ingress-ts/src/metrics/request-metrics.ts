@@ -21,7 +21,7 @@ export interface RequestMetricsOptions {
 
 /** Counts requests. */
 export interface RequestMetrics {
-  /** Takes one batch as the Lua side sends it. */
+  /** Takes one batch of lua/kubewire/metrics.lua. A row has eight labels, then seven values for each request. */
   take(batch: readonly (readonly (string | number)[])[]): void
   /** Sets the hosts of Ingresses and routes: requests for others are not counted. */
   countHosts(hosts: KnownHosts): void
@@ -38,6 +38,9 @@ const methods: ReadonlySet<string> = new Set(
   ),
 )
 
+const labelCount = 8
+const valueCount = 7
+
 const prefix = 'nginx_ingress_controller_'
 
 /** Registers the metrics. */
@@ -53,46 +56,52 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   })
   const columns = [
     { name: 'requests', help: 'The total number of client requests' },
-    histogram('request_duration_seconds', 9, timeBuckets, 'The request processing time in seconds'),
+    histogram('request_duration_seconds', 1, timeBuckets, 'The request processing time in seconds'),
     histogram(
       'connect_duration_seconds',
-      10,
+      2,
       timeBuckets,
       'The time spent on establishing a connection with the upstream server',
     ),
     histogram(
       'header_duration_seconds',
-      11,
+      3,
       timeBuckets,
       'The time spent on receiving first header from the upstream server',
     ),
     histogram(
       'response_duration_seconds',
-      12,
+      4,
       timeBuckets,
       'The time spent on receiving the response from the upstream server',
     ),
     histogram(
       'request_size',
-      8,
+      0,
       lengthBuckets,
       'The request length (including request line, header, and request body)',
     ),
     histogram(
       'response_size',
-      14,
+      6,
       lengthBuckets,
       'The response length (including request line, header, and request body)',
     ),
-    histogram('bytes_sent', 14, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
+    histogram('bytes_sent', 6, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
   ].flatMap((column) => (excluded.has(column.name) ? [] : { ...column, name: prefix + column.name }))
   const table = createSeriesTable(metrics, labelNames, columns)
   let hosts: KnownHosts = new Set()
+  const values = new Float64Array(valueCount)
   return {
     take: (batch) => {
       for (const row of batch) {
         const labels = labelsOf(row, options, hosts)
-        if (labels !== undefined) table.add(labels, row)
+        if (labels === undefined) continue
+        const observe = table.observerOf(labels)
+        for (let first = labelCount; first < row.length; first += valueCount) {
+          for (let at = 0; at < valueCount; at++) values[at] = numberOf(row[first + at])
+          observe(values)
+        }
       }
     },
     countHosts: (known) => {
@@ -105,6 +114,14 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         return hasHost && (ingress === '' || isServed(labels))
       }),
   }
+}
+
+/** nginx lists a time for each try, or a dash; the last time counts. Without any the result is negative. */
+function numberOf(value: string | number = '-'): number {
+  if (typeof value === 'number') return value
+  if (value === '-' || value === '') return -1
+  const number = Number(value)
+  return Number.isNaN(number) ? Number(/([\d.]+)[^\d.]*$/.exec(value)?.[1] ?? -1) : number
 }
 
 function labelsOf(

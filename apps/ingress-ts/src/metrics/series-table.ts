@@ -15,7 +15,8 @@ export interface Column {
 
 /** The series. */
 export interface SeriesTable {
-  add(labels: SeriesLabels, row: readonly (string | number)[]): void
+  /** The function that counts one row in the series with these labels. */
+  observerOf(labels: SeriesLabels): (row: Float64Array) => void
   /** Removes the series that do not pass. */
   keep(isKept: (labels: SeriesLabels) => boolean): void
 }
@@ -60,21 +61,24 @@ export function createSeriesTable(
     })
     registry.registerMetric({ name, help, type, labelNames, get } as never)
   }
+  const observe = (cells: Float64Array, row: Float64Array): void => {
+    for (const { at, buckets, start } of placed) {
+      const value = at === undefined ? 0 : (row[at] ?? -1)
+      if (!(value >= 0)) continue
+      let index = 0
+      while (index < buckets.length && value > (buckets[index] ?? 0)) index++
+      const sum = start + buckets.length + 1
+      cells[start + index] = (cells[start + index] ?? 0) + 1
+      cells[sum] = (cells[sum] ?? 0) + value
+    }
+  }
   return {
-    add: (labels, row) => {
+    observerOf: (labels) => {
       const key = Object.values(labels).join('\n')
       const { cells } =
         series.get(key) ??
         (series.set(key, { labels, cells: new Float64Array(size) }).get(key) as { cells: Float64Array })
-      for (const { at, buckets, start } of placed) {
-        const value = at === undefined ? 0 : Number(row[at])
-        if (!(value >= 0)) continue
-        let index = 0
-        while (index < buckets.length && value > (buckets[index] ?? 0)) index++
-        const sum = start + buckets.length + 1
-        cells[start + index] = (cells[start + index] ?? 0) + 1
-        cells[sum] = (cells[sum] ?? 0) + value
-      }
+      return (row) => observe(cells, row)
     },
     keep: (isKept) => {
       for (const [key, { labels }] of series) if (!isKept(labels)) series.delete(key)

@@ -63,7 +63,7 @@ function _M.rewrite()
   end
   drain.announce()
   -- Made with all its fields: a table that grows is made anew.
-  ngx.ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false }
+  ngx.ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
 end
 
 -- rewrite of an error page.
@@ -76,13 +76,14 @@ function _M.mirror()
   end
 end
 
+-- The arguments are named because LuaJIT compiles no trace through `...`.
 local function draining(router)
-  return function(...)
+  return function(drops_underscores, limits_size)
     backends.version()
     if drain.must_restart() then
       return ngx.exec("@drain")
     end
-    return router(...)
+    return router(drops_underscores, limits_size)
   end
 end
 
@@ -158,6 +159,8 @@ end
 
 -- init: fills shared dictionaries that are new, before a worker reads them.
 function _M.init()
+  -- Each read of ngx.var is a tail call, and LuaJIT leaves a phase with more than 15 of those to the interpreter.
+  require("jit.opt").start("loopunroll=60")
   control_auth.load()
   routes.use(route_tables.load())
   return control.load_seed()

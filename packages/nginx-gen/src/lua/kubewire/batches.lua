@@ -48,6 +48,11 @@ end
 
 function _M:add(row)
   self.rows[#self.rows + 1] = row
+  self:schedule()
+end
+
+-- Has the rows sent soon.
+function _M:schedule()
   -- An exiting worker accepts only timers without a delay.
   self.is_scheduled = self.is_scheduled or ngx.timer.at(ngx.worker.exiting() and 0 or interval, flush, self)
 end

@@ -1,53 +1,62 @@
--- Request metrics: one row for each request, for metrics/request-metrics.ts of ingress-ts.
+-- Request metrics, for metrics/request-metrics.ts of ingress-ts. A batch has one row for each set of labels: the eight
+-- labels, then seven values for each request. The values stay nginx's text, because printing numbers is slow.
 
 local batches = require("kubewire.batches")
 
 local batch
+-- The rows of the batch that is being filled, by their labels.
+local by_labels, indexed
 
 local _M = {}
 
-local function number(text)
-  return tonumber(text) or -1
-end
-
--- Sum of nginx's comma and colon separated times or sizes of all tries, the last one for times.
-local function last_number(text)
-  return text and tonumber(text) or text and tonumber(text:match("([%d.]+)[^%d.]*$")) or -1
-end
-
--- Whether a request is one of a location of the model: no question to an authentication service, no copy, nothing of
--- servers that are not for clients. A body that is too large is refused before the location says its path.
-local function is_counted(var)
-  if ngx.is_subrequest then
-    return false
+local function row_of(host, namespace, ingress, service, canary, path, method, status)
+  if indexed ~= batch.rows then
+    by_labels, indexed = {}, batch.rows
   end
-  local path = var.location_path
-  return path ~= nil and path ~= "" or var.status == "413"
+  -- Only the path can hold a space.
+  local labels = host .. " " .. namespace .. " " .. ingress .. " " .. service .. " " .. canary
+  local key = labels .. " " .. method .. " " .. status .. " " .. path
+  local row = by_labels[key]
+  if row then
+    batch:schedule()
+  else
+    row = { host, namespace, ingress, service, canary, path, method, status }
+    by_labels[key] = row
+    batch:add(row)
+  end
+  return row
 end
 
--- log: adds the row of this request, if metrics are on.
+-- log: adds this request, if metrics are on.
 function _M.note()
-  local var = ngx.var
-  if not (batch and is_counted(var) and batch:has_room()) then
+  if not batch or ngx.is_subrequest then
     return
   end
-  batch:add({
+  local var = ngx.var
+  local path, status = var.location_path or "", var.status or ""
+  -- Servers that are not for clients have no path. A body that is too large is refused before the location sets it.
+  if path == "" and status ~= "413" or not batch:has_room() then
+    return
+  end
+  local row = row_of(
     var.host or "-",
     var.namespace or "",
     var.ingress_name or "",
     var.service_name or "",
     var.proxy_alternative_upstream_name or "",
-    var.location_path or "",
+    path,
     var.request_method or "",
-    var.status or "",
-    number(var.request_length),
-    number(var.request_time),
-    last_number(var.upstream_connect_time),
-    last_number(var.upstream_header_time),
-    last_number(var.upstream_response_time),
-    last_number(var.upstream_response_length),
-    number(var.bytes_sent),
-  })
+    status
+  )
+  local last = #row
+  row[last + 1] = var.request_length or "-"
+  row[last + 2] = var.request_time or "-"
+  row[last + 3] = var.upstream_connect_time or "-"
+  row[last + 4] = var.upstream_header_time or "-"
+  row[last + 5] = var.upstream_response_time or "-"
+  -- Unused, but the workers of a release that is taken over send a value here.
+  row[last + 6] = "-"
+  row[last + 7] = var.bytes_sent or "-"
 end
 
 -- init_worker: counts at most this many requests a second.
