@@ -1,4 +1,4 @@
-// Names that nginx itself looks up, at each request: a service of authentication, a target of copies, a TCP service.
+// Names that are looked up while nginx runs: a service of authentication, a target of copies, a TCP service.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -68,10 +68,11 @@ describe.skipIf(missing !== undefined)('names in annotations', () => {
     expect(await world.ask('asked.example.org')).toBe('200 one')
   })
 
-  it('of TCP services are looked up at each connection', async () => {
+  it('of TCP services are followed by the controller', async () => {
     const ask = async (port: number): Promise<string> =>
       (await world.netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/`])).stdout
-    expect(await ask(9001)).toContain('"name":"two"')
+    // The name server started after the controller's first lookup.
+    await world.daemon.waitUntil(async () => (await ask(9001)).includes('"name":"two"'))
     expect(await ask(9002)).toBe('')
   })
 

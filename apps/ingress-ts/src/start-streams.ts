@@ -10,6 +10,7 @@ import type { NginxFiles } from './nginx/nginx-files.ts'
 import type { RunningNginx } from './nginx/running-nginx.ts'
 import { createStreamFiles, streamDirectoryOf } from './nginx/stream-files.ts'
 import { createStreamNginx, type StreamNginx } from './nginx/stream-nginx.ts'
+import { streamScript } from './nginx/stream-script.ts'
 import { createStreamSync, type StreamReport, type StreamSync } from './sync/stream-sync.ts'
 
 /** The nginx for streams and its sync. */
@@ -32,7 +33,8 @@ interface StreamParts {
 /** What the pipeline renders it with. Workers that cannot enter the run directory cannot read the tables. */
 export function streamNginxOptions({ flags }: Base, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
-  return { directory: streamDirectoryOf(files.runDir), hasNjs: isInstalled && files.closedFolder === undefined }
+  const script = isInstalled && files.closedFolder === undefined ? streamScript : undefined
+  return { directory: streamDirectoryOf(files.runDir), script }
 }
 
 /** Creates the parts; nginx starts with the first stream. */
@@ -66,7 +68,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
       reloads++
       log.info(`the nginx for streams ${news.kind}`)
       metrics.reloaded(true, ['stream'])
-      if (news.kind === 'started' && !pipeline.options.streamNginx?.hasNjs)
+      if (news.kind === 'started' && pipeline.options.streamNginx?.script === undefined)
         log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
     }
   }

@@ -8,26 +8,26 @@ import type { Model } from '../model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderProcess } from './render.ts'
 import { renderMapSizes, renderStreamServers, renderStreamSettings, streamSnippetsOf } from './stream.ts'
-import { streamScript } from './stream-script.ts'
 import { closingUpstream } from './stream-target.ts'
 
 /** Where the nginx for streams runs. */
 export interface StreamNginxOptions {
   /** Its run directory, with `control/` and `tables/` inside. */
   readonly directory: string
-  /** Without the njs module the endpoints are in the text, and each change of them needs a reload. */
-  readonly hasNjs: boolean
+  /** The njs script. Without the module there is none: the endpoints are in the text, and each change of them needs a reload. */
+  readonly script: string | undefined
 }
 
-/** The script, in `tables/`. It is named by its content, so another release needs a reload. */
-export const streamScriptFile: readonly [name: string, content: string] = [`${hashText(streamScript)}.js`, streamScript]
+/** The script's file in `tables/`. It is named by its content, so another release needs a reload. */
+export const scriptName = (script: string): string => `${hashText(script)}.js`
 
 /** A worker takes several MiB before its first session, and passing bytes on takes little CPU. */
 const mostAutomaticWorkers = 4
 
 /** The whole file. */
 export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
-  const { directory, hasNjs } = own
+  const { directory, script } = own
+  const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
   const modules = ['ngx_stream_module', ...(hasNjs ? ['ngx_stream_js_module'] : [])]
   const moreModules = statementsOf(model.settings['main-snippet']).filter(
@@ -51,7 +51,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
       [],
       [
         ...renderStreamSettings(model, paths),
-        ...(hasNjs ? renderScript(model, `${directory}/tables`) : []),
+        ...(hasNjs ? renderScript(model, `${directory}/tables`, script) : []),
         ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
         ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),
         ...defaults.map(({ text }) => raw(text)),
@@ -77,9 +77,9 @@ function renderStatus(directory: string): ConfigNode {
   )
 }
 
-function renderScript({ options }: Model, tables: string): readonly ConfigNode[] {
+function renderScript({ options }: Model, tables: string, script: string): readonly ConfigNode[] {
   return [
-    directive('js_import', 'streams', 'from', literal(`${tables}/${streamScriptFile[0]}`)),
+    directive('js_import', 'streams', 'from', literal(`${tables}/${scriptName(script)}`)),
     directive('js_var', '$stream_tables', literal(tables)),
     directive('js_set', '$stream_target', 'streams.target'),
     directive('js_var', '$stream_dns_response'),

@@ -1,4 +1,4 @@
-// The files from which `stream-script.ts` picks the target of a session. A change to them needs no reload, which would end
+// The files from which the njs script picks the target of a session. A change to them needs no reload, which would end
 // the UDP sessions of every port. All rows of a file are equally long, so that the script can read any one of them.
 //
 //   tcp-5432   HOSTNAME-HASH LAST-DRAW BACKEND   sorted; a session draws a number below 10⁹ and takes the first row at or after it

@@ -17,7 +17,7 @@ export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
 export interface StreamMode {
   /** It serves no HTTP. */
   readonly isAlone: boolean
-  /** `stream-script.ts` picks the targets. */
+  /** The njs script picks the targets. */
   readonly isScripted: boolean
 }
 

@@ -11,7 +11,10 @@ const settings = (data) => configMap('shop/settings', data)
 function start(objects, hasNjs = true) {
   const world = new Simulation([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects], options)
   const create = () =>
-    new Pipeline(world.pipeline.view, { ...world.pipeline.options, streamNginx: { directory: '/run/streams', hasNjs } })
+    new Pipeline(world.pipeline.view, {
+      ...world.pipeline.options,
+      streamNginx: { directory: '/run/streams', script: hasNjs ? 'source' : undefined },
+    })
   const pipeline = create()
   world.pipeline = pipeline
   world.note = (change) => (pipeline.note(change) || true) && world

@@ -3,7 +3,7 @@
 import { printConfig } from '../config/print.ts'
 import type { Model } from '../model/model.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../render/paths.ts'
-import { renderStreamNginx, type StreamNginxOptions, streamScriptFile } from '../render/stream-nginx.ts'
+import { renderStreamNginx, type StreamNginxOptions, scriptName } from '../render/stream-nginx.ts'
 import { renderStreamTables, type StreamTables } from '../render/stream-tables.ts'
 import type { Stage, Table } from './graph.ts'
 import type { StageParts } from './stage-parts.ts'
@@ -28,6 +28,7 @@ export function addStreamStage(
   const stage = graph.stage('stream-nginx', () => {
     const { streamNginx } = options
     if (streamNginx === undefined) return
+    const { script } = streamNginx
     const model = modelOf()
     const hasStreams = model.stream.length + (model.gateway?.streams?.length ?? 0) > 0
     const resolve = (name: string): readonly string[] => {
@@ -37,7 +38,9 @@ export function addStreamStage(
     wanted.put('', {
       text: printConfig(renderStreamNginx(model, { ...defaultConfigPaths, ...options.paths }, streamNginx)),
       hasStreams,
-      tables: new Map(streamNginx.hasNjs ? [streamScriptFile, ...renderStreamTables(model, resolve)] : []),
+      tables: new Map(
+        script === undefined ? [] : [[scriptName(script), script], ...renderStreamTables(model, resolve)],
+      ),
       model,
     })
   })

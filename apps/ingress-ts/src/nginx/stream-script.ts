@@ -1,9 +1,9 @@
-// The njs module of the nginx for streams, which has no Lua. `stream-tables.ts` describes the files that it reads.
+// The njs module of the nginx for streams, which has no Lua. nginx-gen's `stream-tables.ts` describes its files.
 // njs gives each session a new VM and frees nothing before the session ends, so the script reads single rows.
 
 /** The source, for njs 0.7.7 and later. */
-export const streamScript = `import crypto from 'crypto';
-import fs from 'fs';
+export const streamScript = `const crypto = require('crypto');
+const fs = require('fs');
 
 const hash = (text) => crypto.createHash('sha256').update(text).digest('hex').slice(0, 32);
 
