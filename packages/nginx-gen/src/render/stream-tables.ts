@@ -24,6 +24,8 @@ interface Share {
 const draws = 1e9
 /** A DNS name has room for this many IPv6 addresses. */
 const groupSize = 6
+/** With a name for each of more endpoints, the queries of a burst of connections could overflow a socket's buffer. */
+const mostOwnNames = 64
 
 /** The tables of all streams. `resolve` gives the addresses of an ExternalName. */
 export function renderStreamTables(model: Model, resolve: (name: string) => readonly string[]): StreamTables {
@@ -85,8 +87,13 @@ function withSpares(endpoints: readonly BackendEndpoint[]): readonly string[] {
     const groups = Math.ceil(all.length / groupSize)
     const members = groupBy([...all.entries()], ([at]) => at % groups)
     return [...members.values()].flatMap((group) => {
-      const name = `${group.map(([, { address }]) => hexOf(address)).join('.')}.addresses.invalid`
-      return group.map(([, { address }]) => joinHostPort(all.length === 1 ? address : name, port))
+      const labels = group.map(([, { address }]) => hexOf(address))
+      return group.map(([, { address }], at) => {
+        // nginx rotates a cached answer, but gives its first address to every session that waited for it.
+        const first = all.length <= mostOwnNames ? at : 0
+        const name = [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
+        return joinHostPort(all.length === 1 ? address : name, port)
+      })
     })
   })
 }

@@ -44,7 +44,10 @@ it('endpoints change only the tables, which end like those of a fresh start', ()
     [[], []],
     [['10.244.1.6'], ['10.244.1.6:8080']],
     [['127.0.0.1'], []],
-    [['10.0.0.1', '10.0.0.2'], Array(2).fill('0a000001.0a000002.addresses.invalid:8080')],
+    [
+      ['10.0.0.1', '10.0.0.2'],
+      ['0a000001.0a000002.addresses.invalid:8080', '0a000002.0a000001.addresses.invalid:8080'],
+    ],
   ]) {
     world.put(endpointSlice('shop/tea', endpoints))
     expect([now().text, targetsOf(now())]).toEqual([text, targets])
