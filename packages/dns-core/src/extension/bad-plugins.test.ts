@@ -124,3 +124,21 @@ it.each(['is closed', 'fails to start'])('stops the timers of a plugin that %s',
   server.close()
   expect(vi.getTimerCount()).toBe(0)
 })
+
+it('logs the failure of an async timer callback', async () => {
+  const create = (_config, ports) => {
+    ports.schedule(1000, () => Promise.reject(new Error('refresh failed')))
+    return { handle: () => dns.next }
+  }
+  const { log } = start([definePlugin({ name: 'own', create })], { lines: '' })
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(log).toEqual([expect.stringContaining('refresh failed')])
+})
+
+it('logs the failure of an async close', async () => {
+  const create = () => ({ handle: () => dns.next, close: () => Promise.reject(new Error('flush failed')) })
+  const { server, log } = start([definePlugin({ name: 'own', create })], { lines: '' })
+  server.close()
+  await vi.advanceTimersByTimeAsync(0)
+  expect(log).toEqual([expect.stringContaining('flush failed')])
+})

@@ -98,7 +98,9 @@ function resourcesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly Wat
 
 function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
   const { name } = spec
-  const timers = createOwnTimers(ports)
+  const timers = createOwnTimers(ports, (cause) =>
+    ports.log('error', `plugin/${name}: a timer failed: ${messageOf(cause)}`),
+  )
   const resources = resourcesFor(spec, config)
   const reader = createClusterReader(resources, (where, cause) =>
     ports.log('error', `plugin/${name}: failed to index ${where}, ignoring it: ${messageOf(cause)}`),
@@ -131,14 +133,17 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
     if (cause instanceof NotSyncedError) return failed(rcode.SERVFAIL, `plugin/${name}: ${cause.message}`)
     throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
   }
-  /** Only `true` counts, and an exception is logged. */
+  const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
+  /** Only `true` counts, and an exception or a rejection is logged. */
   const holds =
     <A extends unknown[]>(ask: (...args: A) => unknown) =>
     (...args: A): boolean => {
       try {
-        return ask.apply(handler, args) === true
+        const result = ask.apply(handler, args)
+        if (result instanceof Promise) result.catch(logError)
+        return result === true
       } catch (cause) {
-        ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
+        logError(cause)
         return false
       }
     }

@@ -2,8 +2,11 @@
 
 import type { Ports } from '../chain/plugin.ts'
 
-/** After `close`, no callback runs, and new timers are ignored. */
-export function createOwnTimers(ports: Pick<Ports, 'schedule'>): Pick<Ports, 'schedule'> & { close(): void } {
+/** After `close`, no callback runs, and new timers are ignored. `onRejected` gets the failure of an async callback. */
+export function createOwnTimers(
+  ports: Pick<Ports, 'schedule'>,
+  onRejected: (cause: unknown) => void,
+): Pick<Ports, 'schedule'> & { close(): void } {
   const pending = new Set<() => void>()
   let isClosed = false
   return {
@@ -15,7 +18,7 @@ export function createOwnTimers(ports: Pick<Ports, 'schedule'>): Pick<Ports, 'sc
       }
       const stop = ports.schedule(delayMs, () => {
         pending.delete(cancel)
-        callback()
+        Promise.resolve(callback()).catch(onRejected)
       })
       pending.add(cancel)
       return cancel
