@@ -35,7 +35,7 @@ function declaredHostnames(snapshot: ClusterSnapshot): ReadonlySet<string> {
     ...routesOf(snapshot).flatMap(({ spec }) => spec?.hostnames ?? []),
     ...[...snapshot.services].flatMap(({ metadata: { name, namespace, annotations } = {} }) => [
       `${name}.${namespace}`,
-      ...['coredns.io', 'external-dns.alpha.kubernetes.io'].flatMap((at) =>
+      ...['coredns.io', 'external-dns.kubernetes.io', 'external-dns.alpha.kubernetes.io'].flatMap((at) =>
         annotations?.[`${at}/hostname`]?.split(','),
       ),
     ]),

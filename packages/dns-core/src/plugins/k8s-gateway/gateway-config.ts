@@ -1,4 +1,5 @@
-// The directive of k8s_gateway, with the properties of github.com/k8s-gateway/k8s_gateway 1.8 and `controllerService`.
+// The directive of k8s_gateway, with the properties of github.com/k8s-gateway/k8s_gateway 1.8, its later
+// `loadBalancerAddressPreference`, and `controllerService`.
 
 import { parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
@@ -15,6 +16,8 @@ export interface GatewayConfig {
   readonly gatewayClasses: readonly string[]
   readonly serviceSelectors: readonly Selector[]
   readonly nodeAddressType: string
+  /** Whether a load balancer's status entry with both an IP address and a hostname stands for the address. */
+  readonly prefersIp: boolean
   readonly ttlSeconds: number
   /** The primary name server and, if there is one, the secondary, relative to each zone. */
   readonly nameServers: readonly [string, ...string[]]
@@ -35,6 +38,7 @@ export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
   gatewayClasses: { min: 1, max: many, syntax: 'CLASS...', summary: 'Only Gateways with one of these as `gatewayClassName`.' },
   serviceLabelSelectors: { min: 1, max: many, syntax: 'SELECTOR...', summary: 'Only Services that match one of these label selectors.' },
   nodeAddressType: { min: 1, max: 1, syntax: 'TYPE', summary: 'The addresses of a Node: `InternalIP`, the default, or `ExternalIP`.' },
+  loadBalancerAddressPreference: { min: 1, max: 1, syntax: 'FIELD', summary: 'Which to use when a status entry of an Ingress or Service has both: `hostname`, the default, or `ip`.' },
   ttl: { min: 1, max: many, syntax: 'SECONDS', summary: 'TTL of the answers, from 0 to 3600. The default is 60.' },
   apex: { min: 1, max: many, syntax: 'NAME.NAMESPACE', summary: "The Service of the zone's name server. The default is `dns1.kube-system`." },
   secondary: { min: 1, max: many, syntax: 'NAME.NAMESPACE', summary: 'The Service of a second name server.' },
@@ -59,6 +63,9 @@ export function configureGateway(input: ConfigureInput): GatewayConfig {
   const [nodeAddressType = 'InternalIP'] = words('nodeAddressType')
   const expectedType = `nodeAddressType must be 'InternalIP' or 'ExternalIP', got: ${nodeAddressType}`
   check(/^(?:In|Ex)ternalIP$/.test(nodeAddressType), 'nodeAddressType', expectedType)
+  const [preference = 'hostname'] = words('loadBalancerAddressPreference')
+  const expectedPreference = `loadBalancerAddressPreference must be 'hostname' or 'ip', got: ${preference}`
+  check(preference === 'hostname' || preference === 'ip', 'loadBalancerAddressPreference', expectedPreference)
   const nameOf = (property: string): readonly string[] => {
     const names = words(property).slice(0, 1)
     check(names.every(isValidName), property, `expected NAME.NAMESPACE, got '${names}'`)
@@ -78,6 +85,7 @@ export function configureGateway(input: ConfigureInput): GatewayConfig {
     gatewayClasses: words('gatewayClasses'),
     serviceSelectors: lines('serviceLabelSelectors').flatMap((line) => selectorsOf(input, line)),
     nodeAddressType,
+    prefersIp: preference === 'ip',
     ttlSeconds,
     nameServers: [apex, ...nameOf('secondary')],
     fallthrough: fallthrough === undefined ? [] : fallthroughZones(input, fallthrough),

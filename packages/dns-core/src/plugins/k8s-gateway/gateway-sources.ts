@@ -64,7 +64,7 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
     admits(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
   const controller = controllerTargets(cluster, config, kind)
-  return (hostname) => find(hostname).flatMap((ingress) => controller() ?? loadBalancerTargets(ingress))
+  return (hostname) => find(hostname).flatMap((ingress) => controller() ?? loadBalancerTargets(ingress, config))
 }
 
 function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
@@ -87,14 +87,18 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
       .flatMap((gateway) => controller() ?? targetsOf(gateway))
 }
 
-function serviceSource(cluster: PluginCluster, { serviceSelectors }: GatewayConfig, kind: string): Source {
+function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
+  const { serviceSelectors } = config
   const usesEndpoints = ({ metadata }: Service): boolean =>
     metadata?.annotations?.['k8s-gateway.dns/resolve-endpoints'] === 'true'
   const find = indexHostnames<Service>(cluster, kind, (service) => {
     const { name, namespace, labels, annotations = {} } = service.metadata ?? {}
     if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
     if (serviceSelectors.length > 0 && !serviceSelectors.some((one) => matchesSelector(one, labels))) return []
-    const listed = annotations['coredns.io/hostname'] ?? annotations['external-dns.alpha.kubernetes.io/hostname']
+    const listed =
+      annotations['coredns.io/hostname'] ??
+      annotations['external-dns.kubernetes.io/hostname'] ??
+      annotations['external-dns.alpha.kubernetes.io/hostname']
     return listed?.replaceAll(' ', '').split(',') ?? [`${name}.${namespace}`]
   })
   const slices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
@@ -106,7 +110,7 @@ function serviceSource(cluster: PluginCluster, { serviceSelectors }: GatewayConf
         .flatMap(({ endpoints }) => endpoints ?? [])
         .flatMap(({ addresses = [], conditions }) => (conditions?.ready === false ? [] : targets('address', addresses)))
     const { externalIPs = [] } = service.spec ?? {}
-    return externalIPs.length > 0 ? targets('address', externalIPs) : loadBalancerTargets(service)
+    return externalIPs.length > 0 ? targets('address', externalIPs) : loadBalancerTargets(service, config)
   }
   return (hostname) => find(hostname).flatMap(targetsOf)
 }
@@ -164,9 +168,9 @@ function hostKey(hostname: string): string {
   return hostname.toLowerCase().replace(/\.$/, '')
 }
 
-function loadBalancerTargets({ status }: Ingress | Service): readonly Target[] {
+function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly Target[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }) =>
-    hostname ? targets('hostname', [hostname]) : targets('address', [ip]),
+    hostname && !(prefersIp && ip) ? targets('hostname', [hostname]) : targets('address', [ip]),
   )
 }
 

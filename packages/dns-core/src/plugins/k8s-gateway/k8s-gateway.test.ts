@@ -29,6 +29,7 @@ const exposed = (name, address, metadata, spec) =>
   object('v1', 'Service', name, { type: 'LoadBalancer', ...spec }, balancer(address), metadata)
 const route = (kind, host, parentRefs = [{ name: 'edge', namespace: 'infra' }]) =>
   object('gateway.networking.k8s.io/v1', kind, host, { hostnames: [host], parentRefs })
+const ipAndHostname = { loadBalancer: { ingress: [{ ip: '192.0.2.16', hostname: 'lb.cloud.test' }] } }
 const annotated = (annotations) => ({ annotations })
 
 // biome-ignore format: a table
@@ -48,6 +49,9 @@ const objects = [
   exposed('lb', '192.0.2.10', { labels: { tier: 'edge' } }),
   exposed('named', '192.0.2.11', annotated({ 'coredns.io/hostname': 'A.example.org, short', 'external-dns.alpha.kubernetes.io/hostname': 'lost.example.org' })),
   exposed('external', '192.0.2.12', annotated({ 'external-dns.alpha.kubernetes.io/hostname': 'web.example.org' })),
+  exposed('current', '192.0.2.15', annotated({ 'external-dns.kubernetes.io/hostname': 'current.example.org', 'external-dns.alpha.kubernetes.io/hostname': 'lost.example.org' })),
+  object('v1', 'Service', 'dual', { type: 'LoadBalancer' }, ipAndHostname),
+  { ...ingress('dual.example.org', []), status: ipAndHostname },
   exposed('fixed', '192.0.2.13', {}, { externalIPs: ['192.0.2.14'] }),
   exposed('dns1', '192.0.2.53', { namespace: 'kube-system' }),
   object('v1', 'Service', 'db', { clusterIP: 'None' }, {}, annotated({ 'k8s-gateway.dns/resolve-endpoints': 'true' })),
@@ -101,6 +105,11 @@ it.each([
   ['', 'dns1.kube-system.example.org. A', 'A 192.0.2.53'],
   ['', 'x.dns1.kube-system.example.org. MX', 'NXDOMAIN'],
   ['apex lb.shop\nsecondary dns1.kube-system', 'example.org. NS', 'NS lb.shop.example.org. | NS dns1.kube-system.example.org. | additional: A 192.0.2.10 | additional: A 192.0.2.53'],
+  ['', 'current.example.org. A', 'A 192.0.2.15'],
+  ['', 'dual.example.org. A', 'CNAME lb.cloud.test.'],
+  ['loadBalancerAddressPreference ip', 'dual.example.org. A', 'A 192.0.2.16'],
+  ['loadBalancerAddressPreference ip', 'dual.shop.example.org. A', 'A 192.0.2.16'],
+  ['loadBalancerAddressPreference ip', 'elb.example.org. A', 'CNAME lb.cloud.test.'],
   ['ttl 5', 'web.example.org. A', 'web.example.org. 5 A 192.0.2.1'],
   ['resources Service Ingress Unknown', 'web.example.org. A', 'A 192.0.2.12'],
   ['ingressClasses nginx', 'both.example.org. A', 'A 192.0.2.2'],
@@ -152,6 +161,7 @@ it.each([
   ['resources', 'Wrong argument count'],
   ['nodeAddressType Hostname', 'nodeAddressType must be'],
   ['serviceLabelSelectors "a b c"', 'invalid serviceLabelSelectors'],
+  ['loadBalancerAddressPreference both', 'loadBalancerAddressPreference must be'],
   ['apex a..b', 'expected NAME.NAMESPACE'],
   ['controllerService nginx', 'expected NAMESPACE/NAME'],
   ['controllerService a/b Node', 'expected Ingress or'],
