@@ -1,6 +1,6 @@
 // The files behind `-f` and `-k`.
 
-import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
+import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import type { ManifestFile, Skipped } from '@kubewire/analysis'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -10,7 +10,7 @@ import { substituted } from './flux.ts'
 import { generatorSources } from './generator-sources.ts'
 import { kustomizationFile, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
-import { readFileText, unreadable } from './read-file.ts'
+import { isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
 import { type ChartValues, startChart } from './render.ts'
 import { renderTree } from './render-repository.ts'
 import type { Tree } from './start-release.ts'
@@ -45,8 +45,11 @@ export interface FoundFiles {
   hasSubdirectories: boolean
 }
 
-/** Reads the files and renders the charts and kustomizations: those that are named, and with `recursive` those found. */
-export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles {
+/**
+ * Reads the files and renders the charts and kustomizations: those that are named, and with `recursive` those found.
+ * It closes the workspace.
+ */
+export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Workspace = createWorkspace()): FoundFiles {
   const found: FoundFiles = {
     files: [],
     skipped: [],
@@ -55,7 +58,6 @@ export function findFiles(values: FileValues, hooks: ReadHooks = {}): FoundFiles
     origins: new Map(),
     hasSubdirectories: false,
   }
-  const workspace = createWorkspace()
   const add = (file: ManifestFile): unknown =>
     found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
   try {
@@ -155,15 +157,6 @@ function walk(root: string, values: FileValues, found: FoundFiles): Tree {
   visit(root)
   for (const one of generatorSources(otherFiles, root)) found.skipped.push(one)
   return tree
-}
-
-function isChart(directory: string): boolean {
-  return existsSync(join(directory, 'Chart.yaml'))
-}
-
-/** Whether a path is a directory; `-` is standard input. */
-export function isDirectory(path: string): boolean {
-  return path !== '-' && existsSync(path) && statSync(path).isDirectory()
 }
 
 function entriesOf(directory: string): readonly Dirent[] {

@@ -1,11 +1,11 @@
 // Renders kustomizations without the network, each once. One that needs a change is rendered from a copy.
-import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { digestOf } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
 import { edited, isInside, type Kustomization, kustomizationOf, readKustomization } from './kustomizations.ts'
-import { textsAt } from './read-file.ts'
+import { isDirectory, textsAt } from './read-file.ts'
 import { type Rendering, startKustomize } from './render.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { copyInto, type Workspace } from './workspace.ts'
@@ -134,8 +134,6 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     },
   }
 }
-
-const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
 
 /** In a copy, a link is a file, so kustomize no longer sees where it leads. */
 function checked(path: string, { file }: Kustomization, root: string): string {

@@ -1,6 +1,6 @@
 // One manifest file as text, up to the size limit.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
@@ -30,6 +30,16 @@ export function unreadable(path: string, cause: unknown): InputError {
   const { code } = cause as NodeJS.ErrnoException
   const why = code === 'ENOENT' ? 'it does not exist' : code === 'EACCES' ? 'permission denied' : String(cause)
   return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
+}
+
+/** Whether a path is a directory; `-` is standard input. */
+export function isDirectory(path: string): boolean {
+  return path !== '-' && existsSync(path) && statSync(path).isDirectory()
+}
+
+/** Whether a directory is a Helm chart. */
+export function isChart(directory: string): boolean {
+  return existsSync(join(directory, 'Chart.yaml'))
 }
 
 /** The text of a file, or of each file below a directory, in the order of their names. Links are not followed there. */

@@ -13,7 +13,6 @@ import { readFileText, textsAt } from './read-file.ts'
 import type { Release } from './release.ts'
 import { type DueRelease, mentionsRelease, ReleaseQueue } from './release-queue.ts'
 import { releasesOf } from './releases.ts'
-import { isInstalled } from './render.ts'
 import {
   chartPart,
   contentsOf,
@@ -99,7 +98,7 @@ class TreeRenderer {
   constructor(repository: Repository, options: RenderOptions) {
     this.#repository = repository
     this.#options = options
-    this.#hasKubectl = repository.tree.kustomizations.length === 0 || isInstalled('kubectl')
+    this.#hasKubectl = repository.tree.kustomizations.length === 0 || repository.workspace.isInstalled('kubectl')
     const written = [...repository.files]
       .filter(([, { text }]) => mentionsRelease.test(text))
       .flatMap(([file, { text }]) =>

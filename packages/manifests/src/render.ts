@@ -1,7 +1,6 @@
 // Kustomizations and Helm charts, rendered by the user's own kubectl and helm.
 
-import { existsSync } from 'node:fs'
-import { delimiter, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { currentApis } from '@kubewire/analysis/internal'
 import type { Workspace } from './workspace.ts'
@@ -21,13 +20,6 @@ export interface ChartValues {
   readonly namespace?: string
 }
 
-/** Whether a program is on `PATH`. */
-export function isInstalled(program: string): boolean {
-  return (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .some((directory) => ['', '.exe'].some((ending) => existsSync(join(directory, program + ending))))
-}
-
 /** Starts `kubectl kustomize` for `target`, which stands for `directory`. */
 export function startKustomize(
   workspace: Workspace,
@@ -39,7 +31,7 @@ export function startKustomize(
     ...(options.usesHelm ? ['--enable-helm'] : []),
     ...(options.allowsAnyPath ? ['--load-restrictor=LoadRestrictionsNone'] : []),
   ]
-  if (options.usesHelm && isInstalled('helm')) {
+  if (options.usesHelm && workspace.isInstalled('helm')) {
     // Older versions of kubectl accept only Helm 3, and ask for its version with a flag that Helm 4 lacks.
     const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
     if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.file('helm', script, 0o700)}`)

@@ -1,11 +1,13 @@
 // What rendering needs besides the user's files: programs, and a temporary directory. The repository is never written.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join, resolve } from 'node:path'
+import { basename, delimiter, join, resolve } from 'node:path'
 import { createRunner, type Runner } from './runner.ts'
 
 /** For one load. */
 export interface Workspace extends Runner {
+  /** Whether a program is on `PATH`. */
+  isInstalled(program: string): boolean
   /** A new, empty directory. */
   directory(): string
   /** Writes a file into a new directory, and returns its path. */
@@ -25,6 +27,7 @@ export function createWorkspace(): Workspace {
   }
   return {
     start: runner.start,
+    isInstalled,
     directory,
     file: (name, text, mode = 0o600) => {
       const path = join(directory(), name)
@@ -36,6 +39,12 @@ export function createWorkspace(): Workspace {
       if (root !== undefined) rmSync(root, { recursive: true, force: true })
     },
   }
+}
+
+function isInstalled(program: string): boolean {
+  return (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .some((directory) => ['', '.exe'].some((ending) => existsSync(join(directory, program + ending))))
 }
 
 /** Copies a file or directory to its own absolute path below `target`, and returns the copy's path. */
