@@ -1,15 +1,14 @@
-// What kubectl is asked to render. kubectl itself is replaced; render-repository.test.ts runs it.
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+// What kubectl is asked to render. kubectl itself is replaced; load-manifests.test.ts runs it.
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { createKustomizer } from './kustomizer.ts'
 import { createWorkspace } from './workspace.ts'
 
-const workspace = createWorkspace()
-afterAll(() => workspace.close())
-
 /** `failures` are what kubectl says on its first runs. */
 function scene(files, { allowsDownloads = false, failures = [] } = {}) {
+  const workspace = createWorkspace()
+  onTestFinished(() => workspace.close())
   const root = join(workspace.directory(), 'repository')
   for (const [name, content] of Object.entries({ 'app/a.yaml': 'a', ...files })) {
     mkdirSync(dirname(join(root, name)), { recursive: true })
@@ -23,7 +22,7 @@ function scene(files, { allowsDownloads = false, failures = [] } = {}) {
     return () => ({ stdout: 'output', stderr: `${stderr} in ${target}`, failure: stderr && { code: 1, message: '' } })
   }
   const kustomizer = createKustomizer({ ...workspace, start }, root, allowsDownloads)
-  return { root, runs, start: (edits, name = 'app') => kustomizer.start(join(root, name), edits) }
+  return { root, runs, kustomizer, start: (edits, name = 'app') => kustomizer.start(join(root, name), edits) }
 }
 
 const top = 'app/kustomization.yaml'
@@ -139,4 +138,88 @@ it.each([
   const { root, start, runs } = scene({ [top]: { resources: ['a.yaml', remote] } }, { failures })
   expect(() => start().text()).toThrow(` in ${join(root, 'app')}`)
   expect(runs).toHaveLength(count)
+})
+
+it('names the texts of a kustomization and of all that it uses, each kustomization once', () => {
+  const { root, kustomizer } = scene({
+    [top]: 'resources: [a.yaml, ../base]',
+    'base/kustomization.yaml': 'resources: [../app]\ncrds: [crds]',
+    'base/crds/b.yaml': 'b',
+    'base/unused.yaml': 'c',
+  })
+  expect(kustomizer.textsOf(join(root, 'app')).toSorted()).toEqual([
+    'a',
+    'b',
+    'resources: [../app]\ncrds: [crds]',
+    'resources: [a.yaml, ../base]',
+  ])
+})
+
+it('a copy has only the files that are used, and its bases as they are written', () => {
+  const base = '# the base\nresources: [b.yaml]'
+  const { start, runs } = scene({
+    [top]: { resources: ['../base', remote] },
+    'base/kustomization.yaml': base,
+    'base/b.yaml': 'b',
+    'base/unused.yaml': 'c',
+  })
+  start({ namespace: 'shop' })
+  const copy = join(runs[0].target, '../base')
+  expect([readdirSync(copy).sort(), readFileSync(join(copy, 'kustomization.yaml'), 'utf8')]).toEqual([
+    ['b.yaml', 'kustomization.yaml'],
+    base,
+  ])
+})
+
+it('a copy has the whole directory of a plugin, since its configuration may name any file there', () => {
+  const { start, runs } = scene({
+    [top]: { resources: ['a.yaml', '../base'], transformers: ['../plugin'] },
+    'base/kustomization.yaml': { resources: [] },
+    'plugin/kustomization.yaml': { resources: [] },
+    'plugin/patch.yaml': 'p',
+  })
+  start({ namespace: 'shop' })
+  expect(existsSync(join(runs[0].target, '../plugin/patch.yaml'))).toBe(true)
+})
+
+it('leaves out the remote part of a base', () => {
+  const { start, runs } = scene(
+    {
+      [top]: {
+        resources: ['a.yaml', '../base'],
+        patches: [{ patch: 'apiVersion: v1\nkind: Service\nmetadata: {name: a}' }],
+      },
+      'base/kustomization.yaml': { resources: [remote] },
+    },
+    { failures: ['no resource matches strategic merge patch'] },
+  )
+  expect([start().text(), start().omitted.map(({ part }) => part)]).toEqual(['output', [remote]])
+  expect(JSON.parse(readFileSync(join(runs[1].target, '../base/kustomization.yaml'), 'utf8')).resources).toEqual([])
+  expect(runs[1].fields().patches).toMatchObject([{ target: { name: 'a' } }])
+})
+
+it('a patch without an object fails where nothing is left out', () => {
+  const { start, runs } = scene({ [top]: { resources: ['a.yaml'] } }, { failures: ['no matches for Id'] })
+  expect(() => start({ namespace: 'shop' }).text()).toThrow('no matches for Id')
+  expect(runs).toHaveLength(1)
+})
+
+it('a local chart of a base needs helm', () => {
+  const { start, runs } = scene({
+    [top]: { resources: ['../base'] },
+    'base/kustomization.yaml': { helmCharts: [{ name: 'web' }] },
+    'base/charts/web/Chart.yaml': '',
+  })
+  start()
+  expect(runs[0].args).toContain('--enable-helm')
+})
+
+it('a base outside the repository keeps its own files in a copy', () => {
+  const { start, runs } = scene({
+    [top]: { resources: ['../../base'] },
+    '../base/kustomization.yaml': { resources: ['b.yaml'] },
+    '../base/b.yaml': 'b',
+  })
+  start({ namespace: 'shop' })
+  expect(existsSync(join(runs[0].target, '../../base/b.yaml'))).toBe(true)
 })

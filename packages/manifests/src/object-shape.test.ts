@@ -96,3 +96,39 @@ it.each([
 ])('%s %s is read: %s', (apiVersion, kind, isRead) => {
   expect(isReadKind({ apiVersion, kind })).toBe(isRead)
 })
+
+it.each([
+  ['a generated name', 'v1', 'Service', { metadata: { generateName: 'tea-' } }, []],
+  [
+    'a name that is a number',
+    'v1',
+    'Service',
+    { metadata: { name: 1, namespace: 2 } },
+    ['metadata.name', 'metadata.namespace'],
+  ],
+  ['a kind without a schema', 'example.org/v1', 'Teapot', { spec: { replicas: 'many' } }, []],
+  [
+    'the own fields of a custom workload',
+    'argoproj.io/v1alpha1',
+    'Rollout',
+    { spec: { strategy: 1 }, status: 1, more: 1 },
+    [],
+  ],
+  ['a custom workload without a spec', 'argoproj.io/v1alpha1', 'Rollout', {}, []],
+  ['its replicas', 'argoproj.io/v1alpha1', 'Rollout', { spec: { replicas: 'many' } }, ['spec.replicas']],
+  ['its template', 'argoproj.io/v1alpha1', 'Rollout', { spec: { template: [] } }, ['spec.template']],
+])('%s', (_, apiVersion, kind, rest, paths) => {
+  const [{ object, problems }] = shaped(JSON.stringify({ apiVersion, kind, metadata: { name: 'tea' }, ...rest }))
+  expect([object === undefined, problems.map(({ path }) => path)]).toEqual([paths.length > 0, paths])
+})
+
+it.each([
+  ['ConfigMap', { data: { pin: 987654 } }, '987654'],
+  ['Secret', { immutable: 987654 }, '987654'],
+  ['Secret', { metadata: { name: 'tea', labels: { data: 987654 } } }, '987654'],
+  ['Secret', { data: { pin: [987654] } }, 'a list'],
+  ['Secret', { data: { pin: { a: 987654 } } }, 'an object'],
+])('a %s with %j has a problem that names %s', (kind, rest, found) => {
+  const [{ problems }] = shaped(JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'tea' }, ...rest }))
+  expect(problems.map(({ message }) => message)).toEqual([expect.stringMatching(new RegExp(`${found}$`))])
+})

@@ -95,6 +95,18 @@ it.each([
   [variable('A:=d'), { A: '' }, {}, 'd'],
   [variable('A'), { A: '' }, {}, ''],
   [`${variable('A/./-')} ${variable('A//./-')}`, { A: 'a.b.c' }, {}, 'a-b.c a-b-c'],
+  [
+    `${variable('A:10:10')} ${variable('A/abc/')} ${variable('A/abc/xy')}`,
+    { A: 'abcdefghijkl' },
+    {},
+    'kl defghijkl xydefghijkl',
+  ],
+  [
+    `${variable('A: -1')} ${variable('A:1:-1')} ${variable('A/a/b/c')}`,
+    { A: 'ab' },
+    {},
+    `${variable('A: -1')} ${variable('A:1:-1')} ${variable('A/a/b/c')}`,
+  ],
   [`${variable('A:1')} ${variable('A:1:2')}`, { A: 'abcd' }, {}, 'bcd bc'],
   [variable('A/./-'), {}, {}, variable('A/./-')],
   [variable('A%%b'), { A: 'ab' }, {}, variable('A%%b')],
@@ -370,6 +382,16 @@ it.each([
     ['spec.sources.helm.fileParameters'],
   ],
   ['Kustomization', { buildMetadata: ['originAnnotations'], ignore: [{ paths: ['/spec'] }] }, ['spec.ignore']],
+  [
+    'HelmRelease',
+    { postRenderers: [{ kustomize: { images: [{ name: 'ingress-nginx' }] } }] },
+    ['spec.postRenderers.kustomize.images'],
+  ],
+  [
+    'Application',
+    { source: { path: 'a', kustomize: { images: ['ingress-nginx:1'] } } },
+    ['spec.source.kustomize.images'],
+  ],
   ['Kustomization', { images: [{ name: 'registry.k8s.io/ingress-nginx/controller' }] }, ['spec.images']],
   [
     'HelmRelease',
@@ -380,12 +402,13 @@ it.each([
   ...[
     ['Service', 'true', ['spec.ignoreDifferences']],
     ['Service', 'false', []],
-    ['Secret', 'true', []],
+    ['HTTPRoute', 'true', ['spec.ignoreDifferences']],
+    ['ServiceAccount', 'true', []],
   ].map(([kind, isOn, unread]) => [
     'Application',
     {
       source: { path: 'a' },
-      ignoreDifferences: [{ kind }],
+      ignoreDifferences: [{ kind: 'Secret' }, { kind }],
       syncPolicy: { syncOptions: [`RespectIgnoreDifferences=${isOn}`] },
     },
     unread,
@@ -463,6 +486,21 @@ describe('the queue', () => {
     expect([release.cluster, release.variables.A]).toEqual([cluster, wanted])
   })
 
+  it('an object without a namespace is in that of its file', () => {
+    const placed = (one) => ({ ...file({ ...one, metadata: { name: one.metadata.name } }), namespace: 'shop' })
+    const [{ release }] = filled(placed(using('a', 'ConfigMap')), placed(configMap('vars', { A: 'a' }))).take(
+      () => false,
+    )
+    expect(release).toMatchObject({ name: 'Kustomization shop/a', variables: { A: 'a' } })
+  })
+
+  it('forgets the releases of a file that is dropped', () => {
+    const files = ['a', 'b'].map((name) => file(using(name)))
+    const queue = filled(...files)
+    queue.drop(files[0])
+    expect(queue.take(() => false).map(({ release }) => release.name)).toEqual(['Kustomization ops/b'])
+  })
+
   it('renders first what may deploy the variables and values of the others', () => {
     const objects = [
       object('HelmRelease', 'chart', {}),
@@ -481,4 +519,26 @@ describe('the queue', () => {
     )
     expect(waves).toEqual(['first', 'a,b', 'secrets', 'settings', 'chart', ''])
   })
+})
+
+it.each([
+  ['Kustomization', { retryInterval: '1m', dependsOn: [{ name: 'a' }], decryption: { provider: 'sops' } }],
+  [
+    'HelmRelease',
+    { interval: '1m', storageNamespace: 'a', targetNamespace: 'a', commonMetadata: { labels: { a: 'b' } } },
+  ],
+  [
+    'HelmRelease',
+    {
+      chart: { metadata: { labels: {} }, spec: { chart: 'a', version: '1' } },
+      valuesFrom: [{ kind: 'Secret', name: 'a' }],
+    },
+  ],
+  [
+    'Application',
+    { source: { path: 'a', directory: { recurse: true } }, syncPolicy: { managedNamespaceMetadata: { labels: {} } } },
+  ],
+  ['Application', { sources: [{ path: 'a', kustomize: { namePrefix: 'a-', commonLabels: { a: 'b' } } }] }],
+])('a %s with the common fields %j has no unread one', (kind, spec) => {
+  expect(one(kind, spec).unread).toEqual([])
 })

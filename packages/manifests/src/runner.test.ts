@@ -1,10 +1,7 @@
 import { join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { createRunner } from './runner.ts'
 import { createWorkspace } from './workspace.ts'
-
-const workspace = createWorkspace()
-afterAll(() => workspace.close())
 
 it.each([1, 2])('gives each of %i runs its own output, status and environment', (count) => {
   const runner = createRunner(1)
@@ -24,6 +21,8 @@ it.each([1, 2])('gives each of %i runs its own output, status and environment', 
 })
 
 it('runs programs side by side, and no more than the limit', () => {
+  const workspace = createWorkspace()
+  onTestFinished(() => workspace.close())
   const runner = createRunner(2)
   const [a, b] = ['a', 'b'].map((name) => join(workspace.directory(), name))
   // Each of the first two waits for the other, and the third may only start when one has ended.
@@ -34,5 +33,22 @@ it('runs programs side by side, and no more than the limit', () => {
     ])
   const waits = [meet(a, b), meet(b, a), runner.start('test', ['-e', `${a}.done`])]
   expect(waits.map((wait) => wait().failure)).toEqual([undefined, undefined, undefined])
+  runner.close()
+})
+
+it('a single program that cannot be started fails with the reason, and has no output', () => {
+  const runner = createRunner()
+  expect(runner.start('no-such-program', [])()).toEqual({
+    stdout: '',
+    stderr: '',
+    failure: { code: 'ENOENT', message: expect.stringContaining('no-such-program') },
+  })
+  runner.close()
+})
+
+it('a program runs once, however often it is waited for', () => {
+  const runner = createRunner()
+  const wait = runner.start('sh', ['-c', 'echo $$'])
+  expect(wait()).toEqual(wait())
   runner.close()
 })

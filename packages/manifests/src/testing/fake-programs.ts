@@ -1,0 +1,98 @@
+// Reads a repository with stand-ins for kubectl and helm, which only join files. load-manifests.test.ts runs the real
+// ones. Not part of this package's entry points.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decodeDocuments, parseManifests } from '@kubewire/kube-model/manifest'
+import { type Fields, fieldsOf, stringsOf } from '../fields.ts'
+import { type FileValues, type FoundFiles, findFiles } from '../find-files.ts'
+import { isDirectory } from '../read-file.ts'
+import { createWorkspace, type Workspace } from '../workspace.ts'
+import { type Files, inRepository } from './repository.ts'
+
+/** A run of a program. */
+export interface Run {
+  readonly program: string
+  readonly args: readonly string[]
+  /** Those of kubectl's kustomization. */
+  readonly fields?: Fields
+  /** The texts of helm's values files. */
+  readonly values?: readonly string[]
+}
+
+/** What was found, with paths that count from the root. */
+export interface Found extends FoundFiles {
+  readonly runs: readonly Run[]
+  readonly progress: readonly string[]
+  /** Sorted, each as `cluster:namespace/name` without the parts that it lacks. */
+  readonly services: string
+  /** Each as `reason id`. */
+  readonly skips: readonly string[]
+}
+
+/** Reads a repository as `-R -f .` does, unless `values` say otherwise. The programs in `missing` are not installed. */
+export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): Found {
+  return inRepository(files, (root) => {
+    const runs: Run[] = []
+    const progress: string[] = []
+    const { filename = ['.'], kustomize = [] } = values
+    const inRoot = (path: string): string => join(root, path)
+    const found = findFiles(
+      { recursive: true, ...values, filename: filename.map(inRoot), kustomize: kustomize.map(inRoot) },
+      { progress: (text, isSlow) => void (isSlow && progress.push(text)) },
+      { ...createWorkspace(), start: starter(runs, missing), isInstalled: (program) => !missing.includes(program) },
+    )
+    const plain = { files: found.files, skipped: found.skipped, problems: found.problems, runs, progress }
+    return {
+      ...found,
+      ...JSON.parse(JSON.stringify(plain).replaceAll(`${root}/`, '')),
+      services: found.files.flatMap(servicesIn).sort().join(' '),
+      skips: found.skipped.map(({ reason, id, name }) => `${reason} ${id ?? name.replace(`${root}/`, '')}`),
+    }
+  })
+}
+
+function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][number]): readonly string[] {
+  const place = `${cluster === undefined ? '' : `${cluster}:`}${namespace === undefined ? '' : `${namespace}/`}`
+  return parseManifests(text, name).objects.flatMap(({ kind, metadata }) =>
+    kind === 'Service' ? place + metadata?.name : [],
+  )
+}
+
+function starter(runs: Run[], missing: readonly string[]): Workspace['start'] {
+  return (program, args) => {
+    const [release = '', target = ''] = args.slice(-2)
+    try {
+      if (missing.includes(program)) return () => ({ stdout: '', stderr: '', failure: { code: 'ENOENT', message: '' } })
+      const values = args.flatMap((arg) => (arg.startsWith('--values=') ? read(arg.slice('--values='.length)) : []))
+      runs.push(program === 'helm' ? { program, args, values } : { program, args, fields: kustomizationIn(target) })
+      const stdout = program === 'helm' ? template(target).replaceAll('{{ .Release.Name }}', release) : build(target)
+      return () => ({ stdout, stderr: '' })
+    } catch (error) {
+      return () => ({ stdout: '', stderr: String(error), failure: { code: 1, message: '' } })
+    }
+  }
+}
+
+const read = (path: string): string => readFileSync(path, 'utf8')
+
+function kustomizationIn(directory: string): Fields {
+  const [document] = decodeDocuments(read(join(directory, 'kustomization.yaml')))
+  return fieldsOf(fieldsOf(document)['value'])
+}
+
+function build(path: string): string {
+  if (!isDirectory(path)) return read(path)
+  const { resources, components } = kustomizationIn(path)
+  return stringsOf([resources, components])
+    .map((one) => build(join(path, one)))
+    .join('\n---\n')
+}
+
+/** A remote or packaged chart has one Service. */
+function template(chart: string): string {
+  if (!isDirectory(chart)) return 'apiVersion: v1\nkind: Service\nmetadata: {name: packaged}'
+  const directory = join(chart, 'templates')
+  return readdirSync(directory)
+    .map((name) => read(join(directory, name)))
+    .join('\n---\n')
+}

@@ -1,0 +1,27 @@
+// Repositories on disk for this package's tests. Not part of its entry points.
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+
+/** By path: a text, one or more objects, or a symbolic link. A path may start with `../`. */
+export type Files = { readonly [path: string]: string | object | { readonly linkTo: string } }
+
+/** Calls `use` with the root of a git work tree that has these files, and removes them afterwards. */
+export function inRepository<T>(files: Files, use: (root: string) => T): T {
+  const outer = realpathSync(mkdtempSync(join(tmpdir(), 'repository-')))
+  const root = join(outer, 'repository')
+  try {
+    for (const [name, content] of Object.entries<Files[string]>({ '.git/HEAD': '', ...files })) {
+      const path = join(root, name)
+      mkdirSync(dirname(path), { recursive: true })
+      if (typeof content === 'string') writeFileSync(path, content)
+      else if ('linkTo' in content) symlinkSync(content.linkTo, path)
+      else writeFileSync(path, [content].flat().map(asDocument).join(''))
+    }
+    return use(root)
+  } finally {
+    rmSync(outer, { recursive: true })
+  }
+}
+
+const asDocument = (value: object): string => `---\n${JSON.stringify(value)}\n`
