@@ -67,6 +67,7 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   return {
     name: ref,
     path: chart === undefined ? path : undefined,
+    isChart: !isEmpty(helm),
     remote: chart === undefined ? undefined : remote,
     isRecursive: recurse === true,
     include: textOf(include),

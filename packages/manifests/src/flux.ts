@@ -57,6 +57,7 @@ export function helmRelease(owner: Owner, spec: Fields, find: Lookup): Release {
   return {
     name: owner.ref,
     path: isLocal ? chartName : undefined,
+    isChart: true,
     origin: `${chartName} of ${kind} ${name}`,
     remote: isLocal ? undefined : remoteChart(chartName, chart['version'], fieldsOf(find(kind, name, namespace)?.spec)),
     namespace: target ?? owner.namespace,

@@ -8,6 +8,8 @@ export interface Release {
   readonly name: string
   /** From the root of the repository. */
   readonly path?: string | undefined
+  /** `path` must be a chart. Otherwise its files decide what it is. */
+  readonly isChart?: boolean
   /** A chart that is not in the repository. */
   readonly remote?:
     | { readonly chart: string; readonly repo?: string; readonly version?: string | undefined }

@@ -22,6 +22,7 @@ import {
   type Part,
   type Repository,
   shownPath,
+  sourcePath,
   startRelease,
   type Tree,
 } from './start-release.ts'
@@ -106,8 +107,8 @@ class TreeRenderer {
           releasesOf(object, () => undefined).map((release) => ({ ...release, file })),
         ),
       )
-    this.#targets = written.flatMap(({ path, file }) =>
-      [localPath(repository, path) ?? []].flat().filter((one) => !isInside(file, one)),
+    this.#targets = written.flatMap((release) =>
+      [sourcePath(repository, release) ?? []].flat().filter((one) => !isInside(release.file, one)),
     )
     const entries = written.filter(({ name, file }) => name.startsWith('Kustomization ') && !this.#isTarget(file))
     this.#clusters = clusterDirectories(entries, repository.root)
@@ -173,6 +174,7 @@ class TreeRenderer {
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-')
       .slice(0, 53)
+      .replaceAll(/^-|-$/g, '')
     return {
       name: path,
       cluster: cluster && idOf(this.#repository, cluster),
@@ -221,7 +223,7 @@ class TreeRenderer {
     const { followed, origins, valuesFiles } = this.#result
     // The object that bootstraps a cluster names its own directory, which has been read already.
     const namesItself = ({ release, origin }: DueRelease): boolean => {
-      const path = localPath(this.#repository, release.path)
+      const path = sourcePath(this.#repository, release)
       return path !== undefined && isInside(origin, path)
     }
     const changesFiles = ({ edits, variables }: Release): boolean => edits !== undefined || variables !== undefined
@@ -238,7 +240,7 @@ class TreeRenderer {
         if (this.#releases.has(key) || (isBootstrap && !changesFiles(release))) continue
         this.#releases.add(key)
         for (const file of release.helm?.files ?? []) valuesFiles.add(join(this.#repository.root, file))
-        jobs.push({ release, path: localPath(this.#repository, release.path), reason: 'release' })
+        jobs.push({ release, path: sourcePath(this.#repository, release), reason: 'release' })
       }
       this.#render(jobs)
     }

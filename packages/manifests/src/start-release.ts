@@ -7,7 +7,7 @@ import { matchesGlob } from './argo.ts'
 import { type Fields, stringsOf } from './fields.ts'
 import { isInside } from './kustomizations.ts'
 import type { Kustomizer } from './kustomizer.ts'
-import { readFileText } from './read-file.ts'
+import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { startChart } from './render.ts'
 import { copyInto, type Workspace } from './workspace.ts'
@@ -51,6 +51,14 @@ export function localPath({ root }: Pick<Repository, 'root'>, path: string | und
     : undefined
 }
 
+/** The directory or packaged chart that a release deploys, if the repository has it. */
+export function sourcePath(repository: Pick<Repository, 'root'>, release: Release): string | undefined {
+  const path = localPath(repository, release.path)
+  if (path === undefined) return undefined
+  // A path such as `.` exists in every repository, also if the chart is in another.
+  return (release.isChart ? isChart(path) || path.endsWith('.tgz') : isDirectory(path)) ? path : undefined
+}
+
 /** A path as the user would write it. */
 export const shownPath = ({ tree }: Repository, path: string): string =>
   join(tree.directory, relative(tree.directory, path))
@@ -67,7 +75,7 @@ export function contentsOf({ tree, files }: Repository, path: string, { isRecurs
 }
 
 /**
- * @param path - the release's directory, if it is in the repository
+ * @param path - its `sourcePath`
  * @throws InputError when the release cannot be rendered as it would be deployed
  */
 export function startRelease(repository: Repository, release: Release, path: string | undefined): readonly Part[] {
@@ -76,9 +84,10 @@ export function startRelease(repository: Repository, release: Release, path: str
     throw new InputError('its chart is remote (see --allow-downloads)')
   if (release.remote !== undefined) return [chartPart(repository, undefined, release)]
   if (path === undefined) throw new InputError('its source is not in this repository')
+  if (!isDirectory(path)) return [chartPart(repository, path, release)]
   if (release.helm !== undefined && readdirSync(path).some((name) => name.startsWith('.argocd-source')))
     throw new InputError('a file .argocd-source overrides its parameters')
-  if (existsSync(join(path, 'Chart.yaml')) && !(release.helm === undefined && repository.kustomizer.at(path)))
+  if (isChart(path) && !(release.helm === undefined && repository.kustomizer.at(path)))
     return [chartPart(repository, path, release)]
   if (repository.kustomizer.at(path) !== undefined) return [kustomizationPart(repository, path, release)]
   return plainParts(repository, path, release)
