@@ -1,320 +1,454 @@
-// Repositories as they deploy, with the real kubectl and helm.
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { diff, explain } from '@kubewire/analysis'
-import { afterAll, describe, expect, it } from 'vitest'
-import { loadManifests } from './index.ts'
-import { createWorkspace } from './workspace.ts'
+// Which parts of a repository are rendered, in which order, and what is said about the others.
+import { describe, expect, it } from 'vitest'
+import { find } from './testing/fake-programs.ts'
+import { argo, chart, flux, helmRelease, object, remoteRelease, service, settings } from './testing/objects.ts'
 
-const workspace = createWorkspace()
-afterAll(() => workspace.close())
-
-function load(files, options = {}, path = '.') {
-  const root = workspace.directory()
-  for (const [name, content] of Object.entries({ '.git/HEAD': '', ...files })) {
-    mkdirSync(dirname(join(root, name)), { recursive: true })
-    const documents =
-      typeof content === 'string' ? [content] : [content].flat().map((one) => `---\n${JSON.stringify(one)}\n`)
-    writeFileSync(join(root, name), documents.join(''))
-  }
-  return loadManifests(join(root, path), options)
-}
-
-const object = (type, name, spec, rest) => ({
-  apiVersion: type.split(' ')[0],
-  kind: type.split(' ')[1],
-  metadata: { name },
-  spec,
-  ...rest,
+/** A directory with a Service of its name, and a kustomization that lists it before `more`. */
+const kustomized = (directory, ...more) => ({
+  [`${directory}/kustomization.yaml`]: { resources: ['a.yaml', ...more] },
+  [`${directory}/a.yaml`]: service(directory.split('/').at(-1)),
 })
-const service = (name, spec) => object('v1 Service', name, { ports: [{ port: 80 }], ...spec })
-const settings = (data) => object('v1 ConfigMap', 'vars', undefined, { data })
-const sourceRef = { kind: 'GitRepository', name: 'flux-system' }
-const flux = (spec, name = 'apps') =>
-  object('kustomize.toolkit.fluxcd.io/v1 Kustomization', name, { path: './apps', sourceRef, ...spec })
-const release = (spec) =>
-  object('helm.toolkit.fluxcd.io/v2 HelmRelease', 'web', { chart: { spec: { chart: './chart', sourceRef } }, ...spec })
-const remote = (spec) =>
-  release({ chart: { spec: { chart: 'web', sourceRef: { kind: 'HelmRepository', name: 'far' } } }, ...spec })
-const argo = (source, spec) =>
-  object('argoproj.io/v1alpha1 Application', 'apps', {
-    destination: { namespace: 'shop' },
-    source: { path: 'apps', ...source },
-    ...spec,
-  })
-const chart = {
-  'chart/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0',
-  'chart/values.yaml': 'name: plain',
-  'chart/templates/a.yaml': JSON.stringify(service('{{ .Values.name }}')),
+const listing = (...resources) => ({ resources })
+const component = {
+  'part/kustomization.yaml': { kind: 'Component', resources: ['a.yaml'] },
+  'part/a.yaml': service('part'),
 }
-const named = `web-$\{NAME}`
+const apps = { 'apps/a.yaml': service('a') }
+const named = { 'apps/a.yaml': service(`web-$\{NAME}`) }
 const postBuild = { substituteFrom: [{ kind: 'ConfigMap', name: 'vars' }] }
-const plain = { 'apps/a.yaml': service('a'), 'apps/b.yaml': service('b'), 'apps/more/c.yaml': service('c') }
-const servicesOf = ({ objects }) =>
-  objects
-    .filter(({ kind }) => kind === 'Service')
-    .map(({ metadata }) => `${metadata.namespace ?? 'default'}/${metadata.name}`.replace('default/', ''))
-    .sort()
-    .join(' ')
+const own = (NAME) => ({ postBuild: { substitute: { NAME } } })
+const inArgocd = { ...argo(), metadata: { name: 'apps', namespace: 'argocd' } }
+const toShop = { targetNamespace: 'shop' }
 
-it.each([
-  [
-    "Argo CD's exclude",
-    { ...plain, 'argo.yaml': argo({ directory: { recurse: true, exclude: '{b.yaml,more/*}' } }) },
-    'shop/a',
-  ],
-  ['its include', { ...plain, 'argo.yaml': argo({ directory: { recurse: true, include: '*c.yaml' } }) }, 'shop/c'],
-  ['a directory that is not recursive', { ...plain, 'argo.yaml': argo({}) }, 'c shop/a shop/b'],
-  ["Flux's .sourceignore", { ...plain, '.sourceignore': 'b.yaml', 'flux.yaml': flux({}) }, 'a c'],
-  [
-    'the ignore field of its source',
-    {
-      ...plain,
-      'flux.yaml': [
-        flux({}),
-        object('source.toolkit.fluxcd.io/v1 GitRepository', 'flux-system', { ignore: '/apps/more' }),
-      ],
-    },
-    'a b',
-  ],
-  [
-    'a prefix over that of the kustomization',
-    {
-      ...plain,
-      'apps/kustomization.yaml': 'namePrefix: dev-\nresources: [a.yaml, more/c.yaml]',
-      'flux.yaml': flux({ namePrefix: 'prod-' }),
-    },
-    'prod-a prod-c',
-  ],
-  [
-    'a namespace for a plain directory',
-    {
-      ...plain,
-      'apps/more/kustomization.yaml': 'resources: [c.yaml]',
-      'apps/notes.yaml': 'a: 1',
-      'flux.yaml': flux({ targetNamespace: 'shop' }),
-    },
-    'shop/a shop/b shop/c',
-  ],
-  [
-    'a component, which gets the namespace of the kustomization',
-    {
-      'apps/a.yaml': service('a'),
-      'apps/kustomization.yaml': 'namespace: shop\nresources: [a.yaml]',
-      'part/kustomization.yaml': 'apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\nresources: [b.yaml]',
-      'part/b.yaml': service('b'),
-      'flux.yaml': flux({ components: ['../part', '../absent'], ignoreMissingComponents: true }),
-    },
-    'shop/a shop/b',
-  ],
-  [
-    'the variables of each cluster',
-    {
-      'apps/a.yaml': service(named),
-      'clusters/prod/a.yaml': [flux({ postBuild }), settings({ NAME: 'prod' })],
-      'clusters/test/a.yaml': [flux({ postBuild }), settings({ NAME: 'test' })],
-    },
-    'web-prod web-test',
-  ],
-  [
-    'variables that a later Kustomization deploys',
-    {
-      'apps/a.yaml': service(named),
-      'vars/a.yaml': settings({ NAME: 'late' }),
-      'flux.yaml': [flux({ postBuild }), flux({ path: './vars' }, 'vars')],
-    },
-    'web-late',
-  ],
-  [
-    'the variables of a Kustomization that names its own directory',
-    { 'apps/a.yaml': service(named), 'apps/flux.yaml': flux({ postBuild: { substitute: { NAME: 'own' } } }) },
-    'web-own',
-  ],
-  [
-    'inline values over those of a ConfigMap',
-    {
-      ...chart,
-      'flux.yaml': [
-        release({ values: { name: 'inline' }, valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
-        settings({ 'values.yaml': 'name: shared' }),
-      ],
-    },
-    'inline',
-  ],
-  [
-    'a post-renderer',
-    {
-      ...chart,
-      'flux.yaml': release({
-        postRenderers: [
-          {
-            kustomize: {
-              patches: [
-                { target: { kind: 'Service' }, patch: '- {op: replace, path: /metadata/name, value: patched}' },
-              ],
-            },
-          },
+describe('without releases', () => {
+  it.each([
+    ['loose files', { 'a.yaml': service('a'), 'more/b.json': service('b') }, 'a b', []],
+    [
+      'a base, only in its overlays',
+      { ...kustomized('base'), ...kustomized('dev', '../base'), ...kustomized('prod', '../base') },
+      'base base dev prod',
+      [],
+    ],
+    [
+      'a file that a kustomization lists, only there',
+      { ...kustomized('app', '../b.yaml'), 'b.yaml': service('b') },
+      'app b',
+      [],
+    ],
+    [
+      'no file that the kustomization beside it does not list',
+      { ...kustomized('app'), 'app/b.yaml': service('b') },
+      'app',
+      ['unlisted app/b.yaml'],
+    ],
+    [
+      'no old kustomization',
+      { ...kustomized('app'), 'app/old-kustomization.yaml': 'a: 1' },
+      'app',
+      ['unlisted app/old-kustomization.yaml'],
+    ],
+    ['no component', component, '', []],
+    [
+      'the others beside a kustomization that fails',
+      { ...kustomized('base'), ...kustomized('dev', '../base', 'absent'), ...kustomized('prod') },
+      'prod',
+      ['kustomization dev'],
+    ],
+    ['a chart, named after its directory', chart('charts/My__Shop'), 'my-shop', []],
+    ['a chart in a hidden directory', chart('.helm_'), 'helm', []],
+    ['a chart with a long name', chart('a'.repeat(60)), 'a'.repeat(53), []],
+    [
+      'no library chart',
+      { ...chart('a'), ...chart('b'), 'a/Chart.yaml': 'name: a\ntype: library', 'b/Chart.yaml': 'type:  "library"' },
+      '',
+      [],
+    ],
+    ['a chart that only mentions a library', { ...chart(), 'chart/Chart.yaml': '# type: library' }, 'chart', []],
+    [
+      'no chart that a kustomization uses',
+      { ...kustomized('app'), 'app/kustomization.yaml': { helmCharts: [{ name: 'web' }] }, ...chart('app/charts/web') },
+      '',
+      ['unlisted app/a.yaml'],
+    ],
+    ['the others beside a chart that fails', { ...apps, 'chart/Chart.yaml': '' }, 'a', ['chart chart']],
+  ])('renders %s', (_, files, services, skips) => {
+    expect(find(files)).toMatchObject({ services, skips, problems: [] })
+  })
+
+  it('shows its progress', () => {
+    expect(find({ ...kustomized('a'), ...kustomized('b') }).progress).toEqual([
+      expect.stringMatching(/ 1 of 2: a$/),
+      expect.stringMatching(/ 2 of 2: b$/),
+    ])
+  })
+
+  it('renders a chart with its default values', () => {
+    const [{ args }] = find(chart()).runs
+    expect(args.filter((arg) => /^--(?:set|values)/.test(arg))).toEqual([])
+  })
+})
+
+describe('if no kustomization renders', () => {
+  const broken = (...resources) => listing(...resources, 'absent')
+
+  it('their bases are read, and each failure is an error', () => {
+    const files = {
+      ...kustomized('base'),
+      ...component,
+      'dev/kustomization.yaml': broken('../base', '../part'),
+      'prod/kustomization.yaml': broken('../base', '../base/a.yaml'),
+    }
+    const { services, skips, problems } = find(files)
+    expect([services, skips]).toEqual(['base', []])
+    expect(problems).toMatchObject(
+      ['dev', 'prod'].map((name) => ({
+        code: 'CLI_NOT_RENDERED',
+        severity: 'error',
+        object: { kind: 'Kustomization', name },
+        message: expect.stringContaining('absent'),
+        position: { file: `${name}/kustomization.yaml`, line: 1 },
+      })),
+    )
+  })
+
+  it('only the outermost base that renders is read', () => {
+    const files = {
+      ...kustomized('core'),
+      ...kustomized('base', '../core'),
+      'eu/kustomization.yaml': broken('../base'),
+      'prod/kustomization.yaml': broken('../eu'),
+    }
+    expect(find(files)).toMatchObject({ services: 'base core', skips: ['kustomization eu'] })
+  })
+
+  it('the releases of a base are followed, and other skips stay', () => {
+    const files = {
+      ...chart(),
+      'base/kustomization.yaml': listing('r.yaml'),
+      'base/r.yaml': helmRelease(),
+      'prod/kustomization.yaml': broken('../base'),
+      'far.yaml': argo({ path: 'far' }),
+    }
+    expect(find(files)).toMatchObject({
+      services: 'default/web',
+      skips: ['release Application default/apps'],
+      problems: [{ object: { name: 'prod' } }],
+    })
+  })
+
+  it('and none has a base, they are skipped', () => {
+    expect(find({ ...apps, 'prod/kustomization.yaml': broken() })).toMatchObject({
+      skips: ['kustomization prod'],
+      problems: [],
+    })
+  })
+})
+
+it('without kubectl, the files of kustomizations are read as they are, and the other releases are followed', () => {
+  const files = {
+    ...kustomized('apps'),
+    'more/b.yaml': service('b'),
+    ...chart(),
+    'all.yaml': [flux(), argo({ path: 'more' }), helmRelease()],
+  }
+  expect(find(files, {}, ['kubectl'])).toMatchObject({ services: 'apps default/web shop/b', skips: [] })
+})
+
+describe('a release', () => {
+  const viaKustomization = (directory, ...objects) => ({
+    [`${directory}/kustomization.yaml`]: listing('r.yaml'),
+    [`${directory}/r.yaml`]: objects,
+  })
+
+  it.each([
+    ['deploys a directory in place of its files', { ...apps, 'r.yaml': argo() }, 'shop/a'],
+    [
+      'leaves the directories that it does not reach',
+      { ...apps, 'apps/more/b.yaml': service('b'), ...kustomized('apps/c'), 'r.yaml': argo() },
+      'b c shop/a',
+    ],
+    ['deploys a kustomization', { ...kustomized('apps'), 'r.yaml': argo() }, 'shop/apps'],
+    [
+      'leaves the directories that its kustomization does not list',
+      { ...kustomized('apps'), 'apps/more/b.yaml': service('b'), 'r.yaml': flux() },
+      'apps b',
+    ],
+    ['deploys a chart', { ...chart(), 'r.yaml': helmRelease() }, 'default/web'],
+    ['deploys a directory that another one deploys too', { ...apps, 'r.yaml': [argo(), flux()] }, 'a shop/a'],
+    ['that is written twice deploys once', { ...apps, 'r.yaml': argo(), 's.yaml': argo() }, 'shop/a'],
+    ['is followed from a kustomization', { ...apps, ...viaKustomization('root', argo()) }, 'shop/a'],
+    [
+      'is followed from another release',
+      { ...apps, 'more/r.yaml': argo(), 'r.yaml': flux({ path: 'more' }) },
+      'shop/a',
+    ],
+    ['that a chart generates replaces the files that were read', { ...apps, ...chart('chart', argo()) }, 'shop/a'],
+    [
+      'that a chart generates replaces a kustomization that was rendered',
+      { ...kustomized('apps'), ...chart('chart', argo()) },
+      'shop/apps',
+    ],
+    [
+      'in a file that its deployer excludes deploys nothing',
+      {
+        ...apps,
+        'more/r.yaml': argo(),
+        'r.yaml': argo({ path: 'more', directory: { exclude: 'r.yaml' } }, {}, 'root'),
+      },
+      'a',
+    ],
+    [
+      'in a directory that nothing deploys after all is followed',
+      { ...apps, 'more/deep/r.yaml': argo(), 'r.yaml': argo({ path: 'more' }, {}, 'root') },
+      'shop/a',
+    ],
+    [
+      'may name the one that names it',
+      { ...apps, 'apps/r.yaml': flux({ path: 'more' }, 'more'), 'more/r.yaml': flux(), 'r.yaml': flux() },
+      'a',
+    ],
+    [
+      'has the variables of its cluster',
+      {
+        ...named,
+        'clusters/prod/a.yaml': [flux({ postBuild }), settings({ NAME: 'prod' })],
+        'clusters/test/a.yaml': [flux({ postBuild }), settings({ NAME: 'test' })],
+      },
+      'clusters/prod:web-prod clusters/test:web-test',
+    ],
+    [
+      'waits for the variables that a later one deploys',
+      {
+        ...named,
+        'vars/a.yaml': settings({ NAME: 'late' }),
+        'r.yaml': [flux({ postBuild }), flux({ path: './vars' }, 'vars')],
+      },
+      'web-late',
+    ],
+    [
+      'of Argo CD makes no Flux cluster',
+      { ...apps, 'clusters/a/r.yaml': argo(), 'clusters/b/r.yaml': argo() },
+      'shop/a',
+    ],
+    [
+      'that another deploys makes no Flux cluster',
+      {
+        ...apps,
+        'clusters/a/r.yaml': flux(),
+        'clusters/b/r.yaml': flux(),
+        'r.yaml': flux({ path: 'clusters' }, 'all'),
+      },
+      'a',
+    ],
+  ])('%s', (_, files, services) => {
+    expect(find(files)).toMatchObject({ services, skips: [] })
+  })
+
+  it.each([
+    ['reads nothing twice', { ...apps, 'apps/r.yaml': flux() }, 'a'],
+    ['applies its variables once', { ...named, 'apps/r.yaml': flux(own('own')) }, 'web-own'],
+    ['applies its edits', { ...apps, 'apps/r.yaml': flux(toShop) }, 'shop/a'],
+    ['applies them at the root too', { ...apps, 'r.yaml': flux({ path: '.', ...toShop }) }, 'shop/a'],
+    ['applies its namespace', { ...apps, 'apps/r.yaml': argo() }, 'shop/a'],
+    [
+      'leaves out what it excludes',
+      { ...apps, 'apps/r.yaml': argo({ directory: { exclude: 'a.yaml' } }, { destination: {} }) },
+      '',
+    ],
+    [
+      'leaves out what it does not include',
+      { ...apps, 'apps/r.yaml': argo({ directory: { include: 'r.yaml' } }, { destination: {} }) },
+      '',
+    ],
+    [
+      'deploys what its own deployer left out',
+      { ...apps, 'apps/r.yaml': argo(), 'r.yaml': argo({ directory: { include: 'r.yaml' } }, {}, 'root') },
+      'shop/a',
+    ],
+    ['deploys once if it is written outside too', { ...apps, 'apps/r.yaml': inArgocd, 'r.yaml': inArgocd }, 'shop/a'],
+    [
+      'is rewritten before the releases beside it are followed',
+      {
+        ...named,
+        'root/r.yaml': [
+          flux(own(`$\{ENV}`)),
+          flux({ path: 'root', postBuild: { substitute: { ENV: 'prod' } } }, 'root'),
         ],
-      }),
-    },
-    'patched',
-  ],
-  [
-    'a chart whose release cannot be rendered',
-    { ...chart, 'flux.yaml': release({ valuesFrom: [{ kind: 'Secret', name: 'absent' }] }) },
-    '',
-  ],
-  [
-    'a file that overrides an Application',
-    { ...plain, 'apps/.argocd-source.yaml': 'a: 1', 'argo.yaml': argo({ directory: { recurse: true } }) },
-    '',
-  ],
-  ['a component outside the repository', { ...plain, 'flux.yaml': flux({ components: ['../..'] }) }, ''],
-  [
-    'replicas for a remote object',
-    {
-      'apps/a.yaml': service('a'),
-      'apps/kustomization.yaml':
-        'resources: [a.yaml, "https://example.test/a.yaml"]\nreplicas: [{name: far, count: 2}]',
-    },
-    'a',
-  ],
-])('%s', (_, files, wanted) => {
-  expect(servicesOf(load(files))).toBe(wanted)
-})
-
-it('takes variables that the repository lacks', () => {
-  const files = { 'apps/a.yaml': service(named), 'flux.yaml': flux({ postBuild }) }
-  for (const path of ['.', 'apps/a.yaml'])
-    expect(servicesOf(load(files, { variables: { NAME: 'given' } }, path))).toBe('web-given')
-})
-
-it('downloads nothing for a kustomization that is named', () => {
-  const input = load({
-    'a.yaml': service('a'),
-    'kustomization.yaml': 'resources: [a.yaml, "http://127.0.0.1:9/b.yaml"]',
+      },
+      'web-prod',
+    ],
+    [
+      'does not move the root, which may be that of another repository',
+      { 'a.yaml': service('a'), 'r.yaml': argo({ path: '.' }) },
+      'a',
+    ],
+  ])('that names its own directory %s', (_, files, services) => {
+    expect(find(files)).toMatchObject({ services, skips: [] })
   })
-  expect([servicesOf(input), input.skipped.map(({ reason }) => reason)]).toEqual(['a', ['remote']])
+
+  it('is followed before what it deploys is tried alone, so that renders once', () => {
+    const files = {
+      ...kustomized('apps'),
+      ...viaKustomization('z/a', flux()),
+      ...viaKustomization('z/b', flux({ path: 'z/c' }, 'c')),
+      ...viaKustomization('z/c'),
+      'r.yaml': argo({ path: 'z' }),
+    }
+    const { runs, progress } = find(files)
+    expect([runs.length, progress.filter((line) => line.endsWith(': apps'))]).toEqual([4, []])
+  })
+
+  it('of Argo CD adds its Namespace only if it renders', () => {
+    const syncPolicy = { managedNamespaceMetadata: { labels: { team: 'a' } }, syncOptions: ['CreateNamespace=true'] }
+    const namespacesOf = (path) =>
+      find({ ...apps, 'r.yaml': argo({ path }, { syncPolicy }) }).files.filter(({ text }) =>
+        text.includes('"kind":"Namespace"'),
+      )
+    expect([namespacesOf('apps'), namespacesOf('absent')]).toMatchObject([[{ name: 'apps/a.yaml', sources: [] }], []])
+  })
+
+  it('uses up its values files, which are no manifests', () => {
+    const files = {
+      ...chart(),
+      ...kustomized('env'),
+      'env/prod.yaml': 'a: 1',
+      'all.yaml': 'a: 2',
+      'r.yaml': argo({ path: 'chart', helm: { valueFiles: ['/env/prod.yaml', '/all.yaml'] } }),
+    }
+    const found = find(files)
+    expect([found.files.map(({ id }) => id), found.skips]).toEqual([
+      ['r.yaml', 'env/(rendered)', 'chart/(rendered)'],
+      [],
+    ])
+  })
 })
 
-it("labels a Namespace by commonMetadata and by Argo CD's managedNamespaceMetadata", () => {
-  const labels = { team: 'a' }
-  const inputs = [
-    load({ 'apps/a.yaml': object('v1 Namespace', 'shop'), 'flux.yaml': flux({ commonMetadata: { labels } }) }),
-    load({
-      'apps/a.yaml': service('a'),
-      'argo.yaml': argo(
-        {},
-        { syncPolicy: { managedNamespaceMetadata: { labels }, syncOptions: ['CreateNamespace=true'] } },
-      ),
-    }),
-  ]
-  for (const { snapshot } of inputs) expect(snapshot.namespaces.get('shop').metadata.labels).toMatchObject(labels)
+it('says what includes each path, and where each release comes from', () => {
+  const files = {
+    ...apps,
+    ...kustomized('alone'),
+    ...kustomized('deployed'),
+    ...chart('charts/used'),
+    ...chart('charts/unused'),
+    'alone/unlisted.yaml': '',
+    'broken/kustomization.yaml': listing('absent'),
+    'r.yaml': [flux(), flux({ path: 'deployed' }, 'b'), helmRelease({}, 'charts/used')],
+  }
+  const { origins, followed } = find(files)
+  const having = (pattern) => [...origins].flatMap(([id, origin]) => (pattern.test(origin) ? id : [])).sort()
+  expect(having(/nothing/)).toEqual(['alone', 'broken', 'charts/unused', 'r.yaml'])
+  expect(having(/kustomization or release/)).toEqual([
+    'alone/a.yaml',
+    'apps/a.yaml',
+    'charts/used',
+    'deployed',
+    'deployed/a.yaml',
+  ])
+  expect([...followed]).toEqual(['Kustomization default/apps', 'Kustomization default/b', 'HelmRelease default/web'])
+  expect(origins.get('HelmRelease default/web')).toMatch(/charts\/used.*flux-system/)
 })
 
-describe('what is not evaluated', () => {
-  const labels = { app: 'web' }
-  const web = [
-    service('web', { selector: labels }),
-    object('apps/v1 Deployment', 'web', {
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'a' }] } },
-    }),
-  ]
+describe('a field that is not evaluated', () => {
+  const elsewhere = { ...service('b'), metadata: { name: 'b', namespace: 'bar' } }
 
   it.each([
-    [flux({}), 'reaches'],
-    [flux({ future: true }), 'unknown'],
-    [remote({ values: { image: 'a' } }), 'reaches'],
-    [remote({ values: { networkPolicy: { enabled: true } } }), 'unknown'],
-    [remote({ values: { networkPolicy: { enabled: true } }, targetNamespace: 'other' }), 'reaches'],
-  ])('%j leaves a connection that %s', async (deployer, verdict) => {
-    const input = load({ 'apps/a.yaml': web, 'flux.yaml': deployer })
-    expect(await explain(input, { from: 'deploy/web', to: 'svc/web:80' })).toMatchObject({ verdict })
+    [{ 'r.yaml': flux({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
+    [{ 'r.yaml': argo({}, { a: 1, b: 1 }) }, /^spec.a and spec.b are/, ['shop', 'bar']],
+    [{ 'apps/r.yaml': flux({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
+  ])('of %j is reported with the namespaces that it may alter', (files, why, alters) => {
+    expect(find({ ...apps, 'apps/b.yaml': elsewhere, ...files }).skipped).toMatchObject([
+      { reason: 'field', why: expect.stringMatching(why), alters },
+    ])
   })
 
-  const base = { 'apps/a.yaml': service('a') }
-  const broken = (name) => ({
-    'apps/kustomization.yaml': 'resources: [b.yaml, absent.yaml]',
-    'apps/b.yaml': service(name),
-    'c.yaml': service('c'),
+  it('has a digest of the spec and of what is deployed', () => {
+    const digest = (future, name, interval) =>
+      find({ 'apps/a.yaml': service(name), 'r.yaml': flux({ future, interval }) }).skipped[0].digest
+    expect(new Set([digest(1, 'a'), digest(1, 'a', '1m'), digest(2, 'a'), digest(1, 'b')]).size).toBe(3)
   })
-  const listing = (resources) => ({
-    'apps/kustomization.yaml': `resources: [${resources}]`,
-    'apps/policies/b.yaml': service('b'),
+
+  it('is not reported beside a failure', () => {
+    expect(find({ 'r.yaml': flux({ suspend: true }) }).skips).toEqual(['release Kustomization default/apps'])
+  })
+})
+
+describe('what is not rendered', () => {
+  const blocked = (more = {}) => argo({ plugin: { name: 'a' }, ...more })
+  const policy = 'apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy'
+  const failing = { 'apps/kustomization.yaml': listing('a.yaml', 'absent') }
+  const parameters = (...values) => ({
+    helm: { parameters: values.map((value, at) => ({ name: 'a', value, forceString: at > 0 })) },
+  })
+
+  it('is named with its cluster, and with the reason', () => {
+    const files = { 'clusters/a/r.yaml': flux(), 'clusters/b/r.yaml': flux() }
+    expect(find(files).skipped).toMatchObject(
+      ['a', 'b'].map((cluster) => ({
+        name: 'Kustomization default/apps',
+        id: `Kustomization default/apps of clusters/${cluster}`,
+        why: expect.stringContaining('not in this repository'),
+      })),
+    )
+  })
+
+  it('is not deployed as it is written either', () => {
+    expect(find({ ...apps, 'r.yaml': blocked() }).services).toBe('')
   })
 
   it.each([
+    ['a policy in its directory', { 'apps/a.yaml': policy, 'apps/b.yaml': '', 'r.yaml': blocked() }, 'shop'],
     [
-      'the values of a remote chart',
-      { 'r.yaml': remote({}) },
-      { 'r.yaml': remote({ values: { a: 1 } }) },
-      'HelmRelease default/web (changed)',
-    ],
-    ['its interval', { 'r.yaml': remote({}) }, { 'r.yaml': remote({ interval: '1m' }) }, undefined],
-    [
-      'its ConfigMap',
-      ...['a: 1', 'a: 2'].map((text) => ({
-        'r.yaml': [remote({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }), settings({ 'values.yaml': text })],
-      })),
-      'HelmRelease default/web (changed)',
+      'a policy that its kustomization uses',
+      { 'apps/kustomization.yaml': listing('../p.yaml', 'absent'), 'p.yaml': policy, 'r.yaml': flux() },
+      '*',
     ],
     [
-      'a field that is not evaluated',
-      { 'f.yaml': flux({ future: 1 }) },
-      { 'f.yaml': flux({ future: 2 }) },
-      'Kustomization default/apps (changed)',
+      'a policy in its values',
+      {
+        'r.yaml': remoteRelease({ values: { networkPolicy: true }, valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
+        's.yaml': settings({ 'values.yaml': '' }),
+      },
+      'default',
     ],
     [
-      'the revision of a source',
-      { 'f.yaml': argo({ targetRevision: 'v1' }) },
-      { 'f.yaml': argo({ targetRevision: 'v2' }) },
-      'Application default/apps (was',
+      'a policy in a values file',
+      {
+        'v.yaml': 'networkPolicies: []',
+        'r.yaml': argo({ chart: 'a', helm: { valueFiles: ['/v.yaml', '/absent.yaml'] } }),
+      },
+      'shop',
     ],
-    ['a release for a directory', {}, { 'f.yaml': flux({}) }, 'apps/a.yaml (was included by nothing'],
+    ['only a comment about one', { 'apps/a.yaml': '# kind: NetworkPolicy', 'r.yaml': blocked() }, undefined],
+    ['a policy, but no release', { ...failing, 'apps/a.yaml': policy }, undefined],
+  ])('with %s', (_, files, policiesIn) => {
+    expect(find(files).skipped.map((one) => one.policiesIn)).toEqual([policiesIn])
+  })
+
+  it.each([
+    [{ ...failing, 'apps/a.yaml': 'host: a.example.org' }, ['a.example.org']],
+    [{ 'r.yaml': remoteRelease({ values: { host: 'a.example.org' } }) }, ['a.example.org']],
+    [{ 'r.yaml': argo(parameters('a.example.org', 'b.example.org')) }, ['a.example.org', 'b.example.org']],
+  ])('%j may serve %j', (files, hosts) => {
+    expect(find(files).skipped[0].hosts).toEqual(expect.arrayContaining(hosts))
+  })
+
+  it('has no hosts if it names none', () => {
+    expect(find({ 'r.yaml': flux() }).skipped[0]).not.toHaveProperty('hosts')
+  })
+
+  const repository = (url) => object('source.toolkit.fluxcd.io/v1 HelmRepository', 'far', { url })
+
+  it.each([
+    ['its files', (text) => ({ 'apps/a.yaml': text, 'r.yaml': blocked() })],
+    ['the files of its kustomization', (text) => ({ ...failing, 'apps/a.yaml': text })],
     [
-      'a file that a kustomization no longer lists',
-      listing('a.yaml, policies/b.yaml'),
-      listing('a.yaml'),
-      'apps/policies/b.yaml (was',
+      'its values file',
+      (text) => ({ 'v.yaml': text, 'r.yaml': argo({ chart: 'a', helm: { valueFiles: ['/v.yaml'] } }) }),
     ],
-    ['a file of a kustomization that fails', broken('b'), broken('x'), 'apps (changed)'],
-    ['nothing, in a kustomization that fails', broken('b'), broken('b'), undefined],
-    [
-      "a chart's other values file",
-      ...['a: 1', 'a: 2'].map((text) => ({ ...chart, 'chart/values-prod.yaml': text })),
-      'chart/values-prod.yaml (changed)',
-    ],
-    ['Jsonnet', { 'a.jsonnet': '{ ingress: 1 }' }, { 'a.jsonnet': '{ ingress: 2 }' }, 'a.jsonnet (changed)'],
-    ['Dhall', { 'a.dhall': 'Ingress 1' }, { 'a.dhall': 'Ingress 2' }, 'a.dhall (changed)'],
-    [
-      'the settings that Jsonnet imports',
-      ...[true, false].map((on) => ({ 'a.jsonnet': '{ ingress: 1 }', 'b.libsonnet': `{ public: ${on} }` })),
-      'b.libsonnet (changed)',
-    ],
-    ['Jsonnet for something else', { 'a.jsonnet': '{ panel: 1 }' }, { 'a.jsonnet': '{ panel: 2 }' }, undefined],
-    [
-      'the variables of a release in Terraform',
-      ...[1, 2].map((n) => ({ 'a.tf': 'resource "helm_release" "a" {}', 'a.tfvars': `a = ${n}` })),
-      'a.tfvars (changed)',
-    ],
-    ['Terraform for something else', ...[1, 2].map((n) => ({ 'a.tf': `resource "aws_route" "a${n}" {}` })), undefined],
-    ['a cdk8s program', ...[1, 2].map((n) => ({ 'a.py': `from cdk8s import Chart\nIngress(${n})` })), 'a.py (changed)'],
-    ['another program', ...[1, 2].map((n) => ({ 'a.py': `from flask import route\nroute(${n})` })), undefined],
-    ['input for envsubst', ...[1, 2].map((n) => ({ 'a.yaml.in': `kind: Ingress\na: ${n}` })), 'a.yaml.in (changed)'],
-    ['a template for something else', { 'a.j2': 'disk: 1' }, { 'a.j2': 'disk: 2' }, undefined],
-    [
-      'a values file that is rendered',
-      ...['a: 1', 'a: 2'].map((text) => ({
-        ...chart,
-        'values.yaml': text,
-        'f.yaml': argo({ path: 'chart', helm: { valueFiles: ['../values.yaml'] } }),
-      })),
-      undefined,
-    ],
-  ])('a diff of %s', (_, before, after, line) => {
-    const { hasChanges, notCompared } = diff(load({ ...base, ...before }), load({ ...base, ...after }))
-    expect(hasChanges).toBe(line !== undefined)
-    expect(notCompared.join()).toContain(line ?? '')
+    ['its chart repository', (text) => ({ 'r.yaml': [remoteRelease(), repository(text)] })],
+    ['its variables', (text) => ({ 'r.yaml': [flux({ postBuild }), settings({ A: text })] })],
+  ])('changes with %s', (_, filesOf) => {
+    const [a, same, b] = ['a', 'a', 'b'].map((text) => find(filesOf(text)).skipped[0].digest)
+    expect([a === same, a === b]).toEqual([true, false])
   })
 })

@@ -226,24 +226,35 @@ class TreeRenderer {
       const path = sourcePath(this.#repository, release)
       return path !== undefined && isInside(origin, path)
     }
-    const changesFiles = ({ edits, variables }: Release): boolean => edits !== undefined || variables !== undefined
     for (;;) {
-      const dues = this.#queue.take((due) => namesItself(due) && changesFiles(due.release))
+      const dues = this.#queue.take((due) => namesItself(due) && this.#changesFiles(due.release))
       if (dues.length === 0) return
       const jobs: Job[] = []
       for (const due of dues) {
         const { release } = due
         const isBootstrap = namesItself(due)
-        const key = isBootstrap ? `${release.cluster} ${release.name}` : JSON.stringify(release)
+        // Its own rendering may give it another namespace and spec.
+        const { cluster, name, path } = release
+        const key = isBootstrap ? `${cluster} ${name.split('/').at(-1)} ${path}` : JSON.stringify(release)
         followed.add(release.name)
         origins.set(idOfRelease(release), release.origin ?? '')
-        if (this.#releases.has(key) || (isBootstrap && !changesFiles(release))) continue
+        if (this.#releases.has(key) || this.#releases.has(JSON.stringify(release))) continue
+        if (isBootstrap && !this.#changesFiles(release)) continue
         this.#releases.add(key)
         for (const file of release.helm?.files ?? []) valuesFiles.add(join(this.#repository.root, file))
         jobs.push({ release, path: sourcePath(this.#repository, release), reason: 'release' })
       }
       this.#render(jobs)
     }
+  }
+
+  /** Whether a release deploys something else than the files of its directory as they are written. */
+  #changesFiles(release: Release): boolean {
+    const { edits, variables, namespace, include, exclude, unread = [] } = release
+    if (edits !== undefined || variables !== undefined) return true
+    // The root may be that of another repository.
+    if (sourcePath(this.#repository, release) === this.#repository.root) return false
+    return (namespace ?? include ?? exclude) !== undefined || unread.length > 0
   }
 
   /** Starts all jobs, and then takes their results in order. */
