@@ -21,3 +21,4 @@ export type { Accepted, ReloadRequest, SyncPort, SyncReport } from './sync/sync-
 export { Synchronizer } from './sync/synchronizer.ts'
 export { compareIngresses } from './translate/select.ts'
 export { claimantsOf } from './translate/translate.ts'
+export { differenceOfRules } from './values/core-rules.ts'

@@ -116,3 +116,15 @@ test('lists the claims that --host-ownership would reject', () => {
     { object: { name: 'b' }, value: 'a.example.org', here: 'supported' },
   ])
 })
+
+test.each([
+  ['Include /etc/nginx/owasp-modsecurity-crs/nginx-modsecurity.conf', 'changed'],
+  ['# Include /etc/nginx/owasp-modsecurity-crs/nginx-modsecurity.conf', 'supported'],
+  ['Include /etc/nginx/modsecurity/modsecurity.conf', 'supported'],
+])('a modsecurity-snippet with "%s" is %s, since the image has an older core rule set', (rules, here) => {
+  const snippet = { 'modsecurity-snippet': rules }
+  const data = { ...snippet, 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+  const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'ingress', name: 'settings' }, data }
+  const entries = audit(snippet, settings).filter(({ name }) => name === 'modsecurity-snippet')
+  expect(entries.map((entry) => entry.here)).toEqual([here, here])
+})

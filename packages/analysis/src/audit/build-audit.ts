@@ -18,7 +18,7 @@ import {
   settings,
   type Translation,
 } from '@kubewire/nginx-gen'
-import { claimantsOf, decideOwnership, gatewayEquivalentOf } from '@kubewire/nginx-gen/internal'
+import { claimantsOf, decideOwnership, differenceOfRules, gatewayEquivalentOf } from '@kubewire/nginx-gen/internal'
 import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts'
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
 import { hiddenBehaviours } from './behaviours.ts'
@@ -129,7 +129,7 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): Audi
         const isMissing = problem !== undefined && unavailable.has(definition)
         const found = problem === undefined ? undefined : isMissing ? 'unavailable' : statusOf(problem)
         const here = found ?? (definition === undefined ? 'unknown' : undefined)
-        const change = definition?.difference
+        const change = definition?.difference ?? differenceOfValue(name, value)
         return {
           kind: 'annotation',
           name,
@@ -155,8 +155,9 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
       | { readonly summary: string; readonly module?: string; readonly difference?: string }
       | undefined
     const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
+    const change = setting?.difference ?? differenceOfValue(key, value)
     // No nginx of ours has this module, whatever the value.
-    const status = setting?.module === 'opentelemetry' ? 'unavailable' : setting?.difference ? 'changed' : 'supported'
+    const status = setting?.module === 'opentelemetry' ? 'unavailable' : change ? 'changed' : 'supported'
     return {
       kind: 'setting',
       name: key,
@@ -165,11 +166,15 @@ function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMa
       here: setting === undefined ? 'unknown' : problem === undefined ? status : statusOf(problem),
       detail:
         problem === undefined
-          ? (setting?.difference ?? setting?.summary ?? 'unknown name, ignored')
+          ? (change ?? setting?.summary ?? 'unknown name, ignored')
           : `${problem.message}; ${problem.fallback}`,
       elsewhere: '',
     }
   })
+}
+
+function differenceOfValue(name: string, value: string): string | undefined {
+  return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
 }
 
 function statusOf({ code, severity, path }: Problem): HereStatus {

@@ -8,7 +8,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import { whatIsNeeded } from '../options/optional-modules.ts'
 import type { Settings } from '../settings/registry.ts'
-import { coreRulesDifference, unreadFallback, whyUnread } from '../values/core-rules.ts'
+import { coreRulesDifference, missingCoreRules, unreadFallback, whyUnread } from '../values/core-rules.ts'
 import { enforcesRules, quotedText } from '../values/modsecurity-rules.ts'
 import { flag, snippet, variables } from '../values/values.ts'
 import { withKnownVariables } from './variables.ts'
@@ -78,9 +78,15 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const isOn = read(enableModsecurity)
     const { settings, options } = context
     const given = read(modsecuritySnippet)
-    if (options.modules.modsecurity === undefined && !context.isBuiltIn) {
-      // Without `SecRuleEngine On` ModSecurity only logs.
-      const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(given ?? '')
+    const usesCoreRules = read(enableOwaspCoreRules) ?? false
+    const files = options.modules.modsecurity
+    // Without `SecRuleEngine On` ModSecurity only logs.
+    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(given ?? '')
+    if (usesCoreRules && files !== undefined && files.coreRules === undefined) {
+      if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
+      else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
+    }
+    if (files === undefined && !context.isBuiltIn) {
       if (wouldBlock) context.deny(modsecuritySnippet, whatIsNeeded.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
@@ -93,11 +99,11 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     }
     const rules = given === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(given)
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
-    const unread = whyUnread(rules ?? '', options.modules.modsecurity?.coreRulesVersion)
+    const unread = whyUnread(rules ?? '', files?.coreRulesVersion)
     if (unread !== undefined) context.warn(modsecuritySnippet, unread, unreadFallback)
     return {
       isOn,
-      usesCoreRules: read(enableOwaspCoreRules) ?? false,
+      usesCoreRules,
       transactionId: withKnownVariables(transactionId, read(transactionId), context),
       rules: rules ?? undefined,
     }

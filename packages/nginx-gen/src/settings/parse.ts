@@ -18,7 +18,7 @@ import {
   whatIsNeeded,
 } from '../options/optional-modules.ts'
 import type { NginxProblemCode } from '../problem-codes.ts'
-import { unreadFallback, whyUnread } from '../values/core-rules.ts'
+import { missingCoreRules, unreadFallback, whyUnread } from '../values/core-rules.ts'
 import { enforcesRules } from '../values/modsecurity-rules.ts'
 import { flag, parseValue } from '../values/values.ts'
 import type { Setting } from './define.ts'
@@ -75,6 +75,11 @@ export function parseSettings(
       const problem = unavailable(object, key, setting.module)
       problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
     }
+  }
+  if (values['enable-owasp-modsecurity-crs'] && modules.modsecurity && modules.modsecurity.coreRules === undefined) {
+    const wouldBlock = values['enable-modsecurity'] && enforcesRules(data?.['modsecurity-snippet'] ?? '')
+    const problem = { ...unavailable(object, 'enable-owasp-modsecurity-crs', 'modsecurity'), message: missingCoreRules }
+    problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
   }
   const unread = whyUnread(String(values['modsecurity-snippet']), modules.modsecurity?.coreRulesVersion)
   if (unread !== undefined)

@@ -10,17 +10,28 @@ export const coreRulesDifference: string = `the image has core rule set ${imageC
 const version4Variable =
   /\btx\.(?:(?:blocking|detection)_paranoia_level|crs_skip_response_analysis|early_blocking|enable_default_collections|reporting_level|restricted_headers_(?:basic|extended))\b/gi
 
+const version3Variable =
+  /\btx\.(?:(?:executing_)?paranoia_level|restricted_headers|crs_exclusions_\w+|static_extensions|high_risk_country_codes|do_reput_block|reput_block_duration|block_(?:harvester|search|spammer|suspicious)_ip|dos_(?:block_timeout|burst_time_slice|counter_threshold))\b/gi
+
+const withoutComments = (rules: string): string => rules.replaceAll(/^\s*#.*/gm, '')
+
+/** `coreRulesDifference`, for a `modsecurity-snippet` that includes files of the core rule set. */
+export function differenceOfRules(rules: string): string | undefined {
+  return /\bInclude\s+\S*modsecurity-crs\//i.test(withoutComments(rules)) ? coreRulesDifference : undefined
+}
+
+/** Why the core rules cannot be added. */
+export const missingCoreRules = 'the OWASP core rule set is not installed (modsecurity-crs)'
+
 /** Why some of these ModSecurity rules have no effect under this version; `undefined` if none is known to. */
 export function whyUnread(rules: string, version: string | undefined): string | undefined {
-  if (!version?.startsWith('3.')) return undefined
-  const names = new Set(
-    rules
-      .replaceAll(/^\s*#.*/gm, '')
-      .toLowerCase()
-      .match(version4Variable),
-  )
+  if (version === undefined) return undefined
+  const [other, variable] = version.startsWith('3.')
+    ? ([4, version4Variable] as const)
+    : ([3, version3Variable] as const)
+  const names = new Set(withoutComments(rules).toLowerCase().match(variable))
   if (names.size === 0) return undefined
-  return `only core rule set 4 reads ${[...names].join(', ')}, and version ${version} is installed`
+  return `only core rule set ${other} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
 /** What the controller does about it. */
