@@ -113,3 +113,16 @@ it('keeps X-Forwarded-For of trusted proxies, and not the TLS listener', () => {
   expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual([])
   expect(passedWith({ 'trusted-proxies': '10.0.0.0/8', 'use-proxy-protocol': 'true' })).toEqual(['db.test'])
 })
+
+it.each([
+  ["a Gateway's own port", own, []],
+  ['the shared address', shared, [site('vault', { 'ssl-passthrough': 'true' })]],
+])('every hop on %s passes a half-close on', (_, options, more) => {
+  const { stream } = serve(options, [https(), tls('db.test')], { more })
+  const hops = stream.filter(({ name }) => name === 'server')
+  expect(hops.map(({ children }) => children.find(({ name }) => name === 'proxy_half_close')?.args[0])).toEqual([
+    'on',
+    'on',
+    ...more.map(() => 'on'),
+  ])
+})

@@ -6,10 +6,13 @@ import { type Argument, block, type ConfigNode, directive, interpolated, literal
 import { hashText } from '../encoding/hash.ts'
 import { behindPassthrough, type GatewayPassthrough } from '../model/gateway.ts'
 import type { Model } from '../model/model.ts'
-import { renderSourceRanges } from './gateway-streams.ts'
+import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
 import { renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
+
+/** A first hop keeps a half-closed connection for days, so the kernel must find the clients that are gone. */
+export const firstHopKeepalive = 'so_keepalive=10m:1m:5'
 
 /** The address of the second hop. */
 export function secondHop(one: GatewayPassthrough, streamDir: string): Argument {
@@ -40,7 +43,7 @@ function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string
   ])
   const isProxied = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
-  const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options)]
+  const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
@@ -66,7 +69,7 @@ function renderSecondHop(one: GatewayPassthrough, model: Model, streamDir: strin
     ...renderSourceRanges(one, model),
     directive('ssl_preread', 'on'),
     directive('proxy_half_close', 'on'),
-    directive('proxy_connect_timeout', `${settings['proxy-connect-timeout'] || 5}s`),
+    connectTimeout,
     directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
     ...renderPass(interpolated(variable), options),
   ]

@@ -8,6 +8,9 @@ import { listenAddresses, listenArgument } from './listeners.ts'
 import { renderChoice, renderPass, renderScriptedPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
+/** Not `proxy-connect-timeout`: that is a setting of HTTP, and a change of it must not reload the nginx for streams. */
+export const connectTimeout: ConfigNode = directive('proxy_connect_timeout', '5s')
+
 /** The hostnames of a port with their targets; none while the protections of the ConfigMap cannot be applied. */
 export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): GatewayStream['hosts'] {
   return gateway?.denied === undefined ? hosts : []
@@ -86,7 +89,7 @@ function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: 
       ...(ports.includes(53) || ports.includes(123) ? [directive('proxy_responses', 1)] : []),
     ]
   return [
-    directive('proxy_connect_timeout', `${settings['proxy-connect-timeout'] || 5}s`),
+    connectTimeout,
     directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
     directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
   ]

@@ -5,7 +5,7 @@ import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { type Argument, block, type ConfigNode, directive, literal, word } from '../config/node.ts'
 import { hashText } from '../encoding/hash.ts'
 import type { Model } from '../model/model.ts'
-import { secondHop } from './gateway-passthrough.ts'
+import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
 import { renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
@@ -37,6 +37,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
   const isProxied = settings['use-proxy-protocol']
   // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
   const timeout = directive('proxy_timeout', '7d')
+  const halfClose = directive('proxy_half_close', 'on')
   return [
     block(
       'map',
@@ -58,6 +59,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
             listenArgument(address, options.httpsPort),
             ...(isProxied ? ['proxy_protocol'] : []),
             ...backlogOf(options),
+            firstHopKeepalive,
           ),
         ),
         ...(isProxied
@@ -67,6 +69,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
         directive('access_log', 'off'),
         directive('ssl_preread', 'on'),
         directive('proxy_protocol', 'on'),
+        halfClose,
         timeout,
         directive('proxy_pass', '$passthrough_target'),
       ],
@@ -80,6 +83,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
           [
             directive('listen', socketOf(target), 'proxy_protocol'),
             directive('set_real_ip_from', 'unix:'),
+            halfClose,
             timeout,
             ...pass,
           ],

@@ -7,7 +7,13 @@ import { hashText } from '../encoding/hash.ts'
 import type { Model } from '../model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderProcess } from './render.ts'
-import { renderMapSizes, renderStreamServers, renderStreamSettings, streamSnippetsOf } from './stream.ts'
+import {
+  renderMapSizes,
+  renderStreamRealIp,
+  renderStreamServers,
+  renderStreamSettings,
+  streamSnippetsOf,
+} from './stream.ts'
 import { closingUpstream } from './stream-target.ts'
 
 /** Where the nginx for streams runs. */
@@ -51,6 +57,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
       [],
       [
         ...renderStreamSettings(model, paths),
+        ...(model.stream.some(({ acceptsProxyProtocol }) => acceptsProxyProtocol) ? renderStreamRealIp(model) : []),
         ...(hasNjs ? renderScript(model, `${directory}/tables`, script) : []),
         ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
         ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),

@@ -34,6 +34,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
       [],
       [
         ...renderStreamSettings(model, paths),
+        ...renderStreamRealIp(model),
         ...(hasMaps ? renderMapSizes(names) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
@@ -53,12 +54,7 @@ export function streamSnippetsOf({ settings, streamSnippets }: Model): readonly 
 
 /** What holds for all servers of a `stream` block. */
 export function renderStreamSettings(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
-  return [
-    ...renderStreamLogs(model, paths),
-    renderErrorLog(model, paths),
-    ...renderStreamRealIp(model),
-    ...renderResolver(model, paths),
-  ]
+  return [...renderStreamLogs(model, paths), renderErrorLog(model, paths), ...renderResolver(model, paths)]
 }
 
 /** Room in maps for this many host names. */
@@ -98,7 +94,7 @@ function isLookedUp({ endpoints }: StreamService, { options }: Model, { resolver
 }
 
 /** The sender of a PROXY header counts as the client, towards Services that get such a header, too. */
-function renderStreamRealIp({ settings }: Model): ConfigNode[] {
+export function renderStreamRealIp({ settings }: Model): readonly ConfigNode[] {
   if (!settings['enable-real-ip']) return []
   return settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
 }
