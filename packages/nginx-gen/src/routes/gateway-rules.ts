@@ -57,7 +57,7 @@ export interface RulesContext {
 
 /** The classes that nginx always has. */
 export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarget): readonly SettingsClass[] {
-  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, false)
+  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, undefined)
   return commonTransports.map(
     (transport) => split(anyRoute, gateway.features[''] as FeatureValues, transport).settingsClass,
   )
@@ -188,7 +188,7 @@ function splitTarget(
     return { hostname: tls.hostname, caFile, pairFile: clientPairFile }
   }
   const auth = action?.auth && filters.externalAuth
-  return split(routeOf(ref, match, backend, featureOf(features, rewrite).target !== undefined), features, {
+  return split(routeOf(ref, match, backend, featureOf(features, rewrite).target), features, {
     isHttp2: backend?.isHttp2 ?? false,
     hasAction: action !== undefined,
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
@@ -205,9 +205,11 @@ function routeOf(
   source: ObjectRef,
   { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
   backend: ServiceBackend | undefined,
-  isRewritten: boolean,
+  rewriteTarget: string | undefined,
 ): Route {
   const isRegex = pathType === 'RegularExpression'
+  // As on an Ingress, a target that equals the path rewrites nothing.
+  const isRewritten = rewriteTarget !== undefined && rewriteTarget !== (path || '/')
   return {
     match: isRegex || isRewritten ? 'regex' : 'prefix',
     path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,

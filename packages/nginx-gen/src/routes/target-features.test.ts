@@ -36,7 +36,7 @@ const sso = { 'auth-url': 'http://sso.example.org/' }
 const office = { 'allowlist-source-range': '10.0.0.0/8' }
 
 /** One rule for a.test. `policy` is the ConfigMap of the Gateway, and `extension` that of the rule. */
-function serve({ policy, extension, settings = {}, rule, more = [], listeners, request }) {
+function serve({ policy, extension, settings = {}, rule, more = [], listeners, request, modules = {} }) {
   const parametersRef = { group: '', kind: 'ConfigMap', name: 'policy' }
   const objects = [
     gatewayObject('GatewayClass', 'kubewire', { controllerName: 'x' }),
@@ -52,7 +52,7 @@ function serve({ policy, extension, settings = {}, rule, more = [], listeners, r
   const gatewayOptions = listeners
     ? { controllerName: 'x', assumedClasses: [] }
     : { controllerName: 'x', shared: ['shop/edge'] }
-  const options = { configMap: 'ingress/main', watchWithoutClass: true, gateway: gatewayOptions }
+  const options = { configMap: 'ingress/main', watchWithoutClass: true, gateway: gatewayOptions, modules }
   const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
   const branch = simulateGateway(model, { host: 'a.test', path: '/', clientAddress: '192.0.2.1', ...request })
     ?.branches[0]
@@ -209,6 +209,14 @@ describe("a Gateway's parameters", () => {
     ).toEqual(expected)
   })
 
+  it.each([[{ 'enable-brotli': 'true' }], [{ 'enable-brotli': 'true', 'use-gzip': 'true' }]])(
+    'tell caches that the encoding varies with %o',
+    (policy) => {
+      const { directives } = serve({ policy, modules: { brotli: true } })
+      expect(directives.filter((one) => /^(brotli|gzip_vary) /.test(one)).sort()).toEqual(['brotli on', 'gzip_vary on'])
+    },
+  )
+
   it('restrict the clients of a TCP listener, and reject it if they ask for authentication', () => {
     const listeners = [{}, { name: 'db', protocol: 'TCP', port: 5432 }]
     const { model } = serve({ policy: { ...office, 'ip-families': 'IPv4' }, listeners })
@@ -217,6 +225,15 @@ describe("a Gateway's parameters", () => {
     expect([guarded.model.gateway.streams, guarded.answer]).toEqual([[], 401])
     expect(guarded.problems).toContain('cannot be applied to a TCP listener')
   })
+})
+
+it.each([
+  ['/', '/', '/a/b'],
+  ['/a', '/a', '/a/b'],
+  ['/a', '/', '/'],
+])('on the prefix %s, rewrite-target %s sends /a/b as %s, like the annotation', (value, target, path) => {
+  const rule = { matches: [{ path: { type: 'PathPrefix', value } }] }
+  expect(serve({ extension: { 'rewrite-target': target }, rule, request: { path: '/a/b' } }).outcome.path).toBe(path)
 })
 
 describe('the ExternalAuth filter', () => {

@@ -70,6 +70,8 @@ export function renderOwnCompression(
 ): ReturnType<typeof directive>[] {
   return [
     ...(settings['use-gzip'] ? gzipOn : [directive('gzip', 'off')]),
+    // Brotli has no directive of its own for `Vary: Accept-Encoding`.
+    ...(settings['enable-brotli'] && !settings['use-gzip'] ? [directive('gzip_vary', 'on')] : []),
     ...(modules.brotli && !settings['enable-brotli'] ? [directive('brotli', 'off')] : []),
     ...renderCompression(settings, modules),
   ]
