@@ -51,8 +51,9 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
   const { outcome } = trace
   const upstream = outcome.kind === 'proxy' ? outcome.upstream : undefined
   const serving = model === undefined ? [] : servingBackends(model, upstream, request)
-  // Nobody shakes hands where nothing listens.
-  const behind = model === undefined || outcome.kind === 'refused' ? [] : explainDataPlane(model, serving, request)
+  // nginx shakes no hands where nothing listens, or where it passes TLS through.
+  const isUnanswered = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
+  const behind = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
   const { scheme = 'http', method = 'GET', host, path = '/' } = request
   return {
     ...explanation,

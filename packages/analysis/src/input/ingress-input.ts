@@ -14,8 +14,10 @@ export function translateInput(snapshot: ClusterSnapshot, options: IngressOption
 }
 
 // A controller leaves these to others without a word; whoever asks about them here should hear why nothing is shown.
-function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused }: Translation): Problem[] {
-  const ours = new Set([...accepted, ...refused].map(printRef))
+function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
+  // An Ingress whose hosts all belong to other namespaces is neither accepted nor refused.
+  const displaced = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
+  const ours = new Set([...accepted, ...refused, ...displaced].map(printRef))
   return sortedObjects(snapshot.ingresses)
     .filter((ingress) => !ours.has(printRef(refOf(ingress, 'Ingress'))))
     .map((ingress) => {

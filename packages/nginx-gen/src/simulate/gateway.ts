@@ -182,9 +182,8 @@ function traceTarget(
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
-  const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = model.options
-  const local =
-    port.localPort ?? (port.scheme === 'http' ? httpPort : sslPassthrough ? passthroughProxyPort : httpsPort)
+  const { httpPort, httpsPort } = model.options
+  const local = port.localPort ?? (port.scheme === 'http' ? httpPort : httpsPort)
   const trace = simulateSource(renderedOf(model).nodes, { ...request, port: local }, { lua })
   return target?.action === undefined ? trace : finishAction(target.action, fullRequest(request), trace)
 }

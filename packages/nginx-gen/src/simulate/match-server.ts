@@ -94,7 +94,8 @@ function isDefault(server: SourceNode, port: number): boolean {
   )
 }
 
-function listenPort(listen: SourceNode): number | undefined {
+/** The port of a `listen` directive; `undefined` for a Unix socket. */
+export function listenPort(listen: SourceNode): number | undefined {
   const address = listen.args[0] ?? ''
   if (address.startsWith('unix:')) return undefined
   if (/^\d+$/.test(address)) return Number(address)

@@ -7,6 +7,7 @@ import { addedHeaders, contentOf } from './content.ts'
 import type { LuaPort } from './lua-port.ts'
 import { matchLocation, readLocation } from './match-location.ts'
 import { matchServer } from './match-server.ts'
+import { afterPreread, followPreread } from './preread.ts'
 import { fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
 import { type RewriteResult, runRewrite } from './rewrite.ts'
 import { childrenNamed, httpLevel, inForce, type SourceNode, sourceTree } from './source-tree.ts'
@@ -37,9 +38,23 @@ export function simulateSource(
   request: SimulatedRequest,
   options: SimulateOptions = {},
 ): Trace {
-  const full = fullRequest(request)
+  const asked = fullRequest(request)
+  const preread = followPreread(nodes, asked)
+  if (preread?.kind === 'passed') {
+    const what =
+      'the TLS connection is passed through by its server name, so no path, header or access rule of HTTP applies'
+    const outcome = { kind: 'other', by: `${preread.target}, through SSL passthrough` } as const
+    return emptyTrace([{ phase: 'listen', node: preread.node, what }], outcome)
+  }
   const http = httpLevel(nodes)
+  const full = preread === undefined ? asked : afterPreread(http, asked, preread.port)
   const steps: TraceStep[] = []
+  if (full.clientAddress !== asked.clientAddress)
+    steps.push({
+      phase: 'listen',
+      node: preread?.node,
+      what: `behind the stream server, the client is ${full.clientAddress}`,
+    })
   const matched = matchServer(http, full)
   if (matched === undefined) {
     steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${full.port}` })

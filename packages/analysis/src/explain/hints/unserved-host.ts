@@ -5,6 +5,7 @@ import {
   type Explanation,
   type Ingress,
   type ObjectRef,
+  type Problem,
   printRef,
   refOf,
   sortedObjects,
@@ -12,7 +13,7 @@ import {
 import type { Translation } from '@kubewire/nginx-gen'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 
-/** One step for each Ingress that names the host and is left out, where none that counts does. */
+/** One step for each Ingress that lost the host to another namespace, or that is left out where none that counts names it. */
 export function unservedHost(
   snapshot: ClusterSnapshot,
   { value: model, accepted, problems }: Pick<Translation, 'value' | 'accepted' | 'problems'>,
@@ -24,13 +25,25 @@ export function unservedHost(
   const isServed = model.servers
     .filter((server) => server.host === host || server.aliases.includes(host))
     .some(({ locations }) => locations.some(({ route }) => route.ingress && counted.has(printRef(route.ingress))))
-  if (isServed) return []
-  return sortedObjects(snapshot.ingresses)
-    .filter(
-      (ingress) =>
-        namesHost(ingress, host, model.options.annotationsPrefix) && !counted.has(printRef(refOf(ingress, 'Ingress'))),
-    )
-    .map((ingress) => reasonOf(refOf(ingress, 'Ingress'), problems))
+  const prefix = model.options.annotationsPrefix
+  return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
+    if (!namesHost(ingress, host, prefix)) return []
+    const object = refOf(ingress, 'Ingress')
+    const lost = lostClaim(ingress, host, prefix, problems)
+    if (lost !== undefined) return reasonOf(object, [lost])
+    return isServed || counted.has(printRef(object)) ? [] : reasonOf(object, problems)
+  })
+}
+
+/** The problem of an Ingress whose claim to this host has no effect, because the name belongs to another namespace. */
+function lostClaim(ingress: Ingress, host: string, prefix: string, problems: readonly Problem[]): Problem | undefined {
+  const key = printRef(refOf(ingress, 'Ingress'))
+  const paths = claimsOf(ingress, prefix)
+    .filter((claim) => claim.source !== 'tls' && claim.match !== 'unclaimed' && matchesHost(claim, host))
+    .map(({ path }) => path)
+  return problems.find(
+    ({ code, object, path }) => code === 'NGX_HOST_OWNED' && paths.includes(path) && printRef(object) === key,
+  )
 }
 
 function namesHost(ingress: Ingress, host: string, prefix: string): boolean {

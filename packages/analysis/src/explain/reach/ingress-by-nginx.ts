@@ -1,13 +1,14 @@
 // A request to an Ingress of ingress-nginx or ingress-ts, through the nginx simulation.
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { type Backend, servingBackends } from '@kubewire/nginx-gen'
+import { type Backend, type Model, type SimulatedRequest, servingBackends } from '@kubewire/nginx-gen'
 import type { Controller } from '../../input/find-controller.ts'
+import { translateInput } from '../../input/ingress-input.ts'
 import type { Peer } from '../../policy/network-policy.ts'
 import { explainAnswer } from '../ask-request.ts'
 import { simulateIngress } from '../simulate-ingress.ts'
 import type { WebRequest } from './entrance.ts'
-import { fails, passes, unknown } from './hop.ts'
+import { fails, type Hop, passes, unknown } from './hop.ts'
 import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
@@ -18,13 +19,13 @@ import { sentByNginx } from './sent-request.ts'
 /** Simulates the request. */
 export function throughNginx(
   scene: Scene,
-  { translation }: Controller,
+  controller: Controller,
   ingresses: readonly Ingress[],
   first: Ingress,
   from: Peer,
   request: WebRequest,
 ): RouteResult {
-  const { value: model, problems, refused } = translation
+  const { value: model, problems, accepted, refused } = controller.translation
   // The controller's Service maps its ports to nginx's.
   const { port: _, ...asked } = { ...request, clientAddress: request.clientIp?.text ?? '192.0.2.99' }
   const trace = simulateIngress(model, asked)
@@ -40,6 +41,15 @@ export function throughNginx(
       hops: [passes('route', `answers ${outcome.status} to ${outcome.location}`, [refOf(located ?? first)], steps)],
       location: outcome.location,
     }
+  const passed = outcome.kind === 'other' && trace.server === undefined && passthroughRule(model, rules, request.host)
+  if (passed) {
+    const object = refOf(passed.ingress)
+    const what = `${printRef(object)} passes TLS through to Service ${passed.backend?.service?.name}`
+    return {
+      hops: [passes('route', what, [object], steps), ...toBackend(from, passed)],
+      sends: () => sentByNginx(passed.ingress, outcome, request),
+    }
+  }
   const upstream = model.backends.find(({ name }) => name === variables['proxy_upstream_name'])
   // Without an endpoint of the main backend, nginx answers 503 before it considers a canary.
   const serving =
@@ -59,7 +69,11 @@ export function throughNginx(
   const verifying = ingresses.find(({ metadata }) => metadata?.annotations?.[`${nginx}auth-tls-secret`] !== undefined)
   const ingress = located ?? (isOwnAnswer ? (verifying ?? first) : undefined)
   if (ingress === undefined || (isUnserved && !isOwnAnswer)) {
-    if (rejected === undefined) return { hops: [{ ...noPath(first, rules, request), steps }] }
+    if (rejected === undefined) {
+      const served = ingresses.filter((one) => accepted.some((ref) => printRef(ref) === printRef(refOf(one))))
+      const named = served.includes(first) ? first : (served[0] ?? first)
+      return { hops: [{ ...(displacedHop(controller, asked) ?? noPath(named, rulesIn(served), request)), steps }] }
+    }
     const { path = '', message = '' } = errorOf(rejected) ?? {}
     // Whether snippets and risky annotations are allowed depends on settings that the input may lack.
     const isOpen =
@@ -140,6 +154,35 @@ export function throughNginx(
     hops: [matched, ...(access ? [access] : []), split(branches, 'backends')],
     sends: () => sentByNginx(ingress, outcome, request),
   }
+}
+
+/** The rule whose Service gets the connections of a host with SSL passthrough. */
+function passthroughRule({ servers }: Model, rules: readonly Rule[], host: string): Rule | undefined {
+  const [server] = servers
+    .filter((one) => one.passthrough !== undefined && hostRank(one.host, host) !== undefined)
+    .sort((a, b) => (hostRank(a.host, host) ?? 0) - (hostRank(b.host, host) ?? 0))
+  const root = server?.locations.find(({ route }) => route.rulePath === '/')?.route
+  return rules.find((rule) => upstreamOf(rule) === root?.backend.replace(/~.*/, ''))
+}
+
+/** A hop if an Ingress would serve the request without `--host-ownership`. */
+function displacedHop({ snapshot, options, translation }: Controller, request: SimulatedRequest): Hop | undefined {
+  const lost = translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
+  if (!options.hostOwnership || lost.length === 0) return undefined
+  const { variables } = simulateIngress(translateInput(snapshot, { ...options, hostOwnership: false }).value, request)
+  const problem = lost.find(
+    ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
+  )
+  return (
+    problem &&
+    fails('route', {
+      what: `${printRef(problem.object)} has the path, but the host belongs to another namespace`,
+      object: problem.object,
+      field: problem.path,
+      message: problem.message,
+      fix: 'ask the owner to share the host, or use another',
+    })
+  )
 }
 
 /** The name that nginx has for the backend of a rule. */

@@ -1,0 +1,55 @@
+// A stream server in front of the HTTP servers, which chooses by the server name of the TLS handshake.
+// Source: ngx_stream_ssl_preread_module, ngx_stream_map_module.
+
+import { compilePattern } from '../values/pattern.ts'
+import { listenPort } from './match-server.ts'
+import { type FullRequest, hostName } from './request.ts'
+import { childrenNamed, type SourceNode } from './source-tree.ts'
+
+/** Where the stream server sends a connection. */
+export type Preread =
+  | { readonly kind: 'terminated'; readonly node: SourceNode; readonly port: number }
+  | { readonly kind: 'passed'; readonly node: SourceNode; readonly target: string }
+
+/** `undefined` unless such a server has the port of an HTTPS request. */
+export function followPreread(nodes: readonly SourceNode[], request: FullRequest): Preread | undefined {
+  if (request.scheme !== 'https') return undefined
+  const stream = childrenNamed(nodes, 'stream').flatMap(({ children }) => children)
+  const targetOf = (isWanted: (listen: SourceNode) => boolean): string | undefined => {
+    const server = childrenNamed(stream, 'server').find(({ children }) =>
+      childrenNamed(children, 'listen').some(isWanted),
+    )
+    return server && childrenNamed(server.children, 'proxy_pass')[0]?.args[0]
+  }
+  const variable = targetOf((listen) => listenPort(listen) === request.port)
+  const map = childrenNamed(stream, 'map').find(
+    ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === variable,
+  )
+  const node = map && entryFor(map.children, hostName(request.host))
+  const [first] = node?.args ?? []
+  if (node === undefined || first === undefined) return undefined
+  const port = /^127\.0\.0\.1:(\d+)$/.exec(first)?.[1]
+  if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
+  const second = targetOf(({ args }) => args[0] === first) ?? first
+  return { kind: 'passed', node, target: second.startsWith('$') ? 'the backend' : second }
+}
+
+/** The request as the HTTP server sees it. If that takes the client from a header which is absent, it is the stream server. */
+export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
+  const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
+  const knowsClient =
+    header === 'proxy_protocol' ||
+    request.headers.has(header) ||
+    childrenNamed(http, 'geo').some(({ args }) => args[0] === '$proxy_protocol_addr')
+  return { ...request, port, clientAddress: knowsClient ? request.clientAddress : '127.0.0.1' }
+}
+
+/** The entry of a map. One with wildcard names is not evaluated. */
+function entryFor(entries: readonly SourceNode[], host: string): SourceNode | undefined {
+  if (childrenNamed(entries, 'hostnames').length > 0) return undefined
+  return (
+    entries.find(({ name }) => name.toLowerCase() === host) ??
+    entries.find(({ name }) => name.startsWith('~') && compilePattern(name.replace(/^~\*?/, ''), true)?.exec(host)) ??
+    childrenNamed(entries, 'default')[0]
+  )
+}
