@@ -16,8 +16,8 @@ import { simulateSource } from '../simulate/run.ts'
 import { httpLevel, sourceTree } from '../simulate/source-tree.ts'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
+import { simulatedOptions } from '../testing/sync-cluster.ts'
 import { around, backend, gateway, gatewayObject, httpRoute, settings, site } from '../testing/sync-objects.ts'
-import { simulatedOptions } from '../testing/sync-simulation.ts'
 import { translateIngresses } from '../translate/translate.ts'
 
 const pair = { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }

@@ -1,23 +1,51 @@
 // What the tests of sync/ ask of a simulation. Not part of the package's entry points.
 
 import { printProblem } from '@kubewire/kube-model'
+import { printConfig } from '../config/print.ts'
 import { dynamicData } from '../dynamic/backends.ts'
+import type { Model } from '../model/model.ts'
+import { defaultCertificateFile } from '../quarantine/state-options.ts'
 import { matchRoute } from '../routes/match.ts'
 import { renderRouted } from '../routes/render-routed.ts'
 import { lookupIn } from '../routes/table.ts'
-import { wholeData } from '../sync/pending.ts'
+import { checkpoint, wholeData } from '../sync/pending.ts'
 import { translateIngresses } from '../translate/translate.ts'
+import type { Cluster } from './sync-cluster.ts'
 import type { Simulation } from './sync-simulation.ts'
 
+type Running = Pick<Simulation, 'nginx'>
+
+/** The nginx that the pipeline wants now. */
+export function wantedBy(cluster: Cluster): Running {
+  const { frame, outputs } = cluster.updated()
+  return { nginx: { text: frame.textWith(outputs.classes.values()), data: wholeData(outputs) } }
+}
+
+/** Acts as if nginx had accepted what the pipeline wants now, and returns what is new. */
+export function accept(cluster: Cluster): ReturnType<ReturnType<typeof checkpoint>> {
+  const pipeline = cluster.updated()
+  for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
+  return checkpoint(pipeline)()
+}
+
+/** The sorted codes of the problems, each with the name of its object. */
+export function problemsOf(cluster: Cluster): readonly string[] {
+  return cluster
+    .updated()
+    .outputs.problems.values()
+    .map(({ code, object }) => `${code} ${object?.name}`)
+    .sort()
+}
+
 /** The hosts of Ingresses in the routing table of the running nginx. */
-export function hostsIn({ nginx }: Simulation): readonly string[] {
+export function hostsIn({ nginx }: Running): readonly string[] {
   return Object.keys(nginx?.data.routes ?? {})
     .filter((key) => /^[a-z*]/.test(key))
     .sort()
 }
 
 /** Who answers a request to a routed host: `namespace/name` of the Ingress, `503` for a denial, or `404`. */
-export function answerOf({ nginx }: Simulation, host: string, uri = '/'): string {
+export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
   const match = matchRoute(lookupIn(nginx?.data.routes ?? {}), { host, uri, args: '', variable: () => '' })
   if (match.kind !== 'class') return match.kind
   const body = nginx?.text.split(`location ${match.class} {`)[1]?.split('location @')[0] ?? ''
@@ -27,12 +55,11 @@ export function answerOf({ nginx }: Simulation, host: string, uri = '/'): string
 }
 
 /** What the pipeline has, and what a translation of the whole cluster gives. */
-export function withFullTranslation(world: Simulation): readonly [object, object] {
-  const { pipeline } = world
-  pipeline.update()
+export function withFullTranslation(world: Cluster): readonly [object, object] {
+  const pipeline = world.updated()
   const { value: model, problems } = translateIngresses(world.snapshot(), pipeline.options.options)
   const { frame, outputs } = pipeline
-  const defaultCertificate = /ssl_certificate (\S+);/.exec(frame.textWith([]))?.[1] ?? ''
+  const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
   // The pipeline reports a missing Service for each Ingress that names it, not only for the first.
   const printed = (all: typeof problems): readonly string[] =>
@@ -44,16 +71,21 @@ export function withFullTranslation(world: Simulation): readonly [object, object
         .entries()
         .map(([name]) => name)
         .sort(),
-      frame: whole.classes.length > 0 ? frame.id : whole.frame,
+      frame: frame.id,
       problems: printed(outputs.problems.values()),
-      model: { ...pipeline.model(), gateway: pipeline.model().gateway?.resolution, files: [] },
+      model: comparable(pipeline.model()),
     },
     {
       data: dynamicData(model, (name) => world.addresses.get(name) ?? [], whole.table),
       classes: whole.classes,
-      frame: whole.frame,
+      frame: whole.classes.length > 0 ? whole.frame : printConfig(whole.tree),
       problems: printed(problems),
-      model: { ...model, gateway: model.gateway?.resolution, files: [] },
+      model: comparable(model),
     },
   ]
+}
+
+/** The pipeline keeps files, and the objects that they come from, outside its model. */
+function comparable({ gateway, ...model }: Model): object {
+  return { ...model, gateway: gateway && { ...gateway, loaded: [] }, files: [] }
 }

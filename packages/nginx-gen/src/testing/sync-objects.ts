@@ -5,6 +5,7 @@ import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { configMap } from './objects.ts'
 
 type Texts = { readonly [name: string]: string }
+type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
 
 /** What differs from an Ingress that sends `/` of `NAME.example.org` to the Service `tea`. */
 export interface SiteOptions {
@@ -43,6 +44,23 @@ export function site(key: string, annotations: Texts = {}, options: SiteOptions 
   return { ...ingress(key, spec), metadata: { ...metadata, uid, annotations: Object.fromEntries(prefixed) } }
 }
 
+/** An Ingress with the backend of its first path as `spec.defaultBackend`, and with these rules in place of its own. */
+export function withDefault(one: Ingress, rules: Rules = one.spec?.rules ?? []): Ingress {
+  const defaultBackend = one.spec?.rules?.[0]?.http?.paths?.[0]?.backend
+  return { ...one, spec: { rules, ...(defaultBackend && { defaultBackend }) } }
+}
+
+/** An Ingress of the class `nginx`. */
+export function ofClass(one: Ingress): Ingress {
+  return { ...one, spec: { ...one.spec, ingressClassName: 'nginx' } }
+}
+
+/** The IngressClass `nginx`. */
+export function ingressClass(controller = 'k8s.io/ingress-nginx'): KubeObject {
+  const type = { apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass' }
+  return { ...type, metadata: { name: 'nginx' }, spec: { controller } } as KubeObject
+}
+
 /** An HTTPRoute of `shop/edge` that sends `NAME.routes.example` to the Service `tea`. */
 export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObject {
   const metadata = metadataOf(key, minute)
@@ -67,6 +85,14 @@ export function gatewayObject(kind: string, key: string, spec: object): KubeObje
   return { apiVersion, kind, metadata: metadataOf(key), spec } as KubeObject
 }
 
+/** A BackendTLSPolicy for the Service `tea`, with the CA of the ConfigMap `ca`. */
+export function tlsPolicy(hostname = 'tea.example'): KubeObject {
+  return gatewayObject('BackendTLSPolicy', 'tea', {
+    targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
+    validation: { hostname, caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
+  })
+}
+
 /** A Service on port 80 and its EndpointSlice. */
 export function backend(key: string, ...addresses: readonly string[]): readonly [KubeObject, KubeObject] {
   const ports = [{ port: 80, targetPort: 8080, protocol: 'TCP' as const }]
@@ -81,7 +107,10 @@ export function settings(data: Texts): ConfigMap {
 /** The settings that allow snippets. */
 export const withSnippets: Texts = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
-/** What every cluster starts with. */
+/** The Service `tea` with one endpoint. A cluster with only this renders much faster than one with a Gateway. */
+export const tea: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
+
+/** A GatewayClass, the Gateway `shop/edge` and `tea`. */
 export const around: readonly KubeObject[] = [
   {
     apiVersion,
@@ -90,5 +119,10 @@ export const around: readonly KubeObject[] = [
     spec: { controllerName: 'kubewire/ingress-ts' },
   } as KubeObject,
   gateway('shop/edge'),
-  ...backend('shop/tea', '10.20.3.4'),
+  ...tea,
 ]
+
+/** The objects after `tea`, or after `around` if one of them belongs to Gateway API. */
+export function withBasics(objects: readonly KubeObject[]): readonly KubeObject[] {
+  return [...(objects.some((one) => one.apiVersion === apiVersion) ? around : tea), ...objects]
+}

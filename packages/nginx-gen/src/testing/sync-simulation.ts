@@ -1,54 +1,24 @@
 // A cluster, a clock and an nginx for the tests of sync/. Each call to nginx waits until the test lets it run. Not part of
 // the package's entry points.
 
-import {
-  type EndpointSlice,
-  type KubeObject,
-  keyOf,
-  type ObjectCollection,
-  type ObjectKey,
-  snapshotOf,
-} from '@kubewire/kube-model'
-import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
+import type { KubeObject } from '@kubewire/kube-model'
 import type { DynamicData } from '../dynamic/backends.ts'
 import { classesIn, type DataChange } from '../dynamic/changes.ts'
 import type { ControllerOptions } from '../options/controller-options.ts'
 import type { Rejection } from '../quarantine/isolate.ts'
 import { readFrame } from '../routes/render-routed.ts'
 import type { Change } from '../sync/inputs.ts'
-import { Pipeline } from '../sync/pipeline.ts'
 import type { Candidate, ReloadRequest, SyncPort, SyncReport } from '../sync/sync-port.ts'
 import { Synchronizer } from '../sync/synchronizer.ts'
-
-/** The flags of every simulation. */
-export const simulatedOptions: Partial<ControllerOptions> = {
-  watchWithoutClass: true,
-  configMap: 'shop/settings',
-  sslPassthrough: true,
-  gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
-}
+import { Cluster } from './sync-cluster.ts'
 
 /** What may go wrong. A worker that crashes fails the next call, before or after its effect. */
 export const faults = ['worker-before', 'worker-after', 'master', 'controller'] as const
 
 type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
 
-const collections: { readonly [kind: string]: Change['kind'] } = {
-  ...gatewayKinds,
-  Ingress: 'ingresses',
-  IngressClass: 'ingressClasses',
-  Service: 'services',
-  Secret: 'secrets',
-  ConfigMap: 'configMaps',
-  EndpointSlice: 'endpointSlices',
-}
-
-function serviceOf({ metadata }: KubeObject): string {
-  return `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`
-}
-
 /** Timeouts of 13 and 666 seconds, an undefined `$tier`, a zone defined twice, and a file with the word REJECTED. */
-function rejectionOf({ text, files }: Candidate): Rejection | undefined {
+export function rejectionOf({ text, files }: Candidate): Rejection | undefined {
   const found =
     /(?:proxy_read_timeout|client_body_timeout) (?:13|666)s/.exec(text)?.[0] ??
     (text.includes('map $host $tier') ? undefined : /\$tier/.exec(text)?.[0]) ??
@@ -71,7 +41,7 @@ async function flush(): Promise<void> {
 }
 
 /** The simulation. */
-export class Simulation {
+export class Simulation extends Cluster {
   nginx: { text: string; data: Data } | undefined
   /** What a real nginx would have answered wrongly, and what was reported falsely. */
   readonly violations: string[] = []
@@ -79,19 +49,13 @@ export class Simulation {
   readonly reports: SyncReport[] = []
   /** The files on disk. */
   readonly files: Set<string> = new Set()
-  /** Secrets that the informers have not read yet. */
-  readonly unread: Set<string> = new Set()
-  /** The addresses of DNS names, and the names that the controller follows. */
-  readonly addresses: Map<string, readonly string[]> = new Map()
+  /** The DNS names that the controller follows. */
   followed: readonly string[] = []
   hasOldWorkers = false
   nowMs = 0
-  pipeline!: Pipeline
   synchronizer!: Synchronizer
-  readonly #options: Partial<ControllerOptions>
-  readonly #routes: 'data' | 'static'
-  readonly #objects = new Map<string, KubeObject>()
-  #snapshot: GatewaySnapshot | undefined
+  /** A test may replace its functions. */
+  readonly port: SyncPort = this.#createPort()
   #waiting: { readonly name: string; readonly resolve: () => void }[] = []
   #handed: Record<string, string> | undefined
   #fault: string | undefined
@@ -102,33 +66,11 @@ export class Simulation {
     options: Partial<ControllerOptions> = {},
     routes: 'data' | 'static' = 'data',
   ) {
-    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
-    this.#options = { ...simulatedOptions, ...options }
-    this.#routes = routes
+    super(objects, options, { routes })
     this.#start()
   }
 
-  objects(): readonly KubeObject[] {
-    return [...this.#objects.values()]
-  }
-
-  snapshot(): GatewaySnapshot {
-    const none = Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses])
-    this.#snapshot ??= { ...Object.fromEntries(none), ...snapshotOf(this.objects()) } as GatewaySnapshot
-    return this.#snapshot
-  }
-
-  put(...objects: readonly KubeObject[]): this {
-    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
-    return this.#changed(objects)
-  }
-
-  remove(...objects: readonly KubeObject[]): this {
-    for (const one of objects) this.#objects.delete(`${one.kind} ${keyOf(one)}`)
-    return this.#changed(objects)
-  }
-
-  note(change: Change): this {
+  override note(change: Change): this {
     if (this.pipeline.note(change)) this.synchronizer.dispatch({ kind: 'changed' })
     return this
   }
@@ -184,44 +126,14 @@ export class Simulation {
       await flush()
       this.#waiting = []
       this.#handed = undefined
+      this.pipeline = this.newPipeline()
       this.#start()
     } else this.#fault = fault
   }
 
-  #changed(objects: readonly KubeObject[]): this {
-    this.#snapshot = undefined
-    for (const one of objects)
-      this.note({
-        kind: collections[one.kind ?? ''] ?? 'kinds',
-        key: one.kind === 'EndpointSlice' ? serviceOf(one) : keyOf(one),
-      })
-    return this
-  }
-
   #start(): void {
-    const now = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
-    const live = (name: string): ObjectCollection<KubeObject> => ({
-      get size() {
-        return now(name).size
-      },
-      get: (...key) => now(name).get(...key),
-      [Symbol.iterator]: () => now(name)[Symbol.iterator](),
-    })
-    const snapshot = { ...this.snapshot() }
-    for (const name of Object.keys(snapshot)) Object.assign(snapshot, { [name]: live(name) })
-    const slicesOf = (service: string): readonly EndpointSlice[] =>
-      [...snapshot.endpointSlices].filter((slice) => serviceOf(slice) === service)
-    this.pipeline = new Pipeline(
-      {
-        snapshot: () => snapshot,
-        slicesOf,
-        unreadSecrets: () => this.unread as Set<ObjectKey>,
-        resolve: (name) => this.addresses.get(name) ?? [],
-      },
-      { options: this.#options, paths: {}, routes: this.#routes, filesDir: '/files', fallbackCertificate: 'PEM' },
-    )
     const found = this.nginx && { config: this.nginx.text }
-    this.synchronizer = new Synchronizer(this.pipeline, this.#port(), { reloadsPerSecond: 1, parallelTests: 2, found })
+    this.synchronizer = new Synchronizer(this.pipeline, this.port, { reloadsPerSecond: 1, parallelTests: 2, found })
     this.synchronizer.dispatch({ kind: 'changed' })
   }
 
@@ -270,7 +182,7 @@ export class Simulation {
     }
   }
 
-  #port(): SyncPort {
+  #createPort(): SyncPort {
     const sizes = (change: DataChange): readonly string[] =>
       Object.entries(change).flatMap(([kind, part]) =>
         Object.keys(part).length ? `${kind}:${Object.keys(part).length}` : [],

@@ -5,8 +5,8 @@ import { renderRouted } from '../routes/render-routed.ts'
 import { simulateRequest } from '../simulate/run.ts'
 import { secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
+import { simulatedOptions } from '../testing/sync-cluster.ts'
 import { around, settings, site } from '../testing/sync-objects.ts'
-import { simulatedOptions } from '../testing/sync-simulation.ts'
 import { translateIngresses } from './translate.ts'
 
 const translated = (objects, options = {}) =>

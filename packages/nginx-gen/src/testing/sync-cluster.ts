@@ -1,0 +1,124 @@
+// A cluster and its pipeline, without an nginx, for the tests of sync/. Not part of the package's entry points.
+
+import {
+  type EndpointSlice,
+  type KubeObject,
+  keyOf,
+  type ObjectCollection,
+  type ObjectKey,
+  snapshotOf,
+} from '@kubewire/kube-model'
+import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
+import type { ControllerOptions } from '../options/controller-options.ts'
+import type { Change } from '../sync/inputs.ts'
+import { Pipeline, type PipelineOptions } from '../sync/pipeline.ts'
+
+/** The flags of every simulation. */
+export const simulatedOptions: Partial<ControllerOptions> = {
+  watchWithoutClass: true,
+  configMap: 'shop/settings',
+  sslPassthrough: true,
+  gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
+}
+
+const collections: { readonly [kind: string]: Change['kind'] } = {
+  ...gatewayKinds,
+  Ingress: 'ingresses',
+  IngressClass: 'ingressClasses',
+  Service: 'services',
+  Secret: 'secrets',
+  ConfigMap: 'configMaps',
+  EndpointSlice: 'endpointSlices',
+}
+
+const withoutObjects = Object.fromEntries(Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses]))
+
+function serviceOf({ metadata }: KubeObject): string {
+  return `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`
+}
+
+/** The cluster. Its changes are noted in the pipeline. */
+export class Cluster {
+  /** Secrets that the informers have not read yet. */
+  readonly unread: Set<string> = new Set()
+  /** The addresses of DNS names. */
+  readonly addresses: Map<string, readonly string[]> = new Map()
+  pipeline: Pipeline
+  readonly #options: PipelineOptions
+  readonly #objects = new Map<string, KubeObject>()
+  #snapshot: GatewaySnapshot | undefined
+
+  constructor(
+    objects: readonly KubeObject[],
+    flags: Partial<ControllerOptions> = {},
+    more: Partial<PipelineOptions> = {},
+  ) {
+    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
+    const options = { ...simulatedOptions, ...flags }
+    this.#options = { options, paths: {}, routes: 'data', filesDir: '/files', fallbackCertificate: 'PEM', ...more }
+    this.pipeline = this.newPipeline()
+  }
+
+  objects(): readonly KubeObject[] {
+    return [...this.#objects.values()]
+  }
+
+  snapshot(): GatewaySnapshot {
+    this.#snapshot ??= { ...withoutObjects, ...snapshotOf(this.objects()) } as GatewaySnapshot
+    return this.#snapshot
+  }
+
+  put(...objects: readonly KubeObject[]): this {
+    for (const one of objects) this.#objects.set(`${one.kind} ${keyOf(one)}`, one)
+    return this.#changed(objects)
+  }
+
+  remove(...objects: readonly KubeObject[]): this {
+    for (const one of objects) this.#objects.delete(`${one.kind} ${keyOf(one)}`)
+    return this.#changed(objects)
+  }
+
+  note(change: Change): this {
+    this.pipeline.note(change)
+    return this
+  }
+
+  /** The pipeline, after it has recomputed what the changes affect. */
+  updated(): Pipeline {
+    this.pipeline.update()
+    return this.pipeline
+  }
+
+  /** The pipeline of a controller that starts now. */
+  newPipeline(): Pipeline {
+    const now = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
+    const live = (name: string): ObjectCollection<KubeObject> => ({
+      get size() {
+        return now(name).size
+      },
+      get: (...key) => now(name).get(...key),
+      [Symbol.iterator]: () => now(name)[Symbol.iterator](),
+    })
+    const snapshot = { ...this.snapshot() }
+    for (const name of Object.keys(snapshot)) Object.assign(snapshot, { [name]: live(name) })
+    const slicesOf = (service: string): readonly EndpointSlice[] =>
+      [...snapshot.endpointSlices].filter((slice) => serviceOf(slice) === service)
+    const view = {
+      snapshot: () => snapshot,
+      slicesOf,
+      unreadSecrets: () => this.unread as Set<ObjectKey>,
+      resolve: (name: string) => this.addresses.get(name) ?? [],
+    }
+    return new Pipeline(view, this.#options)
+  }
+
+  #changed(objects: readonly KubeObject[]): this {
+    this.#snapshot = undefined
+    for (const one of objects)
+      this.note({
+        kind: collections[one.kind ?? ''] ?? 'kinds',
+        key: one.kind === 'EndpointSlice' ? serviceOf(one) : keyOf(one),
+      })
+    return this
+  }
+}
