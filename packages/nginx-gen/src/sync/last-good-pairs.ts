@@ -18,13 +18,20 @@ export function withLastGoodPairs(
   )
   const get: ObjectCollection<Secret>['get'] = (name, namespace) => {
     const [secret, key] = [secrets.get(name, namespace), objectKey(namespace, name)]
-    const last = good.get(key)
-    if (secret === undefined || pairOf(secret.data) === undefined || last?.metadata?.uid !== secret.metadata?.uid)
+    if (secret === undefined || pairOf(secret.data) === undefined) {
       good.delete(key)
-    if (secret === undefined || pairOf(secret.data) === undefined) return secret
+      return secret
+    }
     const fault = readPair(secret, options)
-    if (typeof fault !== 'string') good.set(key, secret)
-    if (typeof fault !== 'string' || last === undefined || !good.has(key)) return secret
+    if (typeof fault !== 'string') {
+      good.set(key, secret)
+      return secret
+    }
+    const last = good.get(key)
+    if (last === undefined || last.metadata?.uid !== secret.metadata?.uid) {
+      good.delete(key)
+      return secret
+    }
     const fallback = 'its last good certificate and key are used'
     const object = refOf(secret, 'Secret')
     report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: fault, fallback })
