@@ -38,6 +38,7 @@ it('recomputes only the readers of what changed, in the order of the stages', ()
   expect(set('3', 'avocado')).toEqual(['*', 'a'])
   expect(set('1', 'banana')).toEqual(['*', 'a', 'b'])
   expect([lists.get('a'), lists.get('b')]).toEqual(['apricot,avocado', 'banana'])
+  expect(lists.get('*')).toMatch(/^(?:apricot|avocado),banana$/)
   expect(set('1', 'banana')).toEqual([])
 })
 
@@ -91,4 +92,19 @@ it('commits the values of an earlier moment', () => {
   expect([letters.changes(), letters.committed('a')]).toEqual([[['a', 'apricot']], 'apple'])
   letters.commitAll({ a: 'apricot', c: 'cherry' })
   expect(Object.fromEntries(letters.changes())).toStrictEqual({ b: 'banana', c: undefined })
+})
+
+it('tells readers of a change in any of the values of a key', () => {
+  const { lists, set } = dictionary()
+  set('1', 'apple')
+  set('2', 'apricot')
+  set('2', 'avocado')
+  expect(lists.get('a')).toBe('apple,avocado')
+})
+
+it('marks every cell after the first stage', () => {
+  const { graph, read, set } = dictionary()
+  set('1', 'apple')
+  graph.invalidateAll()
+  expect([read.dirty.size, set('2', undefined)]).toEqual([0, ['*', 'a', 'b']])
 })

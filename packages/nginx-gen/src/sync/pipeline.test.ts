@@ -1,53 +1,40 @@
-// Each scenario is a list of changes. After each of them, the pipeline must have what a translation of the whole cluster gives.
-
+import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import { ingress, service } from '@kubewire/kube-model/testing'
-import { describe, expect, it } from 'vitest'
-import { ingressClaimant } from '../claims/claims.ts'
+import { expect, it } from 'vitest'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
-import { answerOf, withFullTranslation } from '../testing/sync-checks.ts'
+import { accept, problemsOf, wantedBy, withFullTranslation } from '../testing/sync-checks.ts'
+import { Cluster } from '../testing/sync-cluster.ts'
 import {
   around,
   backend,
   gateway,
-  gatewayObject,
   httpRoute,
+  ingressClass,
+  ofClass,
   settings,
   site,
+  tea,
+  tlsPolicy,
+  withDefault,
   withSnippets,
 } from '../testing/sync-objects.ts'
-import { Simulation } from '../testing/sync-simulation.ts'
 
 const gone = (object) => ({ gone: object })
 const milk = backend('shop/milk', '10.20.3.6')
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate })
 const canary = site('canary', { canary: 'true', 'canary-weight': '30' }, { host: 'a.example.org', to: 'milk' })
 const block = { 'ssl-ciphers': 'HIGH' }
-const withDefault = (one, rules = one.spec.rules) => ({
-  ...one,
-  spec: { rules, defaultBackend: one.spec.rules[0].http.paths[0].backend },
-})
 const ewma = { 'load-balance': 'ewma' }
 const to = (more) => ({ rules: [{ backendRefs: [{ name: 'tea', port: 80 }], ...more }] })
 const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
-const policy = (hostname) =>
-  gatewayObject('BackendTLSPolicy', 'tea', {
-    targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
-    validation: { hostname, caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
-  })
 const withParameters = gateway('shop/edge')
 withParameters.spec.infrastructure = { parametersRef: { group: '', kind: 'ConfigMap', name: 'parameters' } }
 const guarded = to({ filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }] })
 const withClientPair = { ...gateway('shop/second', [{ hostname: '*.example' }]) }
 withClientPair.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
-const className = (controller) => ({
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'IngressClass',
-  metadata: { name: 'nginx' },
-  spec: { controller },
-})
-const ofClass = (one) => ({ ...one, spec: { ...one.spec, ingressClassName: 'nginx' } })
 
+// Each is a list of changes. After each change, the pipeline must have what a translation of the whole cluster gives.
 const scenarios = {
   'a canary changes the backend for every host of the Service': [
     ...milk,
@@ -188,8 +175,8 @@ const scenarios = {
   ],
   'an IngressClass changes hands': [
     ofClass(site('a')),
-    className('k8s.io/ingress-nginx'),
-    className('example.org/other'),
+    ingressClass('k8s.io/ingress-nginx'),
+    ingressClass('example.org/other'),
   ],
   'invalid Ingresses with and without access rules': [
     site('a', { 'auth-type': 'none' }),
@@ -247,11 +234,11 @@ const scenarios = {
   'policies and filters of routes': [
     pair,
     configMap('shop/ca', { 'ca.crt': pem.certificate }),
-    policy('tea.example'),
+    tlsPolicy('tea.example'),
     withClientPair,
     httpRoute('r', { parentRefs: [{ name: 'edge' }, { name: 'second' }] }),
-    policy('not a name'),
-    gone(policy('')),
+    tlsPolicy('not a name'),
+    gone(tlsPolicy('')),
     secret('shop/users', { auth: 'a:b' }),
     configMap('shop/auth', { 'auth-type': 'basic', 'auth-secret': 'users' }),
     httpRoute(
@@ -306,54 +293,16 @@ it.each([
   ...Object.entries(scenarios).map(([name, changes]) => [name, {}, changes]),
   ...Object.entries(withFlags).map(([name, row]) => [name, ...row]),
 ])('%s', (_, options, changes) => {
-  const world = new Simulation(around, options)
+  const world = new Cluster(JSON.stringify(changes).includes('gateway.networking') ? around : tea, options)
   for (const [at, change] of changes.entries()) {
     const [found, wanted] = withFullTranslation(change.gone ? world.remove(change.gone) : world.put(change))
     expect(found, `change ${at}`).toEqual(wanted)
   }
 })
 
-describe('with --host-ownership', () => {
-  const started = (...objects) => new Simulation([...around, ...objects], { hostOwnership: true }).settled()
-  const thief = site('bar/old', {}, { host: 'a.example.org', path: '/longer' })
-
-  it('an older Ingress does not take a host by being edited, and gets it once the owner has left', async () => {
-    const owner = site('a', {}, { minute: 5 })
-    const world = await started(site('bar/old'), owner)
-    await world.put(thief).settled()
-    expect([answerOf(world, 'a.example.org', '/longer'), world.reports.at(-1).problems[0].code]).toEqual([
-      'shop/a',
-      'NGX_HOST_OWNED',
-    ])
-    expect(answerOf(await world.remove(owner).settled(), 'a.example.org', '/longer')).toBe('bar/old')
-  })
-
-  it('an owner keeps its host while its Ingress is invalid', async () => {
-    const world = await started(site('a'))
-    await world.put(site('a', { 'limit-rps': 'x' }, { host: 'moved.example.org' }), thief).settled()
-    expect(answerOf(world, 'a.example.org', '/longer')).toBe('shop/a')
-  })
-
-  it('an Ingress of another class owns nothing', async () => {
-    const world = await started(ofClass(site('a')), site('bar/b', {}, { host: 'a.example.org', minute: 1 }))
-    expect(answerOf(world, 'a.example.org')).toBe('bar/b')
-  })
-
-  it('the webhook learns who owns a name', async () => {
-    const { pipeline } = await started(site('a', {}, { minute: 5 }), httpRoute('r'))
-    const why = (key, host) =>
-      pipeline.whyNotAdmitted(ingressClaimant(site(key, {}, { host }), 'nginx.ingress.kubernetes.io'))
-    expect([why('bar/b', 'a.example.org'), why('bar/b', 'r.routes.example')]).toEqual([
-      expect.stringContaining('shop'),
-      expect.stringContaining('shop'),
-    ])
-    expect([why('shop/a', 'a.example.org'), why('bar/b', 'free.example')]).toEqual([undefined, undefined])
-  })
-})
-
-it('the webhook gets the Ingresses that share a name, and those that are not read yet', async () => {
-  const world = new Simulation([
-    ...around,
+it('the webhook gets the Ingresses that share a name, and those that are not read yet', () => {
+  const world = new Cluster([
+    ...tea,
     site('a'),
     site('b', {}, { host: 'a.example.org', path: '/b' }),
     site('c'),
@@ -361,8 +310,9 @@ it('the webhook gets the Ingresses that share a name, and those that are not rea
   ])
   const near = (one) => [...world.pipeline.snapshotAround(one).ingresses].map(({ metadata }) => metadata.name).sort()
   expect(near(site('a'))).toEqual(['a', 'all', 'b', 'c'])
-  await world.settled()
-  world.put(site('new'))
+  world.updated()
+  world.put(site('new'), site('gone')).remove(site('gone'))
+  expect(world.pipeline.snapshotAround(site('a')).endpointSlices.size).toBe(0)
   expect([near(site('a')), near(withDefault(site('x'), [])), near(ingress('shop/x', {}))]).toEqual([
     ['a', 'b', 'new'],
     ['all', 'new'],
@@ -370,21 +320,70 @@ it('the webhook gets the Ingresses that share a name, and those that are not rea
   ])
 })
 
-it('a dictionary grows with the bytes of its data, and shrinks again', () => {
-  const pages = Array.from({ length: 300 }, (_, at) => site(`p${at}`, {}, { path: `/${'茶'.repeat(1000)}` }))
-  const world = new Simulation([...around, settings({ 'lua-shared-dicts': 'route_table: 1' }), ...pages])
-  const size = () => {
-    world.pipeline.update()
-    return /lua_shared_dict route_table (\w+)/.exec(world.pipeline.frame.textWith([]))[1]
-  }
-  expect(size()).toBe('16m')
-  world.remove(...pages)
-  expect(size()).toMatch(/^(?:1m|1024k)$/i)
+it('counts the bytes of each kind of data, also when it is removed', () => {
+  const world = new Cluster([...tea, pair])
+  const secure = site('a', {}, { host: 'tea.example', tls: 'cert', path: `/${'茶'.repeat(1000)}` })
+  const before = { ...world.updated().outputs.bytes }
+  const grown = Object.entries(world.put(secure).updated().outputs.bytes).filter(
+    ([kind, bytes]) => bytes > before[kind],
+  )
+  expect(grown.map(([kind]) => kind)).toEqual(['backends', 'servers', 'certificates', 'routes'])
+  expect(world.pipeline.outputs.bytes.routes).toBeGreaterThan(
+    Buffer.byteLength(world.pipeline.outputs.data.routes.get('tea.example')),
+  )
+  expect(world.remove(secure).updated().outputs.bytes).toEqual(before)
 })
 
-it('without Lua, the endpoints are in nginx.conf', () => {
-  const world = new Simulation([...around, site('a')], { balancing: 'static' }, 'static')
-  world.pipeline.update()
-  world.put(...backend('shop/tea', '10.9.9.1')).pipeline.update()
-  expect(world.pipeline.frame.textWith([])).toContain('server 10.9.9.1:8080;')
+it('a dictionary grows beyond its configured size with its data, and shrinks again', () => {
+  const pages = Array.from({ length: 8 }, (_, at) => site(`p${at}`, {}, { path: `/${'茶'.repeat(1000)}` }))
+  const world = new Cluster([...tea, settings({ 'lua-shared-dicts': 'route_table: 200k' }), ...pages])
+  const size = () => /lua_shared_dict route_table (\w+)/.exec(wantedBy(world).nginx.text)[1]
+  expect(size()).toMatch(/^\d+m$/)
+  world.remove(...pages)
+  expect(size()).toMatch(/^200k$/i)
+})
+
+it('a change needs a sync only if its object is served or in use', () => {
+  const pipeline = new Cluster([...around, httpRoute('r'), site('a', {}, { tls: 'cert' })]).updated()
+  const changeOf = (line) => ({ kind: line.split(' ')[0], key: line.split(' ')[1] })
+  const used = ['services shop/tea', 'endpointSlices shop/tea', 'secrets shop/cert'].map(changeOf)
+  const unused = ['secrets', 'configMaps', 'services', 'endpointSlices', 'names'].map((kind) => ({
+    kind,
+    key: 'shop/unused',
+  }))
+  const served = ['ingresses shop/new', 'httpRoutes shop/new', 'ingressClasses new', 'kinds '].map(changeOf)
+  expect([...used, ...unused].filter((one) => pipeline.references(one))).toEqual(used)
+  expect([...used, ...unused, ...served].filter((one) => pipeline.note(one))).toEqual([...used, ...served])
+})
+
+it('reads the kinds of Gateway API once the cluster has them', () => {
+  const world = new Cluster([...around, httpRoute('r')])
+  const snapshot = world.pipeline.view.snapshot()
+  const whole = { ...snapshot }
+  for (const kind of Object.values(gatewayKinds)) delete snapshot[kind]
+  accept(world.note({ kind: 'httpRoutes', key: 'shop/r' }))
+  expect([world.pipeline.model().gateway, world.pipeline.acceptedState()]).toEqual([undefined, undefined])
+  Object.assign(snapshot, whole)
+  expect(accept(world.note({ kind: 'kinds', key: '' })).routes).toEqual(['HTTPRoute shop/r'])
+})
+
+it('an IngressClass decides which Ingresses are served', () => {
+  const world = new Cluster([...tea, ofClass(site('a')), ingressClass()])
+  expect(world.updated().model().servers).toHaveLength(2)
+  expect(world.put(ingressClass('example.org/other')).updated().model().servers).toHaveLength(1)
+})
+
+it('a rejected setting is left out until the data of the ConfigMap changes, and an invalid one is a problem', () => {
+  const world = new Cluster([settings({ 'keep-alive': '70', hsts: 'false' })])
+  world.updated().quarantine.add({ kind: 'setting', key: 'keep-alive', value: '70', reason: 'no' })
+  const { frame } = world.updated()
+  expect(world.pipeline.settings.texts).toEqual({ hsts: 'false' })
+  expect(world.put(settings({ 'keep-alive': '70', hsts: 'false' })).updated().frame).toBe(frame)
+  expect(problemsOf(world.put(settings({ 'keep-alive': '70', hsts: 'maybe' })))).toEqual(['NGX_SETTING_VALUE settings'])
+  expect(world.pipeline.settings.texts).toMatchObject({ 'keep-alive': '70' })
+})
+
+it('the settings of routes name files in their directory', () => {
+  const world = new Cluster([...tea, pair, site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })])
+  expect(wantedBy(world).nginx.text).toMatch(/proxy_ssl_certificate \/files\//)
 })

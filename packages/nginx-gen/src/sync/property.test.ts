@@ -8,7 +8,8 @@ import { planGatewayStatuses } from '../gateway/status.ts'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
 import { withFullTranslation } from '../testing/sync-checks.ts'
-import { around, backend, gateway, gatewayObject, httpRoute, settings, site } from '../testing/sync-objects.ts'
+import { Cluster } from '../testing/sync-cluster.ts'
+import { around, backend, gateway, gatewayObject, httpRoute, settings, site, tea } from '../testing/sync-objects.ts'
 import { faults, Simulation } from '../testing/sync-simulation.ts'
 import { wholeData } from './pending.ts'
 
@@ -154,13 +155,13 @@ it('after any changes, the pipeline has what a translation of the whole cluster 
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
-    const world = new Simulation(around, options)
+    const world = new Cluster(around, options)
     for (const one of all) {
       const [found, wanted] = withFullTranslation(apply(world, one))
       expect(found).toEqual(wanted)
     }
     // Owners depend on the order of changes, which a translation does not know.
-    const [found, wanted] = withFullTranslation(new Simulation(world.objects(), { ...options, hostOwnership: true }))
+    const [found, wanted] = withFullTranslation(new Cluster(world.objects(), { ...options, hostOwnership: true }))
     expect(found).toEqual(wanted)
   })
   fc.assert(property, runs)
@@ -175,7 +176,7 @@ it("both report the same for a route whose hostname another namespace owns and a
     site('one', {}, { host: '*.tea.example' }),
     httpRoute('bar/two', { parentRefs, hostnames: ['b.example.org', '*.tea.example'], rules: [{}] }, 3),
   ]
-  const [found, wanted] = withFullTranslation(new Simulation(objects, { hostOwnership: true }))
+  const [found, wanted] = withFullTranslation(new Cluster(objects, { hostOwnership: true }))
   expect(found.problems.join()).toMatch(/HostnameOwned.*HostnameConflict/)
   expect(found).toEqual(wanted)
 })
@@ -218,4 +219,21 @@ it('after any changes, rejections and crashes, nginx has what a fresh start give
     expect(statuses(world)).toEqual(statuses(wanted))
   })
   await fc.assert(property, runs)
+})
+
+it.each(faults)('a crash of the %s at any step loses no update', async (fault) => {
+  const before = [site('a'), site('b', { 'use-regex': 'true' })]
+  const after = [
+    site('a', { 'auth-url': 'http://auth.example.org/' }),
+    site('b', { 'use-regex': 'true' }, { path: '/x' }),
+    site('c', { 'proxy-read-timeout': '13' }),
+  ]
+  const wanted = await new Simulation([...tea, ...after]).settled()
+  for (let calls = 1, isBusy = true; isBusy; calls++) {
+    const world = await new Simulation([...tea, ...before]).settled()
+    isBusy = await world.put(...after).run(calls)
+    await world.suffer(fault)
+    await world.settled()
+    expect([world.nginx.data, world.violations], `after ${calls} calls`).toEqual([wanted.nginx.data, []])
+  }
 })

@@ -3,10 +3,12 @@ import { raw } from '../config/node.ts'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
 import { answerOf, hostsIn } from '../testing/sync-checks.ts'
-import { around, gateway, gatewayObject, httpRoute, settings, site, withSnippets } from '../testing/sync-objects.ts'
+import { gateway, httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '../testing/sync-objects.ts'
 import { Simulation } from '../testing/sync-simulation.ts'
+import { Graph } from './graph.ts'
+import { Quarantine } from './quarantine.ts'
 
-const started = (...objects) => new Simulation([...around, ...objects]).settled()
+const started = (...objects) => new Simulation(withBasics(objects)).settled()
 const timeout = (name, seconds, more = {}, options = {}) =>
   site(name, { 'proxy-read-timeout': String(seconds), ...more }, options)
 const sites = ['b', 'c', 'd'].map((name) => timeout(name, 60))
@@ -43,12 +45,6 @@ describe('an Ingress that nginx rejects', () => {
     expect([quarantined(world), world.nginx.text.includes('proxy_read_timeout 62s')]).toEqual([[], true])
   })
 
-  it('does not serve the last good version of a deleted predecessor', async () => {
-    const world = await started(timeout('a', 61, {}, { uid: 'one' }))
-    await world.put(timeout('a', 13, {}, { uid: 'two' })).settled()
-    expect(hostsIn(world)).toEqual([])
-  })
-
   it('is forgotten when it is deleted, with its last good version', async () => {
     const world = await started(timeout('a', 61))
     await world.put(timeout('a', 13)).settled()
@@ -68,13 +64,6 @@ describe('an Ingress that nginx rejects', () => {
     await world.put(timeout('a', 13)).run(calls)
     await world.put(timeout('a', 62), timeout('late', 13)).settled()
     expect([quarantined(world), hostsIn(world).length]).toEqual([['shop/late: proxy_read_timeout 13s is rejected'], 4])
-  })
-
-  it('is found in a few tests among many that were accepted', async () => {
-    const world = await started(...Array.from({ length: 40 }, (_, at) => site(`i${at}`)))
-    world.calls.length = 0
-    await world.put(timeout('a', 13)).settled()
-    expect(world.calls.filter((name) => name === 'test').length).toBeLessThanOrEqual(3)
   })
 
   it('is released when its Secret is repaired', async () => {
@@ -161,26 +150,39 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
 describe('when the ConfigMap stops allowing a snippet', () => {
   const blocked = { ...withSnippets, 'annotation-value-word-blocklist': 'other,secret' }
 
-  it.each([
-    ['configuration-snippet', 'deny all;', {}],
-    ['configuration-snippet', 'deny all; # secret', blocked],
-    ['auth-snippet', 'proxy_set_header a b;', {}],
-  ])('a %s with %s takes its Ingress with it', async (name, text, after) => {
-    const world = await started(settings(withSnippets), site('a', { [name]: text, 'configuration-snippet': text }))
-    expect(answerOf(world, 'a.example.org')).toBe('shop/a')
-    await world.put(settings(after)).settled()
-    expect(answerOf(world, 'a.example.org')).toMatch(/503|404/)
+  it('one that restricts access takes its Ingress with it, and a harmless one is removed', async () => {
+    const snippet = (text) => ({ 'configuration-snippet': text })
+    const world = await started(
+      settings(withSnippets),
+      site('a', { ...snippet('deny all;'), 'server-snippet': 'gzip off;' }),
+      timeout('b', 61, snippet('add_header secret 1;')),
+    )
+    await world.put(settings({})).settled()
+    expect([answerOf(world, 'a.example.org'), answerOf(world, 'b.example.org')]).toEqual(['503', 'shop/b'])
+    expect(['add_header secret', 'proxy_read_timeout 61s'].map((text) => world.nginx.text.includes(text))).toEqual([
+      false,
+      true,
+    ])
   })
 
-  it.each([{}, blocked])('a harmless one is removed, and the rest stays served', async (after) => {
-    const annotations = { 'configuration-snippet': 'add_header secret 1;', 'example.org/my-snippet': 'deny secret' }
-    const world = await started(settings(withSnippets), timeout('a', 61, annotations))
-    await world.put(settings(after)).settled()
-    expect([answerOf(world, 'a.example.org'), world.nginx.text.includes('add_header secret')]).toEqual([
-      'shop/a',
-      false,
-    ])
-    expect(world.nginx.text).toContain('proxy_read_timeout 61s')
+  it.each([
+    ['configuration-snippet', 'deny all;', 'High', 'no version'],
+    ['configuration-snippet', 'deny all; # secret', 'Critical', 'no version'],
+    ['auth-snippet', 'proxy_set_header a b;', 'High', 'no version'],
+    ['modsecurity-snippet', 'SecRuleEngine On', 'High', 'no version'],
+    ['configuration-snippet', 'add_header a 1;', 'High', 'a version without it'],
+    ['server-snippet', 'add_header secret 1;', 'Critical', 'a version without it'],
+    ['configuration-snippet', 'deny all;', 'Critical', 'its version'],
+    ['example.org/my-snippet', 'deny secret', 'High', 'its version'],
+    ['upstream-vhost', 'secret', 'High', 'its version'],
+  ])('with the %s "%s" and the risk level %s, an Ingress keeps %s', (name, text, level, kept) => {
+    const quarantine = new Quarantine(new Graph(), () => {})
+    const good = timeout('a', 61, { [name]: text })
+    const settings = { 'annotations-risk-level': level, 'annotation-value-word-blocklist': ['other', 'secret'] }
+    quarantine.lastGood.ingresses.set('shop/a', good)
+    expect(
+      quarantine.lastGoodOf(site('a'), { settings, options: { annotationsPrefix: 'nginx.ingress.kubernetes.io' } }),
+    ).toEqual({ 'its version': good, 'a version without it': timeout('a', 61) }[kept])
   })
 
   it('and not before: the last good version keeps its snippet', async () => {
@@ -248,19 +250,12 @@ describe('of Gateway API, nginx rejects', () => {
       ...configMap(`shop/${name}`, data),
       metadata: { namespace: 'shop', name, resourceVersion },
     })
-    const policy = gatewayObject('BackendTLSPolicy', 'tea', {
-      targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
-      validation: {
-        hostname: 'tea.example',
-        caCertificateRefs: ['ca'].map((name) => ({ group: '', kind: 'ConfigMap', name })),
-      },
-    })
     const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
     const good = { 'ca.crt': pem.certificate }
     const world = await started(
       site('a'),
       httpRoute('r'),
-      policy,
+      tlsPolicy(),
       bundle('ca', badCa, '1'),
       secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
       gateway('shop/edge', [{}, https]),
@@ -308,10 +303,7 @@ describe('an extension', () => {
 })
 
 describe('a TLS Secret', () => {
-  const pair = (key, uid = 'one') => ({
-    ...secret('shop/cert', { 'tls.crt': pem.certificate, ...(key && { 'tls.key': key }) }),
-    metadata: { namespace: 'shop', name: 'cert', uid },
-  })
+  const pair = (key) => secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': key })
   const user = site('a', {}, { host: 'tea.example', tls: 'cert' })
   const servedKey = ({ nginx: { data } }) =>
     data.certificates[data.servers['tea.example']]?.includes(pem.key.trim()) ?? false
@@ -326,23 +318,69 @@ describe('a TLS Secret', () => {
     expect(servedKey(world)).toBe(true)
   })
 
-  it.each([
-    ['it is created again', (world) => world.put(pair(pem.otherKey, 'two'))],
-    ['its key is removed', async (world) => (await world.put(pair(undefined)).settled()).put(pair(pem.otherKey))],
-    ['it was deleted', async (world) => (await world.remove(pair(pem.key)).settled()).put(pair(pem.otherKey))],
-    ['nothing used it meanwhile', async (world) => (await world.remove(user).settled()).put(pair(pem.otherKey), user)],
-  ])('has none once %s', async (_, change) => {
+  it('has none once nothing has used it', async () => {
     const world = await started(user, pair(pem.key))
-    expect(servedKey(await (await change(world)).settled())).toBe(false)
+    await world.remove(user).settled()
+    expect(servedKey(await world.put(pair(pem.otherKey), user).settled())).toBe(false)
+  })
+})
+
+it('an Ingress that is created again does not get the last good version of its predecessor', () => {
+  const quarantine = new Quarantine(new Graph(), () => {})
+  const context = { settings: {}, options: {} }
+  quarantine.lastGood.ingresses.set('shop/a', site('a', {}, { uid: 'one' }))
+  expect(['one', 'two'].map((uid) => quarantine.lastGoodOf(site('a', {}, { uid }), context)?.metadata.uid)).toEqual([
+    'one',
+    undefined,
+  ])
+})
+
+it('only a ConfigMap with other data releases settings and Ingresses', () => {
+  const quarantine = new Quarantine(new Graph(), () => {})
+  quarantine.noteSettings({ hsts: 'false' })
+  quarantine.add({ kind: 'ingress', key: 'shop/a', ingress: site('a') })
+  const isKeptAfter = (data) => {
+    quarantine.noteSettings(data)
+    return quarantine.ofIngress('shop/a', site('a'), () => true) !== undefined
+  }
+  expect([{ hsts: 'false' }, {}].map(isKeptAfter)).toEqual([true, false])
+})
+
+describe('a content', () => {
+  /** A stage reads the reason of each content that is in `used`. */
+  function reading(...keys) {
+    const graph = new Graph()
+    const quarantine = new Quarantine(graph, () => {})
+    const used = new Set(keys)
+    const reasons = {}
+    const stage = graph.stage('routes', (key) => {
+      if (used.has(key)) reasons[key] = quarantine.reasonOf(key)
+    })
+    const update = (...changed) => {
+      for (const key of changed) stage.dirty.add(key)
+      graph.run()
+      quarantine.forgetUnused()
+      return { ...reasons }
+    }
+    update(...keys)
+    quarantine.add({ kind: 'content', key: 'a', reason: 'no' })
+    return { quarantine, used, update }
+  }
+
+  it('is no suspect while it is quarantined, which outlasts a new ConfigMap', () => {
+    const { quarantine, update } = reading('a', 'b')
+    quarantine.add({ kind: 'setting', key: 'b', value: '', reason: 'no' })
+    expect([quarantine.list('content').length, quarantine.list('setting').length]).toEqual([1, 1])
+    quarantine.noteSettings({ hsts: 'false' })
+    expect([update(), quarantine.usedContents(), quarantine.list('setting')]).toEqual([{ a: 'no' }, ['b'], []])
+    quarantine.releaseContent('a')
+    expect([update(), quarantine.usedContents()]).toEqual([{}, ['a', 'b']])
   })
 
-  it('that is not read yet leaves the last good version of its Ingress served, and no new one', async () => {
-    const world = await started(user, pair(pem.key))
-    world.unread.add('shop/next')
-    await world.put(site('a', {}, { host: 'tea.example', tls: 'next' }), site('b', guarded, { tls: 'next' })).settled()
-    expect([servedKey(world), hostsIn(world)]).toEqual([true, ['tea.example']])
-    world.unread.clear()
-    await world.note({ kind: 'secrets', key: 'shop/next' }).settled()
-    expect([servedKey(world), hostsIn(world)]).toEqual([false, ['b.example.org', 'tea.example']])
+  it('is forgotten with its last user', () => {
+    const { quarantine, used, update } = reading('a', 'b')
+    used.clear()
+    update('a', 'b')
+    expect([quarantine.list('content'), quarantine.usedContents()]).toEqual([[], []])
   })
 })

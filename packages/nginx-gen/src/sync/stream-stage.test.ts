@@ -1,28 +1,23 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { configMap } from '../testing/objects.ts'
-import { Simulation } from '../testing/sync-simulation.ts'
-import { Pipeline } from './pipeline.ts'
+import { Cluster } from '../testing/sync-cluster.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
 const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })
 const settings = (data) => configMap('shop/settings', data)
 
 function start(objects, hasNjs = true) {
-  const world = new Simulation([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects], options)
-  const create = () =>
-    new Pipeline(world.pipeline.view, {
-      ...world.pipeline.options,
-      streamNginx: { directory: '/run/streams', script: hasNjs ? 'source' : undefined },
-    })
-  const pipeline = create()
-  world.pipeline = pipeline
-  world.note = (change) => (pipeline.note(change) || true) && world
-  const stateOf = (one: Pipeline) => {
+  const streamNginx = { directory: '/run/streams', script: hasNjs ? 'source' : undefined }
+  const world = new Cluster([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects], options, {
+    streamNginx,
+  })
+  const { pipeline } = world
+  const stateOf = (one) => {
     one.update()
     return { http: one.frame.textWith([]), text: one.streams?.text, tables: one.streams?.tables }
   }
-  return { world, pipeline, now: () => stateOf(pipeline), fresh: () => stateOf(create()) }
+  return { world, pipeline, now: () => stateOf(pipeline), fresh: () => stateOf(world.newPipeline()) }
 }
 
 const targetsOf = ({ tables }) => tables.get(tables.get('tcp-9000').trim().split(' ')[2])?.trim().split(/\s+/) ?? []
@@ -34,7 +29,7 @@ it('a stream is in the model and in the second configuration, and changes nothin
   world.put(exposed)
   expect(now().http).toBe(before.http)
   expect(now().text).toContain('listen 9000;')
-  expect(pipeline.model().stream).toHaveLength(1)
+  expect([pipeline.model().stream.length, pipeline.streams?.hasStreams]).toEqual([1, true])
 })
 
 it('endpoints change only the tables, which end like those of a fresh start', () => {

@@ -39,6 +39,10 @@ describe('a start', () => {
     expect(play(start)).toMatchObject({ phase: 'idle', hasStarted: true })
   })
 
+  it('does nothing before the first change, and takes no nginx for foreign that it starts itself', () => {
+    expect(play([['elapsed']])).toMatchObject({ phase: 'idle', isDirty: false, isForeign: false })
+  })
+
   it('waits for Secrets, which no later sync does', () => {
     const unread = wants({ unreadSecrets: 1 })
     play([
@@ -151,6 +155,10 @@ describe('during a test or reload', () => {
     play([...untilTest, ...rows, ['tested', 'reload'], ['changed', 'push-meanwhile']])
   })
 
+  it('a change is pushed during the search for what nginx rejects too', () => {
+    play([...untilTest, [{ kind: 'rejected', message: 'no' }, 'isolate'], ['changed', 'push-meanwhile']])
+  })
+
   it.each([
     [{ kind: 'tested' }, ['reload']],
     [{ kind: 'rejected', message: 'no' }, ['isolate']],
@@ -217,6 +225,10 @@ describe('when nginx exits', () => {
       200,
       ['audited', 'render'],
     ])
+  })
+
+  it('during an early push, it is started at once', () => {
+    play([...untilTest.slice(0, -1), ['exited'], ['pushed', 'test']])
   })
 
   it('after a takeover, the next one is not taken for foreign', () => {

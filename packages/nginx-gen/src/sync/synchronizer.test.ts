@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest'
 import { secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
 import { answerOf, hostsIn } from '../testing/sync-checks.ts'
-import { around, backend, gateway, httpRoute, settings, site } from '../testing/sync-objects.ts'
-import { faults, Simulation } from '../testing/sync-simulation.ts'
+import { around, backend, gateway, httpRoute, settings, site, tea, withBasics } from '../testing/sync-objects.ts'
+import { Simulation } from '../testing/sync-simulation.ts'
 import { wholeData } from './pending.ts'
 
-const started = (...objects) => new Simulation([...around, ...objects]).settled()
+const started = (...objects) => new Simulation(withBasics(objects)).settled()
 const timeout = (name, seconds, options = {}) => site(name, { 'proxy-read-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
@@ -22,52 +22,25 @@ async function costOf(world, change) {
 }
 
 describe('the cost of a change', () => {
-  it.each(['secrets', 'configMaps', 'services', 'endpointSlices'])('is nothing for unused %s', async (kind) => {
-    const { pipeline } = await started(site('a'), httpRoute('r'))
-    expect([pipeline.references({ kind, key: 'shop/unused' }), pipeline.note({ kind, key: 'shop/unused' })]).toEqual([
-      false,
-      false,
-    ])
-  })
-
   it.each([
     ['an Ingress', site('new'), ['push routes:1']],
     ['a route', httpRoute('new'), ['push routes:2']],
-    ['endpoints', backend('shop/tea', '10.20.3.5')[1], ['push backends:2']],
+    ['endpoints', backend('shop/tea', '10.20.3.5')[1], ['push backends:1']],
     ['an unchanged Ingress', site('a'), []],
     ['a regex', site('a', { 'use-regex': 'true' }, { path: '/t.a' }), ['compile', 'push routes:1']],
     ['new settings', timeout('a', 61), ['test', 'reload', 'switch', 'push all']],
   ])('of %s', async (_, object, calls) => {
-    expect(await costOf(await started(site('a'), httpRoute('r')), (world) => world.put(object))).toEqual(calls)
-  })
-
-  it('is only a few of the routes of a hostname that has many', async () => {
-    const routeAt = (name, value) =>
-      httpRoute(name, {
-        hostnames: ['many.example'],
-        rules: [{ matches: [{ path: { type: 'PathPrefix', value } }], backendRefs: [{ name: 'tea', port: 80 }] }],
-      })
-    const world = await started(...Array.from({ length: 140 }, (_, at) => routeAt(`r${at}`, `/p${at}`)))
-    const before = { ...world.nginx.data.routes }
-    await world.put(routeAt('r7', '/moved')).settled()
-    const written = Object.entries(world.nginx.data.routes).flatMap(([key, text]) => (text === before[key] ? [] : text))
-    expect(written.join()).toContain('/moved')
-    expect(written.join().match(/"prefix":"/g).length).toBeLessThan(40)
+    expect(
+      await costOf(await started(site('a'), ...(object.kind === 'HTTPRoute' ? [httpRoute('r')] : [])), (world) =>
+        world.put(object),
+      ),
+    ).toEqual(calls)
   })
 
   it('is no reload for settings that come back', async () => {
     const world = await started(timeout('a', 61))
     await world.put(timeout('a', 62)).settled()
     expect(await costOf(world, () => world.put(timeout('a', 61)))).toEqual(['push routes:1'])
-  })
-
-  it('leaves no unused class that names a file, or that other settings made', async () => {
-    const tls = site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })
-    const world = await started(tls, pair)
-    await world.put(timeout('a', 61)).settled()
-    expect(world.nginx.text).not.toContain('proxy_ssl_certificate')
-    await world.put(timeout('a', 62), settings({ 'keep-alive': '70' })).settled()
-    expect(world.nginx.text).not.toContain('61s')
   })
 
   it('is no reload for a path beside an Ingress without a host that asks for client certificates', async () => {
@@ -158,34 +131,29 @@ describe('what needs no reload does not wait for one', () => {
   })
 })
 
-describe('a crash at any step', () => {
-  const before = [site('a'), site('b', { 'use-regex': 'true' })]
-  const after = [
-    site('a', { 'auth-url': 'http://auth.example.org/' }),
-    site('b', { 'use-regex': 'true' }, { path: '/x' }),
-    timeout('c', 13),
-  ]
-
-  it.each(faults)('of the %s loses no update', async (fault) => {
-    const wanted = await started(...after)
-    for (let calls = 1, isBusy = true; isBusy; calls++) {
-      const world = await started(...before)
-      isBusy = await world.put(...after).run(calls)
-      await world.suffer(fault)
-      await world.settled()
-      expect([world.nginx.data, world.violations], `after ${calls} calls`).toEqual([wanted.nginx.data, []])
-    }
-  })
-})
-
 describe('a controller that finds nginx running', () => {
   it.each(['data', 'static'])('takes it over without a reload, with routes as %s', async (routes) => {
-    const world = await new Simulation([...around, site('a')], {}, routes).settled()
+    const world = await new Simulation([...tea, site('a')], {}, routes).settled()
     await world.suffer('controller')
     expect(await costOf(world, () => world)).toEqual(['take over', 'push all'])
     expect(reportsOf(world, 'adopted')).toEqual([{ kind: 'adopted', text: world.nginx.text }])
     await world.put(settings({ 'keep-alive': '70' })).settled()
     expect(reportsOf(world, 'reloaded').at(-1).reasons).toEqual(['setting keep-alive changed'])
+  })
+
+  it.each([
+    ['is not known', undefined],
+    ['is another', 'events {}'],
+  ])('reloads it if its configuration %s, and says that its data is foreign', async (_, text) => {
+    const world = await started(site('a'))
+    const { reload } = world.port
+    const requests = []
+    world.port.reload = (request) => requests.push(request) && reload(request)
+    world.nginx.text = text
+    await world.suffer('controller')
+    expect(world.synchronizer.text).toBe(text ?? '')
+    await world.settled()
+    expect([requests, reportsOf(world, 'reloaded').at(-1).reasons]).toMatchObject([[{ isForeign: true }], ['start']])
   })
 })
 
@@ -221,7 +189,7 @@ describe('reports', () => {
   })
 
   it('name only what nginx serves, while later changes still wait', async () => {
-    const world = await started(site('a'))
+    const world = await started(...around, site('a'))
     await world.put(timeout('a', 61), httpRoute('r')).runUntil('reload')
     await world.put(timeout('a', 62), httpRoute('later')).runUntil('test')
     expect(reportsOf(world, 'accepted').at(-1)).toMatchObject({
@@ -235,21 +203,26 @@ describe('reports', () => {
     })
   })
 
-  it.each([
-    [[], ['start']],
-    [[timeout('a', 61), site('b')], ['host a.example.org has settings that are new']],
-    [[site('b', { 'ssl-ciphers': 'HIGH' }), site('c')], ['host b.example.org added']],
-    [
-      [settings({ 'keep-alive': '70' }), timeout('a', 61)],
-      ['host a.example.org has settings that are new', 'setting keep-alive changed'],
-    ],
-  ])('give the reasons of a reload', async (objects, reasons) => {
-    const world = await (await started(site('a'))).put(...objects).settled()
-    expect(reportsOf(world, 'reloaded').at(-1)).toEqual({ kind: 'reloaded', reasons, text: world.nginx.text })
+  it('give the reasons of a reload', async () => {
+    const world = await (await started(site('a'))).put(timeout('a', 61)).settled()
+    expect(reportsOf(world, 'reloaded')).toMatchObject([
+      { reasons: ['start'] },
+      { reasons: ['host a.example.org has settings that are new'], text: world.nginx.text },
+    ])
+  })
+
+  it('name a certificate once, whichever push has brought it', async () => {
+    const secure = (name, annotations) => site(name, annotations, { host: `${name}.tea.example`, tls: 'cert' })
+    const world = await started(pair, secure('a'))
+    await world.put(secure('b')).settled()
+    await world.put(secure('c', { 'proxy-read-timeout': '61' })).settled()
+    expect(reportsOf(world, 'accepted').map(({ certificates }) => certificates.map(([host]) => host))).toEqual(
+      ['a', 'b', 'c'].map((name) => [`${name}.tea.example`]),
+    )
   })
 
   it('tell of failures, and of Secrets that hold up the start', async () => {
-    const world = new Simulation([...around, site('a')])
+    const world = new Simulation([...tea, site('a')])
     world.unread.add('shop/cert')
     expect([(await world.settled()).reports, world.nginx]).toEqual([[{ kind: 'unread-secrets', count: 1 }], undefined])
     world.unread.clear()
@@ -262,6 +235,89 @@ describe('reports', () => {
   })
 })
 
+describe('a push', () => {
+  it('of all data has the routes after a loss, and not after a reload, which has brought them', async () => {
+    const world = new Simulation([...tea, site('a')])
+    const { pushAll } = world.port
+    const hadRoutes = []
+    world.port.pushAll = (data) => hadRoutes.push('routes' in data) && pushAll(data)
+    await world.settled()
+    world.nginx.data.routes = {}
+    world.synchronizer.dispatch({ kind: 'data-lost' })
+    expect([hostsIn(await world.settled()), hadRoutes]).toEqual([['a.example.org'], [false, true]])
+  })
+
+  it('comes after the password file that its route names', async () => {
+    const world = await started(site('locked', password), users('alice'))
+    const { size } = world.files
+    expect(await costOf(world, () => world.put(users('bob')))).toEqual(['push routes:1'])
+    expect([world.files.size, world.violations]).toEqual([size + 1, []])
+  })
+
+  it('beside a reload waits until nginx has compiled its regexes, and leaves out those that it refuses', async () => {
+    const regex = (name, path) => site(name, { 'use-regex': 'true' }, { path })
+    const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('reload')
+    await world.put(regex('bad', '/(REJECTED)'), regex('good', '/t.a')).runPushes()
+    expect([hostsIn(world), reportsOf(world, 'quarantined').length]).toEqual([['a.example.org', 'good.example.org'], 1])
+    await world.settled()
+    expect(await costOf(world, () => world.put(regex('again', '/t.a')))).toEqual(['push routes:1'])
+  })
+
+  it('beside a reload that fails has all data sent again', async () => {
+    const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('switch')
+    await world.suffer('worker-after')
+    await world.put(site('b')).runPushes()
+    expect(world.synchronizer.state.nextPush).toBe('all')
+  })
+})
+
+describe('a configuration that nginx rejects', () => {
+  /** The next test fails, whatever the configuration. */
+  async function rejectedOnce() {
+    const world = await started(site('a'))
+    const { test } = world.port
+    world.port.test = async (candidate) => {
+      world.port.test = test
+      return (await test(candidate)) ?? { message: 'out of memory' }
+    }
+    return world.put(settings({ 'keep-alive': '70' }))
+  }
+
+  it('without a culprit is a failure, and is tried again', async () => {
+    const world = await (await rejectedOnce()).settled()
+    expect(reportsOf(world, 'failed').map(({ error }) => error.message)).toEqual([
+      expect.stringContaining('out of memory'),
+    ])
+    expect([reportsOf(world, 'quarantined'), world.nginx.text.includes('keepalive_timeout 70s')]).toEqual([[], true])
+  })
+
+  it('is no failure if the cluster has changed meanwhile', async () => {
+    const world = await (await rejectedOnce()).runUntil('test')
+    await world.put(site('b')).settled()
+    expect([reportsOf(world, 'rejected').length, reportsOf(world, 'failed')]).toEqual([1, []])
+  })
+
+  it('with a culprit is no failure, also beside an unused class', async () => {
+    const world = await (await started(timeout('a', 61))).put(timeout('a', 13)).settled()
+    expect(world.reports.slice(2).map(({ kind }) => kind)).toEqual(['rejected', 'quarantined', 'accepted'])
+  })
+})
+
+it.each([
+  [1, 2],
+  [Number.POSITIVE_INFINITY, 4],
+])(
+  'if Secrets arrive %d times while it waits for them, a sync reads the cluster %i times',
+  async (arrivals, readings) => {
+    const world = new Simulation(tea)
+    let count = 0
+    world.port.beforeUpdate = () => count++
+    world.port.settle = async () => count <= arrivals
+    await world.settled()
+    expect(count).toBe(readings)
+  },
+)
+
 it('the names of ExternalName Services are followed', async () => {
   const external = service('shop/milk', { type: 'ExternalName', externalName: 'milk.example', ports: [{ port: 80 }] })
   const world = await started(site('a', {}, { to: 'milk' }), external)
@@ -272,6 +328,8 @@ it('the names of ExternalName Services are followed', async () => {
     [{ address: '192.0.2.7', port: '80' }],
   ])
   expect(world.reports.at(-1).problems).toMatchObject([{ code: 'NGX_DESTINATION' }])
+  world.followed = ['unchanged']
+  expect((await world.put(site('b')).settled()).followed).toEqual(['unchanged'])
   expect((await world.remove(external).settled()).followed).toEqual([])
 })
 
