@@ -61,6 +61,10 @@ describe('the entries of a route', () => {
       true,
     ])
     expect(new Set(sourcesOf(cluster)).size).toBe(131)
+    accept(cluster)
+    const narrowed = sending({ matches: [{ path: { type: 'PathPrefix', value: '/p8' }, method: 'GET' }] })
+    const rewritten = pendingChange(cluster.put(httpRoute('r8', { ...onX, ...narrowed })).updated().outputs).routes
+    expect(Object.keys(rewritten).filter((key) => /^[PR]/.test(key))).toEqual([expect.stringMatching(/^P/)])
   })
 
   it('have the client certificate of each Gateway', () => {
@@ -99,14 +103,39 @@ describe('beside Ingresses', () => {
     expect([problemsOf(cluster), passed(cluster.pipeline)]).toEqual([['NGX_GATEWAY r', 'NGX_GATEWAY web'], []])
   })
 
-  it('routes on another address neither claim a host nor lose one', () => {
-    const later = site('bar/a', {}, { host: hosts, minute: 1 })
-    const cluster = clusterOf([...objects, later, ...backend('bar/tea', '10.0.0.1')], {
-      ...ownAddress,
-      hostOwnership: true,
-    })
-    expect(problemsOf(cluster)).toEqual([])
+  const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
+
+  it('with --host-ownership, they keep their hosts from a later Ingress of another namespace', () => {
+    const cluster = clusterOf([...objects, ...later], { hostOwnership: true })
+    expect(problemsOf(cluster)).toEqual(['NGX_HOST_OWNED a', 'NGX_HOST_OWNED a'])
   })
+
+  it('routes on another address neither claim a host nor lose one, and are not listed', () => {
+    const cluster = clusterOf([...objects, ...later], { ...ownAddress, hostOwnership: true })
+    expect(problemsOf(cluster)).toEqual([])
+    expect(listed(clusterOf([...objects, wildcard], ownAddress).updated())).toEqual([])
+  })
+
+  it('routes are served also while every host has a server block', () => {
+    const cluster = clusterOf([settings({ 'ssl-reject-handshake': 'true' }), httpRoute('b', onX), httpRoute('a', onX)])
+    expect([sourcesOf(cluster), cluster.pipeline.outputs.data.routes.all('Rhttp * x.example').length]).toEqual([
+      ['a', 'b'],
+      1,
+    ])
+  })
+})
+
+it('without --enable-gateway-api, Gateways and routes have no effect', () => {
+  const cluster = clusterOf([httpRoute('r'), tlsPolicy()], { gateway: undefined })
+  expect([ruleKeys(cluster), problemsOf(cluster), cluster.pipeline.model().gateway]).toEqual([[], [], undefined])
+})
+
+it('another route leaves the Gateways and nginx.conf as they are', () => {
+  const cluster = clusterOf([httpRoute('r')])
+  accept(cluster)
+  const { frame } = cluster.pipeline
+  expect(accept(cluster.put(httpRoute('s'))).haveGatewaysChanged).toBe(false)
+  expect(cluster.pipeline.frame).toBe(frame)
 })
 
 describe('a TCP listener', () => {
