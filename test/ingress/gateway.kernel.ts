@@ -394,6 +394,19 @@ describe.skipIf(missing !== undefined)('Gateway API', () => {
       await world.until('200', 'unknown.test', '/healthz')
     })
 
+    it('gives a solver Ingress only its path of a routed host', async () => {
+      const token = '/.well-known/acme-challenge/t0ken'
+      const solver = site('solver', {}, { host: 'renewed.test', service: 'one', paths: [[token, 'Exact']] })
+      await put(httpRoute('shop/renewed', [ruleTo('two')]), solver)
+      await world.until('200 one', 'renewed.test', token)
+      await oldWorkersGone()
+      const page = async (path: string) => (await curl('-H', 'Host: renewed.test', `127.0.0.1${path}`)).stdout
+      expect(await page('/')).toContain('"name":"two"')
+      expect(await page(token)).toMatch(/"name":"one".*"edge":"1"/s)
+      await world.api('DELETE', solver)
+      await world.until('200 two', 'renewed.test', token)
+    })
+
     it('rejects the handshake for unknown names', async () => {
       const port = await ownAddress('strict', httpsListener('strict', 'live'), [ruleTo('one')])
       await poll(() => overTls('strict.test', port)).toBe('second 200 one')

@@ -1,24 +1,26 @@
 // The frame of a configuration with dynamic routing: everything in nginx.conf except the settings classes. Another frame
 // needs a reload.
 
-import { aliasPatterns, patternRegex } from '../claims/name-pattern.ts'
+import { aliasPatterns, createOverlapTest, hostPattern, patternRegex } from '../claims/name-pattern.ts'
 import { block, type ConfigNode, type ConfigTree, comment, directive, literal, regex } from '../config/node.ts'
 import { printConfig } from '../config/print.ts'
 import { hashText } from '../encoding/hash.ts'
 import { luaRoute } from '../lua/directives.ts'
-import { catchAllHost, type NamePattern } from '../model/server.ts'
+import type { Model } from '../model/model.ts'
+import { catchAllHost, type NamePattern, type Server } from '../model/server.ts'
 import { renderTree } from '../render/render.ts'
 import type { RenderedServer } from '../render/render-model.ts'
 import { isGatewayClass } from './gateway-class.ts'
 import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
-import { createNeedsListing, listedNames, namesOfHosts, otherNames } from './listed-names.ts'
+import { blockPatterns, createNeedsListing, listedNames, namesOfHosts, otherNames } from './listed-names.ts'
 import { areRedirectsServers, type HostPlan, whyNoRouter } from './plan-hosts.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
 import { type Routing, routesOf } from './routing.ts'
 import { servingName, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
+import { solverPaths } from './solver-paths.ts'
 import type { RouteTable } from './table.ts'
 
 /** A frame, with the table of the hosts in its model. */
@@ -34,7 +36,8 @@ export interface Frame {
 /** Renders the frame of a model. */
 export function renderFrame(routing: Routing): Frame {
   const hosts = planModel(routing)
-  const { treeWith, table, used } = withRouter(routing, hosts) ?? withOnlyGateways(routing) ?? withoutRouter(routing)
+  const { treeWith, table, used } =
+    withRouter(routing, hosts) ?? withOnlyGateways(routing, hosts) ?? withoutRouter(routing)
   return { hash: hashText(printConfig(treeWith([]))), treeWith, table, used, hosts }
 }
 
@@ -87,8 +90,8 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
   )
 }
 
-/** Every Ingress host has a server block, and only Gateways are routed. */
-function withOnlyGateways(routing: Routing): Form | undefined {
+/** Ingress hosts have server blocks. Only Gateways are routed, and the solvers on the hosts of their routes. */
+function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | undefined {
   const { render } = routing
   const { gateway, servers } = render.model
   if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
@@ -96,17 +99,22 @@ function withOnlyGateways(routing: Routing): Form | undefined {
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const mayBeTaken = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
-  const names = listedNames(otherNames(render.model).filter(mayBeTaken), servers, render.model.wwwRedirects)
+  const solvers = servers.filter((_, at) => hosts[at]?.kind === 'routed')
+  const rest = { ...render, model: { ...render.model, servers: servers.filter((one) => !solvers.includes(one)) } }
+  const names = [
+    ...listedNames(otherNames(render.model).filter(mayBeTaken), servers, render.model.wwwRedirects),
+    ...namesOfHosts(solvers, []),
+  ]
   const treeWith = (all: readonly SettingsClass[]): ConfigTree => {
     const listing =
       names.length > 0 ? { server: renderListingServer(renderNames(names), all, render), names } : undefined
     const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
-    return withRouterHttp(withDefaultsRestored(renderTree(render, router), render.model), [
+    return withRouterHttp(withDefaultsRestored(renderTree(render, router, rest), render.model), [
       ...renderSharedServers(gateway, all, render),
       ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render),
     ])
   }
-  return { ...routesOf(unmatched, [], routing), treeWith }
+  return { ...routesOf([...unmatched, ...solvers], [], routing), treeWith }
 }
 
 function withoutRouter({ render }: Routing): Form {
@@ -116,9 +124,23 @@ function withoutRouter({ render }: Routing): Form {
 
 function planModel({ render: { model }, lookAt }: Routing): readonly HostPlan[] {
   const whole = whyNoRouter(model)
+  const solvers = new Set(whole === undefined ? [] : solversBesideRoutes(model))
   return model.servers.map((server): HostPlan => {
-    const reason = whole ?? lookAt(server).reason
+    const reason = (solvers.has(server) ? undefined : whole) ?? lookAt(server).reason
     return reason === undefined ? { host: server.host, kind: 'routed' } : { host: server.host, kind: 'static', reason }
+  })
+}
+
+/** The hosts with only ACME challenges whose other paths belong to a route. A server block would take those too. */
+function solversBesideRoutes(model: Model): readonly Server[] {
+  if (whyNoGateways(model) !== undefined) return []
+  const names = otherNames(model)
+  const isNamed = createOverlapTest(names)
+  const takesAll = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
+  const isCovered = createOverlapTest(blockPatterns(model.servers).filter(({ match }) => match === 'one-label'))
+  return model.servers.filter((server) => {
+    const name = hostPattern(server.host)
+    return solverPaths(server) !== undefined && (takesAll || isNamed(name)) && !isCovered(name)
   })
 }
 

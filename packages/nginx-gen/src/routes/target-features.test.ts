@@ -5,7 +5,6 @@ import {
   gateway,
   gatewayObject,
   httpRoute,
-  ingress,
   ruleTo,
   service,
 } from '@kubewire/kube-model/testing'
@@ -312,17 +311,4 @@ describe('HTTPS without verification', () => {
   ])('denies with %o', (extension) => {
     expect(serve({ extension })).toMatchObject({ answer: 500, problems: expect.stringContaining('needs both') })
   })
-})
-
-it.each([
-  ['only a challenge', [token], {}, 200],
-  ['a challenge and a page', [token, '/page'], {}, undefined],
-  ['only a challenge, in a server block', [token], { 'ssl-reject-handshake': 'true' }, undefined],
-])('beside an Ingress with %s', (_, paths, settings, answer) => {
-  const backend = { service: { name: 'sso', port: { number: 80 } } }
-  const http = { paths: paths.map((path) => ({ path, pathType: 'ImplementationSpecific', backend })) }
-  const world = { settings, more: [ingress('shop/solver', { rules: [{ host: 'a.test', http }] })] }
-  const served = serve(world)
-  expect([served.answer, served.problems.includes('serves a.test')]).toEqual([answer, answer === undefined])
-  expect(serve({ ...world, request: { path: token } }).answer).toBeUndefined()
 })

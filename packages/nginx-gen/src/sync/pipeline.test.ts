@@ -212,6 +212,14 @@ const scenarios = {
     gone(site('a')),
     httpRoute('other', { parentRefs: [{ name: 'none' }] }),
   ],
+  'a solver Ingress and its route come and go where hosts have server blocks': [
+    settings({ 'ssl-reject-handshake': 'true' }),
+    site('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' }),
+    httpRoute('r'),
+    gone(httpRoute('r')),
+    httpRoute('r'),
+    gone(site('a')),
+  ],
   'a solver Ingress comes and goes': [
     httpRoute('r'),
     site('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' }),

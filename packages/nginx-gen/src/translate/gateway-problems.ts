@@ -21,8 +21,9 @@ import type { Model } from '../model/model.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { type GatewayOptions, sharesAddress } from '../options/gateway-options.ts'
+import { defaultConfigPaths } from '../render/paths.ts'
 import { whyNoGateways } from '../routes/gateway-snippets.ts'
-import { whyNoRouter, whyStatic } from '../routes/plan-hosts.ts'
+import { type Routing, routingOf } from '../routes/routing.ts'
 import { solverPaths } from '../routes/solver-paths.ts'
 import { conflictOf } from '../routes/target-features.ts'
 import type { Settings } from '../settings/registry.ts'
@@ -84,9 +85,13 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
 /** Each name that Ingresses keep from routes, with the Ingress as messages call it. */
 export const ingressHosts: (model: Model) => ReadonlyMap<string, string> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
-  // A server block has all paths of its host.
-  const keepsHost = (server: Server): boolean =>
-    solverPaths(server) === undefined || (whyNoRouter(model) ?? whyStatic(server, model, [])) !== undefined
+  let routing: Routing | undefined
+  const keepsHost = (server: Server): boolean => {
+    if (solverPaths(server) === undefined || whyNoGateways(model) !== undefined) return true
+    routing ??= routingOf(model, defaultConfigPaths, undefined)
+    // A server block has all paths of its host.
+    return routing.lookAt(server).reason !== undefined
+  }
   const named = new Map(
     servers.filter(keepsHost).flatMap(({ host, aliases, locations }) => {
       const ingress = locations.find(({ route }) => route.ingress)?.route.ingress
