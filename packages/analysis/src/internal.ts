@@ -49,7 +49,13 @@ export { isAccessPolicy } from './lint/rules/route-policy-ignored.ts'
 export { isUnread, unreadFindings, unreadPath } from './lint/unread-findings.ts'
 export { otherPolicyKinds } from './policy/other-policies.ts'
 export { policyIndex } from './policy/policy-index.ts'
-export { type Command as ProbeCommand, type CommandResult, checkSeconds, type ProbeOptions } from './probe/commands.ts'
+export {
+  type Command as ProbeCommand,
+  type CommandResult,
+  checkSeconds,
+  mostOutputBytes,
+  type ProbeOptions,
+} from './probe/commands.ts'
 export { printProbed } from './probe/judge.ts'
 export { printProbe } from './probe/observe.ts'
 export { checkProbe, planProbe } from './probe/plan-probe.ts'

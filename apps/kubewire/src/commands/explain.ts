@@ -30,6 +30,7 @@ const flags = {
     help: 'the client: pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address; default: a client on the internet',
   },
   header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
+  resolve: { kind: 'string', default: '', help: "HOST:PORT:ADDRESS, as for curl: the address of the URL's host" },
   complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
   probe: {
     kind: 'bool',
@@ -67,7 +68,7 @@ export const command: Command = defineCommand({
     const [to, method = 'GET', ...more] = args.toReversed()
     if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
       throw new UsageError('expected [METHOD] URL, or HOST:PORT')
-    const asked = { to, method, from: values.from, headers: values.header }
+    const asked = { to, method, from: values.from, headers: values.header, resolve: values.resolve }
     // Before a cluster is read, which takes time.
     readTarget(asked)
     const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
@@ -115,7 +116,7 @@ export const command: Command = defineCommand({
         return exitCode.fine
       }
       output.progress?.('probing', true)
-      const probed = await probe(plan, diagnosis, commandRunner())
+      const probed = await probe(plan, diagnosis, commandRunner(performance.now()))
       diagnosis = probed
       text = () => printProbed(probed, style)
     }

@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterInput, explain } from '@kubewire/analysis'
@@ -27,12 +28,26 @@ function install(kubectl, ...programs) {
   return dir
 }
 
+const runsHere = 'while [ "$1" != -- ]; do shift; done; shift; exec "$@"'
+
+async function probeHere(question, run = commandRunner()) {
+  const input = clusterInput([
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'client', namespace: 'default' },
+      spec: { containers: [{ name: 'main' }] },
+    },
+  ])
+  return probe(await planProbe(input, question, { scripts }), await explain(input, question), run)
+}
+
 it.each([
   ['curl', 'pod/client', ['curl']],
   ['bash', 'pod/client', ['bash']],
   ['this machine', '', []],
 ])('sends one request as it was given, with %s', async (_, from, programs) => {
-  const dir = install('while [ "$1" != -- ]; do shift; done; shift; exec "$@"', ...programs)
+  const dir = install(runsHere, ...programs)
   vi.stubEnv('http_proxy', 'http://127.0.0.1:1')
   const requests = []
   const server = createServer(({ method, url, headers }, response) => {
@@ -47,31 +62,44 @@ it.each([
     to: `http://127.0.0.1:${server.address().port}/${hostile}`,
     headers: [`X-Note: ${hostile} *`, 'Host: shop.test'],
   }
-  const input = clusterInput([
-    {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name: 'client', namespace: 'default' },
-      spec: { containers: [{ name: 'main' }] },
-    },
-  ])
-  const probed = await probe(
-    await planProbe(input, question, { scripts }),
-    await explain(input, question),
-    commandRunner(),
-  )
+  const probed = await probeHere(question)
   server.close()
   expect(requests).toEqual([['HEAD', `/${hostile}`, 'shop.test', `${hostile} *`]])
   expect(probed.probe.connections).toEqual([expect.stringContaining('gets 302')])
   expect(existsSync(join(dir, 'run'))).toBe(false)
 })
 
-it('ends a kubectl that hangs, even if its child keeps the pipes, and starts no other', async () => {
+it.each([
+  ['curl', 'pod/client', ['curl']],
+  ['openssl', 'pod/client', ['openssl']],
+  ['this machine', '', []],
+])('takes the server name from the URL and not from the Host header, with %s', async (_, from, programs) => {
+  install(runsHere, ...programs)
+  const hellos = []
+  const server = createTcpServer((socket) =>
+    socket.once('data', (hello) => {
+      hellos.push(hello.includes('shop.test'))
+      socket.destroy()
+    }),
+  ).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address()
+  const run = commandRunner()
+  await probeHere({ from, to: `https://127.0.0.1:${port}/`, headers: ['Host: shop.test'] }, run)
+  await probeHere({ from, to: `https://shop.test:${port}/`, resolve: `shop.test:${port}:127.0.0.1` }, run)
+  server.close()
+  expect(hellos).toEqual([false, true])
+})
+
+it.each([
+  [10_000, 19_000],
+  [60_000, 15_000],
+])('after %i ms, ends a kubectl that hangs within %i, even if its child keeps the pipes', async (spentMs, leftMs) => {
   const dir = install('sleep 2 & while :; do sleep 1; done')
   vi.useFakeTimers({ toFake: ['setTimeout'] })
-  const run = commandRunner()
+  const run = commandRunner(spentMs)
   const hanging = run({ kubectl: [] })
-  vi.advanceTimersByTime(29_000)
+  vi.advanceTimersByTime(leftMs)
   vi.useRealTimers()
   expect(await hanging).toMatchObject({ failure: 'deadline' })
   rmSync(join(dir, 'kubectl'))

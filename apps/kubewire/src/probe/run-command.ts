@@ -5,17 +5,19 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CommandResult, ProbeCommand } from '@kubewire/analysis/internal'
 
-/** Leaves a few of the promised 30 seconds for reading the cluster. */
-const timeoutMs = 25_000
+/** From the start of the command, which promises 30 seconds. */
+const timeoutMs = 28_000
+/** For a cluster that took most of that time to read. */
+const leastMs = 15_000
 const mostCharacters = 1_000_000
 /** kubectl reports a refused connection only after it has closed the local one. */
 const forwardErrorMs = 1500
 
-/** Runs commands until one deadline, which starts now. Then running programs are killed, and no other is started. */
-export function commandRunner(): (command: ProbeCommand) => Promise<CommandResult> {
+/** Runs commands until one deadline. Then running programs are killed, and no other is started. */
+export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<CommandResult> {
   const deadline = new AbortController()
   setMaxListeners(0, deadline.signal)
-  setTimeout(() => deadline.abort(), timeoutMs).unref()
+  setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, leastMs)).unref()
   // A port-forward never ends by itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.once(signal, () => {

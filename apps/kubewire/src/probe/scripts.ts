@@ -1,20 +1,20 @@
 // The two programs of a probe. They are constant: every name, address and header reaches them as an argument.
 // They pass on what their tools print; analysis/probe/read-output.ts interprets it. Neither follows a redirect or uses a proxy.
 
-import { checkSeconds, type ProbeOptions } from '@kubewire/analysis/internal'
+import { checkSeconds, mostOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
-/** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH. It has no single quote. */
+/** For `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It has no single quote. */
 const nodeScript = String.raw`
-const [method, headers, kind, address, port, host, path] = process.argv.slice(1), net = require("net"), tls = require("tls")
+const [method, headers, kind, address, port, host, path, name] = process.argv.slice(1), net = require("net"), tls = require("tls")
 let got = ""
 const end = (why) => {
   const isFrame = /^\0\0[^]\x04\0{5}/.test(got)
-  process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, 8192), ""].join("\n"), () => process.exit())
+  process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, ${mostOutputBytes}), ""].join("\n"), () => process.exit())
 }
 setTimeout(end, ${checkSeconds * 1000}, "timed out")
 if (kind === "resolve") require("dns").lookup(address, { all: true }, (error, all) => end(error ? "exit 2" : all.map((one) => one.address + " STREAM").join("\n")))
 else {
-  const name = host.replace(/:\d+$/, "").replace(/^\[|\]$/g, ""), to = { host: address, port: Number(port) }
+  const to = { host: address, port: Number(port) }
   const socket = kind !== "https" ? net.connect(to) : tls.connect({ ...to, servername: net.isIP(name) ? "" : name, rejectUnauthorized: false })
   socket.on("connect", () => { console.log("Connected"); if (kind === "tcp") end("") })
   socket.on("secureConnect", () => {
@@ -22,15 +22,16 @@ else {
     const fault = mismatch ? "hostname mismatch, it is for " + (peer.subjectaltname || (peer.subject || {}).CN) : socket.authorizationError
     console.log("TLS established " + JSON.stringify(peer.subject) + (fault ? "\nverify error:num=0:" + fault : ""))
   })
-  socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > 8192 || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
+  socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > ${mostOutputBytes} || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
   socket.on("error", (error) => end([error, ...(error.errors || [])].map((one) => one.code + " " + one.message).join(" "))).on("end", () => end(""))
   if (kind !== "tcp") socket.write([method + " " + path + " HTTP/1.1", "Host: " + host, "Connection: close", ...headers.split("\n"), "", ""].join("\r\n"))
 }
 `
 
 /**
- * For `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH for each check.
- * The checks run at once, and each line of output begins with the number of its check.
+ * For `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH SERVER_NAME for
+ * each check. The checks run at once, so each line of output begins with the number of its check, and is cut to what a
+ * pipe writes in one piece. `cut N` follows a line that lost N bytes.
  *
  * They count against the container's memory limit, so only the first may start Node. wget is not used, since that of
  * BusyBox always follows redirects; nor is `timeout`, since that of BusyBox leaves a zombie under most entry points.
@@ -53,11 +54,12 @@ request() {
 by_curl() {
   for header in $headers; do set -- "$@" -H "$header"; done
   [ "$method" = HEAD ] && set -- "$@" -I
-  curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkSeconds} "$@" --connect-to "::$peer" "$kind://$host$path"
+  curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkSeconds} "$@" -H "Host: $host" --connect-to "::$peer" "$kind://$site$path"
 }
 check() {
-  kind=$1 address=$2 port=$3 host=$4 path=$5 peer=$2:$3
+  kind=$1 address=$2 port=$3 host=$4 path=$5 name=$6 peer=$2:$3 site=$6
   case $address in *:*) peer=[$2]:$3 ;; esac
+  case $name in *:*) site=[$6] ;; esac
   if [ $kind = resolve ]; then
     while read -r line; do printf '%s\n' "$line"; done </etc/resolv.conf
     [ -z "$http_proxy$HTTP_PROXY$https_proxy$HTTPS_PROXY" ] || printf 'proxy except %s\n' "$no_proxy,$NO_PROXY"
@@ -69,10 +71,10 @@ check() {
     return
   fi
   if [ $kind = https ]; then
-    name=${'$'}{host%:*}
     if has openssl; then
-      case $name in *[!0-9.]*) verify=-verify_hostname ;; *) verify=-verify_ip ;; esac
-      request | limit openssl s_client -quiet -state -connect "$peer" -servername "$name" $verify "$name"
+      set -- -verify_ip "$name"
+      case $name in *:*) ;; *[!0-9.]*) set -- -servername "$name" -verify_hostname "$name" ;; esac
+      request | limit openssl s_client -quiet -state -connect "$peer" "$@"
       return
     fi
     [ $number = 0 ] && has node && { node -e '${nodeScript}' -- "$method" "$headers" "$@"; return; }
@@ -89,10 +91,13 @@ check() {
 }
 has head && has sleep || { echo '0 no tool'; exit; }
 number=0
-while [ $# -ge 5 ]; do
-  check "$1" "$2" "$3" "$4" "$5" </dev/null 2>&1 | head -c 16384 |
-    while read -r line || [ -n "$line" ]; do printf '%s %.400s\n' $number "$line"; done &
-  number=$((number + 1)); shift 5
+while [ $# -ge 6 ]; do
+  check "$1" "$2" "$3" "$4" "$5" "$6" </dev/null 2>&1 | head -c ${mostOutputBytes} |
+    while read -r line || [ -n "$line" ]; do
+      printf '%s %.400s\n' $number "$line"
+      lost=$((${'$'}{#line} - 400)); [ $lost -le 0 ] || echo $number cut $lost
+    done &
+  number=$((number + 1)); shift 6
 done
 wait
 `

@@ -19,8 +19,9 @@ export function assumptionsOf(
   const { workload, port: podPort } = backends[0] ?? {}
   const isRouted = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
+  const resolve = question.resolve ? ['--resolve', question.resolve] : []
   const connect = request
-    ? ['curl', '-sv', '-o', '/dev/null', ...headers, question.to]
+    ? ['curl', '-sv', '-o', '/dev/null', ...headers, ...resolve, question.to]
     : ['nc', protocol === 'UDP' ? '-vzu' : '-vz', host, port]
   const isTls = request?.scheme === 'https'
   const all = [

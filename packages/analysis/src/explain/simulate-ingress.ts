@@ -10,6 +10,7 @@ import {
   sourceTree,
   type Trace,
 } from '@kubewire/nginx-gen'
+import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
 
 import { oncePer } from '../input/knows.ts'
 
@@ -22,4 +23,10 @@ export function simulateIngress(
   nodes: readonly SourceNode[] = treeOf(model),
 ): Trace {
   return simulateSource(nodes, request, { lua: modelLua(model) })
+}
+
+/** The first argument of a directive, as the location that answered has or inherits it. */
+export function argumentInForce(model: Model, { server, location }: Trace, name: string): string | undefined {
+  const levels = [httpLevel(treeOf(model)), ...[server, ...location].map((node) => node?.children ?? [])]
+  return inForce(levels, name).at(-1)?.args[0]
 }

@@ -7,13 +7,18 @@ import { shellWord } from '../report/escape.ts'
 /** How long one connection may take. The scripts end by themselves, even if kubectl is stopped. */
 export const checkSeconds = 6
 
-/** One lookup or connection. `host` is the Host header, and gives the TLS server name. */
+/** How much is read of one check's output; enough to tell that response headers exceed 32 KiB. */
+export const mostOutputBytes = 36_000
+
+/** One lookup or connection. `host` is the Host header. */
 export interface Check {
   readonly kind: 'resolve' | 'tcp' | 'http' | 'https'
   readonly address: string
   readonly port: number
   readonly host: string
   readonly path: string
+  /** The name that TLS sends and verifies, if it is not that of `host`. An address is only verified. */
+  readonly serverName?: string | undefined
 }
 
 /** What the caller chooses. */
@@ -124,6 +129,11 @@ export function printCommand(options: ProbeOptions, { kubectl: args, node }: Com
   return programs.flatMap((words) => words?.map(quote).join(' ') ?? []).join(' & ')
 }
 
+/** A Host header without its port and brackets. */
+export function hostNameOf(host: string): string {
+  return host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
+}
+
 /** The containers of a service mesh, whose own connections bypass it. */
 export const meshContainers: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
 
@@ -149,10 +159,11 @@ function isUserAgent(line: string): boolean {
 }
 
 /** A Host or path may come from an annotation or a redirect, and must stay one word of one request. */
-function checkWords({ kind, address, port, host, path }: Check): readonly string[] {
+function checkWords({ kind, address, port, host, path, serverName }: Check): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)
   const target = path.replace(/^\/?/, '/').replaceAll(/[^!-~]+|#/g, encode)
-  return [kind, address, String(port), isHost ? host : 'invalid', target]
+  const header = isHost ? host : 'invalid'
+  return [kind, address, String(port), header, target, serverName ?? hostNameOf(header)]
 }

@@ -2,11 +2,13 @@
 
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
+import type { ResponseLimits } from '../explain/reach/plan.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { type Check, checkSeconds } from './commands.ts'
 import type { BackendSeen } from './observe.ts'
 import { type Backend, portField, type Way } from './plan-probe.ts'
 import { isConnected, isGood, isLoopback, printReply, type Reply, type Socket } from './read-output.ts'
+import { judgeReadiness } from './readiness.ts'
 
 /** What the prediction contributes to a cause. */
 export interface Suspects {
@@ -24,6 +26,7 @@ export interface Responder {
   /** The Ingress or route that has sent the request on. */
   readonly route?: ObjectRef | undefined
   readonly askedPath?: string | undefined
+  readonly limits?: ResponseLimits | undefined
 }
 
 /** `undefined` if nothing was seen of it. */
@@ -42,6 +45,7 @@ export function judgeBackend(
   const isAccepted = direct?.status !== undefined && direct.status < 500
   const unbound = sockets && !isAccepted ? socketFault(name, backend, sockets, direct) : undefined
   if (unbound !== undefined) return unbound
+  if (pod && backend.readiness) return judgeReadiness(pod, backend.readiness, sockets, seen.readiness)
   if (direct !== undefined && !isConnected(direct)) return blocked(name, way, backend, direct, seen, suspects)
   if (forwarded?.outcome === 'refused' && sockets === undefined && direct === undefined)
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
@@ -65,6 +69,7 @@ export function judgeBackend(
     object: (reply.status === 403 && suspects.policy) || pod?.ref,
     route: way.front && suspects.route,
     askedPath: (way.front?.check ?? way.destination)?.path,
+    limits: backend.limits,
   } as const
   const what = reply.status ? `answers ${reply.status} for ${check.path}` : `accepts connections on port ${check.port}`
   return judgeReply(responder, check, reply, seen) ?? passes('backend', `${name} ${what}`, objects)
@@ -120,9 +125,10 @@ export function judgeReply(responder: Responder, check: Check, reply: Reply, see
       object,
       fix: 'try the request with the certificate',
     })
+  if (outcome === 'silent') return silence(responder, check, otherScheme)
   if (status === undefined)
     return fails(stage, {
-      what: `${name} accepts the connection ${port}, but ${outcome === 'silent' ? `does not answer within ${checkSeconds} s` : 'closes it without an HTTP response'}`,
+      what: `${name} accepts the connection ${port}, but closes it without an HTTP response`,
       object,
       fix: 'see its logs; if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT',
     })
@@ -161,6 +167,22 @@ export function judgeReply(responder: Responder, check: Check, reply: Reply, see
       status === 404
         ? 'ask for a path that it serves'
         : `the request gets there; see the logs for why it is ${status < 500 ? 'denied' : 'not served'}`,
+  })
+}
+
+/** It may hang, or only be slower than the probe waits. */
+function silence({ stage, name, object, limits }: Responder, check: Check, otherScheme: Reply | undefined): Hop {
+  const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
+  const waits = limits ? `; the controller answers 504 after ${limits.readSeconds} s (proxy-read-timeout)` : ''
+  const fixes = [
+    'see its logs, or time the request',
+    ...(limits ? [`if it needs more than ${limits.readSeconds} s, raise the annotation proxy-read-timeout`] : []),
+    ...(isWebServer ? [] : ['if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT']),
+  ]
+  return unknown(stage, {
+    what: `${name} accepts the connection on port ${check.port}, but does not answer ${check.path} within ${checkSeconds} s${waits}`,
+    object,
+    fix: fixes.join('; '),
   })
 }
 

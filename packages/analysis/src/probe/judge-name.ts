@@ -20,7 +20,7 @@ export function judgeName(scene: Scene, seen: WaySeen): Hop | undefined {
   if (way.client === 'here')
     return fails('dns', {
       what: `${name} does not resolve on this machine`,
-      fix: `add a DNS record${way.front?.addresses[0] ? ` for ${way.front.addresses[0]}` : ''}, or ask for the address with -H 'Host: ${name}'`,
+      fix: `add a DNS record${way.front?.addresses[0] ? ` for ${way.front.addresses[0]}` : ''}, or pass --resolve ${name}:${way.lookup?.port}:ADDRESS`,
     })
   const { nameservers = [], search = [] } = lookup ?? {}
   const object = way.client?.ref

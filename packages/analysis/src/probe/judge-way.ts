@@ -6,10 +6,12 @@ import { stateOf } from '../explain/reach/no-backend.ts'
 import type { Scene } from '../explain/reach/scene.ts'
 import type { Check } from './commands.ts'
 import { judgeBackend, judgeReply, type Suspects } from './judge-backend.ts'
+import { judgeLimits, type OwnAnswer } from './judge-limits.ts'
 import { judgeName, leadsElsewhere } from './judge-name.ts'
+import { judgeCertificate, judgeServerName } from './judge-tls.ts'
 import type { Exchange, Seen, WaySeen } from './observe.ts'
 import { isMeshed, type ProbePlan } from './plan-probe.ts'
-import { isConnected, isGood, printReply, type Reply } from './read-output.ts'
+import { isConnected, isGood, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 
 /** The observed hops of a client. */
@@ -30,11 +32,12 @@ export function judgeWay(plan: ProbePlan, seen: WaySeen, backends: Seen['backend
     if (hop === undefined) return []
     const isInDoubt =
       hop.verdict === 'fails' && backend.isGuess && last === undefined && hop.cause?.object === suspects.route
+    const forwarded = backends.get(backend)?.forwarded?.outcome
+    const isSilent = [direct.get(backend)?.outcome, forwarded].includes('silent')
     const isBorneOut =
       hop.verdict === 'unknown' &&
-      backends.get(backend)?.forwarded?.outcome === 'refused' &&
-      last &&
-      !isGood(last.reply)
+      last !== undefined &&
+      (forwarded === 'refused' ? !isGood(last.reply) : isSilent && last.reply.status === 504)
     return { ...hop, verdict: isInDoubt ? 'unknown' : isBorneOut ? 'fails' : hop.verdict }
   })
   const isAllBad = each.length === way.backendCount && each.every(({ verdict }) => verdict !== 'reaches')
@@ -93,10 +96,13 @@ function judgeConnection(
 ): readonly Hop[] {
   const { way, exchanges } = seen
   const last = exchanges.at(-1)
-  const own = [...seen.direct].map(([backend, reply]) => (reply?.status ? reply : backends.get(backend)?.forwarded))
+  const own = [...seen.direct].map(([backend, reply]) => ({
+    reply: reply?.status ? reply : backends.get(backend)?.forwarded,
+    limits: backend.limits,
+  }))
   const answer = (exchange: Exchange): Hop | undefined => judgeAnswer(seen, exchange, behind, own, suspects)
   if (last !== undefined && isConnected(last.reply) && (last.reply.outcome !== 'open' || !seen.front)) {
-    const certificate = settings.isInsecure ? undefined : judgeCertificate(exchanges, suspects)
+    const certificate = settings.isInsecure ? undefined : judgeCertificate(scene, exchanges, suspects.route)
     const hops = [answer(last) ?? judgeRedirect(exchanges, suspects), judgeProxy(seen)].flatMap((hop) => hop ?? [])
     // A certificate that some clients accept must not hide a fault that all meet.
     return certificate && verdictOf([...hops, ...behind]) === 'reaches' ? [certificate] : hops
@@ -156,21 +162,25 @@ function judgeAnswer(
   { way }: WaySeen,
   { check, reply }: Exchange,
   behind: readonly Hop[],
-  own: readonly (Reply | undefined)[],
+  own: readonly OwnAnswer[],
   { route, policy }: Suspects,
 ): Hop | undefined {
   if (isGood(reply)) return undefined
   const { front, service } = way
   const { status } = reply
   const isRedirected = check.path !== (way.destination ?? check).path
-  const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one?.status === status))
+  const limit = own.map((one) => front && !isRedirected && judgeLimits(front.name, route, status, one)).find(Boolean)
+  const certain = limit || (verdictOf(behind) === 'reaches' && judgeServerName({ check, reply }))
+  if (certain) return certain
+  const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))
   const isOfFront = front !== undefined && !isPassedOn && (status !== undefined || reply.speaks !== undefined)
   if (verdictOf(behind) !== 'reaches' && !isOfFront && !isRedirected) return undefined
   const name = front?.name ?? (service ? printRef(refOf(service, 'Service')) : check.address)
   const object = (status === 403 && policy) || (front ? route : service && refOf(service, 'Service'))
   const hop = judgeReply({ stage: front ? 'route' : 'service', name, object }, check, reply)
-  const good = own.find((one) => one?.status !== undefined && isGood(one))
-  if (hop?.verdict !== 'fails' || good === undefined || isRedirected || reply.speaks !== undefined) return hop
+  const good = own.find((one) => one.reply?.status !== undefined && isGood(one.reply))?.reply
+  const isFault = hop?.verdict === 'fails' || reply.outcome === 'silent'
+  if (hop === undefined || !isFault || good === undefined || isRedirected || reply.speaks !== undefined) return hop
   return fails(hop.stage, {
     what: `${hop.what}, although the backend answers ${good.status} when asked directly${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,
@@ -197,19 +207,6 @@ function judgeRedirect(exchanges: readonly Exchange[], { route }: Suspects): Hop
       redirect.kind === 'port'
         ? "if that is the Pod's own port, make the application use relative redirects; else probe that URL"
         : 'probe that URL',
-  })
-}
-
-function judgeCertificate(exchanges: readonly Exchange[], { route }: Suspects): Hop | undefined {
-  const { check, reply } = exchanges.find((one) => one.reply.certificate) ?? {}
-  if (reply?.certificate === undefined) return undefined
-  // An application may bring its own CA, but none accepts another name or an expired certificate.
-  const isCertain = /mismatch|match|expired|default certificate/i.test(reply.certificate)
-  return (isCertain ? fails : unknown)(route ? 'route' : 'service', {
-    what: `the client does not accept the certificate of ${check?.host}: ${reply.certificate}`,
-    object: route,
-    field: route?.kind === 'Ingress' ? 'spec.tls' : '',
-    fix: 'serve a valid certificate for that name; if clients have its CA or skip verification, pass --insecure',
   })
 }
 

@@ -47,6 +47,31 @@ const rewriting = {
   ...to('api', { path: { type: 'PathPrefix', value: '/shop' } }),
   filters: [{ type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/v2' } } }],
 }
+const fake = `curl: (60) self-signed\n* subject: Fake Certificate\n${answer(200)}`
+const secure = (...objects) => ({
+  from: '',
+  to: 'https://shop.test/',
+  objects: [
+    ...outside().objects,
+    ingress('shop', ['/ Prefix api'], {}, { tls: [{ hosts: ['shop.test'], secretName: 'tls' }] }),
+    ...objects,
+  ],
+  outputs: { 'here https': fake },
+})
+const bigHeaders = { 'here http': answer(502), forward: answer(200, `Set-Cookie: ${'x'.repeat(6000)}`) }
+const silent = 'Connected\ntimed out'
+const slow = { ' http ': silent, ' https ': 'Connected\nwrong version number' }
+const annotation = (name) => `fails Ingress shop metadata.annotations["nginx.ingress.kubernetes.io/${name}"]`
+const unready = (readinessProbe, forward) => {
+  const containers = [{ name: 'main', readinessProbe, resources: { limits: { cpu: '100m' } } }]
+  const one = pod('api-1', '10.244.1.1', { containers }, false)
+  const containerStatuses = [{ name: 'main', ready: false, state: { running: {} } }]
+  return {
+    objects: [{ ...one, status: { ...one.status, containerStatuses } }],
+    outputs: { ...all(refused), 'forward.* /ready': forward },
+  }
+}
+const httpGet = { path: '/ready', port: 8080 }
 const targetPort = 'fails Service api spec.ports[0].targetPort'
 
 it.each([
@@ -252,7 +277,7 @@ it.each([
     targetPort,
     'only on 3000',
   ],
-  ['a sidecar that accepts', { objects: [meshed], to: 'api:80' }, 'reaches api', 'predicted only'],
+  ['a sidecar that accepts', { objects: [meshed], to: 'api:80' }, 'unknown', 'predicted only'],
   [
     'a Pod that is not ready',
     { objects: [pod('api-1', '10.244.1.1', {}, false)], outputs: all(refused), sockets: ['tcp 0100007F:1F90'] },
@@ -271,8 +296,72 @@ it.each([
   [
     'a client without Pods',
     { from: 'deploy/idle', objects: [deployment('idle', { spec: { replicas: 0 } })] },
-    'reaches api',
+    'unknown',
     'nothing can be run on the client',
+  ],
+  [
+    'a Host header in place of a server name',
+    behindController({ 'client https.* as 10.96.0.5': fake }),
+    'fails',
+    'https://shop.test/ --resolve shop.test:443:10.96.0.5',
+  ],
+  [
+    'a handshake that is rejected without a server name',
+    behindController({ 'client https.* as 10.96.0.5': 'Connected\nalert unrecognized name' }),
+    'fails',
+    'so the client sends none',
+  ],
+  [
+    'a server name through --resolve',
+    { ...behindController({ ' as ': fake }), to: 'https://shop.test', headers: [], resolve: 'shop.test:443:10.96.0.5' },
+    'reaches api',
+    'to 10.96.0.5:443 gets 200',
+  ],
+  [
+    'a TLS Secret in another namespace',
+    secure(object('v1 Secret', 'other/tls')),
+    'fails Ingress shop spec.tls[0].secretName',
+    'default certificate; Secret default/tls does not exist; namespace other has one',
+  ],
+  [
+    'a TLS Secret that the user may not list',
+    { ...secure(), partial: { Secret: [] } },
+    'fails Ingress shop spec.tls',
+    'no permission to list the Secrets',
+  ],
+  ['response headers above the buffer', outside({}, { outputs: bigHeaders }), annotation('proxy-buffer-size'), 'to 8k'],
+  [
+    'response headers within the buffer',
+    outside({ 'proxy-buffer-size': '8k' }, { outputs: bigHeaders }),
+    'fails Ingress shop',
+    'beyond what was seen',
+  ],
+  [
+    'a backend that is slower than the probe',
+    outside({ 'proxy-read-timeout': '120' }, { outputs: slow }),
+    'unknown Pod api-1',
+    'within 6 s; the controller answers 504 after 120 s',
+  ],
+  [
+    'a backend that never answers in time',
+    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': answer(504), ...slow } }),
+    'fails Pod api-1',
+    '504 after 2 s',
+  ],
+  [
+    'a backend that is slower than its controller',
+    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': answer(504) } }),
+    annotation('proxy-read-timeout'),
+    'is 2 s, and the backend answers 200',
+  ],
+  ['a controller that hangs', outside({}, { outputs: { 'here http': silent } }), 'fails Ingress shop', 'although the'],
+  ['a readiness probe without an answer', unready({ httpGet }, silent), 'fails Pod api-1 status', 'limited to 100m'],
+  ['a readiness probe for a missing path', unready({ httpGet }, answer(404)), 'fails Pod api-1 status', 'gets 404'],
+  [
+    'a readiness probe for a closed port',
+    unready({ tcpSocket: { port: 81 } }),
+    'fails Pod api-1 status',
+    'port 81, which its readiness probe uses',
   ],
   ['a healthy Ingress', outside(), 'reaches api', 'gets 200'],
   [
@@ -359,9 +448,9 @@ it('marks each hop as observed or predicted', async () => {
     'egress predicted',
     'ingress predicted',
     'backend observed',
+    'client predicted',
   ])
   expect(probed.probe).toMatchObject({ predicted: 'reaches', basis: 'predicted', connections: [] })
-  expect(probed.assumptions).not.toEqual([])
 })
 
 it('never says reaches for a connection that was seen to fail', async () => {

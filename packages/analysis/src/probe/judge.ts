@@ -8,6 +8,7 @@ import {
   passes,
   shared,
   type UntriedHop,
+  unknown,
   verdictOf,
 } from '../explain/reach/hop.ts'
 import { printDiagnosis } from '../explain/reach/print-diagnosis.ts'
@@ -38,7 +39,7 @@ export interface Probed extends Diagnosis {
   }
 }
 
-/** The verdict comes from the first hop that fails. */
+/** The verdict comes from the first hop that fails. It is `reaches` only for a connection that was seen to work. */
 export function judge(
   plan: ProbePlan,
   predicted: Diagnosis,
@@ -59,7 +60,8 @@ export function judge(
         (stage === 'dns' && note.includes('DNS is assumed')),
     )
   const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...judged.flatMap((one) => one.notes)]
-  const hops = merge(predicted.hops, observed, seen, works, notes)
+  const merged = merge(predicted.hops, observed, seen, works, notes)
+  const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
   const connections = seen.ways.flatMap(({ way: { client }, exchanges }) =>
@@ -69,10 +71,7 @@ export function judge(
     }),
   )
   const { check, reply } = seen.ways[0]?.exchanges.at(-1) ?? {}
-  const arrival =
-    works && check && reply
-      ? `${printCheck(check)} ${printReply(reply)}`
-      : 'predicted only; the connection was not seen to its end'
+  const arrival = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
   return {
     verdict,
@@ -81,11 +80,11 @@ export function judge(
     ...(fix !== undefined && { fix }),
     hops,
     backends: verdict === 'fails' ? [] : (predicted.backends ?? []),
-    ...(verdict === 'reaches' && { assumptions: works ? [] : (predicted.assumptions ?? []) }),
+    ...(verdict === 'reaches' && { assumptions: [] }),
     notes: [...new Set(notes)],
     probe: {
       predicted: predicted.verdict,
-      basis: deciding?.basis ?? (works ? 'observed' : 'predicted'),
+      basis: deciding?.basis ?? 'observed',
       connections,
       gaps: [...session.gaps].sort(),
       changes: session.changes,
@@ -106,6 +105,17 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
     printDiagnosis({ ...probed, hops, assumptions: [] }, options) +
     lines.map((line) => `${escapeLine(line)}\n`).join('')
   )
+}
+
+function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
+  const { edits: _, ...hop }: UntriedHop = unknown('client', {
+    what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
+    fix:
+      gaps.size > 0
+        ? 'see what was not observed, below'
+        : 'a proxy on the way accepts any connection; ask for a URL, or try the real client',
+  })
+  return { ...hop, basis: 'predicted' }
 }
 
 function suspectsOf({ hops }: Diagnosis): Suspects {

@@ -13,7 +13,7 @@ const redirect = (location) => answer(302, `Location: ${location}`)
 
 it('takes one exec in the client and one in each backend if all is well', async () => {
   expect(await linesOf({ kubectlFlags: ['--context=prod'], objects: [pod('other', '10.244.2.1')] })).toEqual([
-    `kubectl --context=prod --namespace=default exec pod/client --container=main -- sh -c "$sh_script" kubewire-probe GET 'User-Agent: kubewire-probe' http api 80 api / resolve api 80 api / tcp 10.96.0.80 80 api / http 10.244.1.1 8080 api /`,
+    `kubectl --context=prod --namespace=default exec pod/client --container=main -- sh -c "$sh_script" kubewire-probe GET 'User-Agent: kubewire-probe' http api 80 api / api resolve api 80 api / api tcp 10.96.0.80 80 api / api http 10.244.1.1 8080 api / api`,
     "kubectl --context=prod --namespace=default exec pod/api-1 --container=main -- grep -sH -e local_address -e ':0000 0[A7] ' /proc/net/tcp /proc/net/tcp6 /proc/net/udp /proc/net/udp6",
   ])
 })
@@ -79,12 +79,12 @@ it('keeps text from the cluster out of shell code, flags and the request line', 
     '-c',
     scripts.sh,
   ])
-  expect(print({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9'$/)
+  expect(print({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9' api$/)
 })
 
 it.each([
-  [{ to: 'http://api/a b\tX: y' }, ' api /a%20b%09X:%20y'],
-  [{ headers: ['Host: user@other.test'] }, ' invalid /'],
+  [{ to: 'http://api/a b\tX: y' }, ' api /a%20b%09X:%20y api'],
+  [{ headers: ['Host: user@other.test'] }, ' invalid / invalid'],
 ])('sends one well-formed request for %j', async (world, end) => {
   expect((await linesOf(world))[0].slice(-end.length)).toBe(end)
 })
@@ -112,9 +112,10 @@ it.each([
     { outputs: { client: 'Segmentation fault' } },
     'the output of a program in Pod default/client was not understood; --dry-run prints the command',
   ],
-])('with %j, the verdict stays predicted and nothing is changed', async (world, gap) => {
+])('with %j, the verdict is unknown and nothing is changed', async (world, gap) => {
   const { probed, commands } = await probeIn(world)
-  expect(probed.probe).toMatchObject({ basis: 'predicted', gaps: [gap], changes: [] })
+  expect(probed.verdict).toBe('unknown')
+  expect(probed.probe).toMatchObject({ predicted: 'reaches', basis: 'predicted', gaps: [gap], changes: [] })
   expect(commands.filter(({ kubectl }) => kubectl.includes('debug'))).toEqual([])
 })
 

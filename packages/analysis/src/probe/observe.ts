@@ -44,6 +44,8 @@ export interface BackendSeen {
   readonly otherScheme?: Reply | undefined
   /** With `Host: localhost`. */
   readonly otherHost?: Reply | undefined
+  /** To the request of a readiness probe that fails. */
+  readonly readiness?: Reply | undefined
 }
 
 /** All that a probe saw. */
@@ -121,6 +123,9 @@ export function printProbe(plan: ProbePlan): string {
       ...ways.flatMap(({ front }) =>
         front?.pod && front.check ? forwardCommand(settings, front.pod, front.check) : [],
       ),
+      ...backends.flatMap(({ pod, readiness }) =>
+        readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
+      ),
       ...backends
         .filter(({ isLeftAlone }) => !isLeftAlone)
         .flatMap(({ pod, check }) =>
@@ -179,7 +184,7 @@ async function followRedirects(session: Session, way: Way, first: Reply | undefi
 
 async function observeBackend(
   session: Session,
-  { pod, check, isLeftAlone }: Backend,
+  { pod, check, isLeftAlone, readiness }: Backend,
   pending: Promise<readonly (Reply | undefined)[]>,
 ): Promise<BackendSeen> {
   if (pod === undefined) return {}
@@ -187,7 +192,11 @@ async function observeBackend(
   const isHttp = check.kind !== 'tcp'
   const isSettled = direct.every((reply) => isGood(reply) && (!isHttp || reply?.status))
   const isListening = listed?.some((one) => one.port === check.port && one.protocol === 'TCP')
-  if (isLeftAlone) return { sockets: listed ?? (await session.sockets(pod, true)) }
+  if (isLeftAlone) {
+    const sockets = listed ?? (await session.sockets(pod, true))
+    const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
+    return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
+  }
   if (isSettled || isListening === false || (isListening && !isHttp)) return { sockets: listed }
   const answered = direct.find((reply) => reply?.status !== undefined && !isGood(reply))
   const forwarded = answered ? undefined : await session.forward(pod, check)
@@ -208,5 +217,5 @@ function withOtherScheme(check: Check): Check {
 }
 
 function withOtherHost(check: Check): Check {
-  return { ...check, host: 'localhost' }
+  return { ...check, host: 'localhost', serverName: undefined }
 }

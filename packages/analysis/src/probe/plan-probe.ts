@@ -4,8 +4,8 @@ import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type
 import { ArgumentError } from '../errors.ts'
 import { followQuestion } from '../explain/reach/diagnosis.ts'
 import { frontService } from '../explain/reach/entrance.ts'
-import type { Leg, Legs, ServiceCall } from '../explain/reach/plan.ts'
-import { beyondEndpoint } from '../explain/reach/proxy-service.ts'
+import type { Leg, Legs, ResponseLimits, ServiceCall } from '../explain/reach/plan.ts'
+import { beyondEndpoint, requestTo } from '../explain/reach/proxy-service.ts'
 import { type Question, readTarget, type Target } from '../explain/reach/read-question.ts'
 import { type ExplainOptions, externalAddresses, type Scene, sceneOf } from '../explain/reach/scene.ts'
 import { endpointsOf, slicesFor } from '../explain/reach/service-endpoints.ts'
@@ -14,6 +14,7 @@ import type { KnownPod } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type Check, meshContainers, type ProbeOptions, type Settings } from './commands.ts'
 import { isLoopback } from './read-output.ts'
+import { type Readiness, readinessOf } from './readiness.ts'
 
 /** An endpoint, with the request that it gets. */
 export interface Backend {
@@ -24,8 +25,12 @@ export interface Backend {
   readonly call: ServiceCall | undefined
   /** The controller is not simulated, so it may send another path or protocol. */
   readonly isGuess: boolean
-  /** Only its sockets are listed, since it is not TCP, not ready, or the client's own loopback address. */
+  /** It does not get the request, since it is not TCP, not ready, or the client's own loopback address. */
   readonly isLeftAlone: boolean
+  /** Those of its controller, if that is simulated. */
+  readonly limits?: ResponseLimits | undefined
+  /** The probe that keeps it from being ready. */
+  readonly readiness?: Readiness | undefined
 }
 
 /** The ingress controller or Gateway of a way. */
@@ -170,6 +175,7 @@ function wayOf(scene: Scene, target: Target, from: Peer, legs: readonly AnyLeg[]
     port,
     host: target.hostHeader ?? target.request?.host ?? '',
     path: target.request?.path ?? '/',
+    serverName: requestTo(from, target).serverName,
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
@@ -249,10 +255,11 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
     const isRouted = route !== undefined && request.kind !== 'tcp'
-    const sent =
-      isRouted && call ? route?.entrance.route(route.controller, route.request).sends?.(call.service) : undefined
+    const routed = isRouted ? route?.entrance.route(route.controller, route.request) : undefined
+    const sent = call && routed?.sends?.(call.service)
     const guess = isRouted && route?.entrance.carries === 'requests' ? { kind: 'http' as const } : {}
-    const check = { ...request, ...(sent ?? guess), address: to.ip.text, port }
+    const own = route?.entrance.carries === 'requests' ? { serverName: undefined } : {}
+    const check = { ...request, ...(sent ?? guess), ...own, address: to.ip.text, port }
     backends.set(key, {
       pod,
       ip: loopback ?? to.ip,
@@ -261,13 +268,14 @@ function backendsOf(scene: Scene, request: Check, legs: readonly AnyLeg[]): read
       call,
       isGuess: isRouted && (sent === undefined || route?.entrance.isOther === true),
       isLeftAlone: protocol !== 'TCP' || loopback !== undefined,
+      limits: routed?.limits,
     })
   }
   const call = legs.findLast((leg) => leg.hop === 'service')?.given
   return backends.size === 0 && call ? unreadyBackend(scene, request, call) : [...backends.values()]
 }
 
-/** One Pod of a Service that has no ready one. Its sockets often show why its readiness probe fails. */
+/** One Pod of a Service that has no ready one. Its sockets, or its answer to the readiness probe, show why. */
 function unreadyBackend(scene: Scene, request: Check, call: ServiceCall): readonly Backend[] {
   const { service, protocol } = call
   const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
@@ -279,7 +287,8 @@ function unreadyBackend(scene: Scene, request: Check, call: ServiceCall): readon
     .flatMap(({ peer, ip, port }) => {
       const pod = runningPod(peer)
       const check = { ...request, address: ip.text, port }
-      return pod?.isReady === false ? { pod, ip, protocol, check, call, isGuess: false, isLeftAlone: true } : []
+      if (pod?.isReady !== false) return []
+      return { pod, ip, protocol, check, call, isGuess: false, isLeftAlone: true, readiness: readinessOf(pod, ip) }
     })
     .slice(0, 1)
 }

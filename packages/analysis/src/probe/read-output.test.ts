@@ -43,7 +43,15 @@ it.each([
     { status: 200, certificate: "it is the controller's default certificate" },
   ],
 ])('reads %s', (_, output, reply) => {
-  expect(parseReply(output, 'http')).toEqual({ outcome: 'answered', ...reply })
+  expect(parseReply(output, 'http')).toEqual({ outcome: 'answered', headerBytes: expect.any(Number), ...reply })
+})
+
+it.each([
+  ['as they were sent', 'Connected\nHTTP/1.1 200 OK\r\nA: b\r\n\r\nbody', 25],
+  ['from curl', '< HTTP/1.1 200 OK\r\n* note\n< A: b\r\n< \r\nbody', 25],
+  ['with a line that was cut', `HTTP/1.1 200 OK\r\nA: ${'b'.repeat(397)}\ncut 101\n\r\nbody\ncut 9`, 521],
+])('measures response headers %s', (_, output, headerBytes) => {
+  expect(parseReply(output, 'http')).toMatchObject({ headerBytes })
 })
 
 it('separates the checks', () => {

@@ -8,6 +8,8 @@ export interface Reply {
   readonly outcome: 'unresolved' | 'refused' | 'unreachable' | 'dropped' | 'open' | 'silent' | 'closed' | 'answered'
   readonly status?: number
   readonly location?: string
+  /** The size of the status line and the headers, as far as they were read. */
+  readonly headerBytes?: number
   /** What the peer revealed about its protocol. `mutual` is TLS with a client certificate. */
   readonly speaks?: 'tls' | 'plain' | 'h2' | 'mutual'
   /** Why the default trust store does not accept the certificate. */
@@ -76,11 +78,13 @@ export function parseReply(output: string, kind: string): Reply | undefined {
   if (response !== null) {
     const status = Number(response[1])
     const rest = text.slice(response.index)
-    const location = /^(?:< )?location: *(\S+)/im.exec(rest.split(/\n<? ?\n/)[0] ?? '')?.[1]
+    const [head = ''] = rest.split(/\n<? ?\n/)
+    const location = /^(?:< )?location: *(\S+)/im.exec(head)?.[1]
     const speaks = status !== 400 ? undefined : plainToTls.test(rest) ? 'tls' : protocols[0][1].test(rest) && 'mutual'
     return {
       outcome: 'answered',
       status,
+      headerBytes: bytesOfHead(head),
       ...(location && status >= 300 && status < 400 && { location }),
       ...(speaks && { speaks }),
       ...(certificate && { certificate }),
@@ -101,6 +105,17 @@ export function parseReply(output: string, kind: string): Reply | undefined {
 /** Whether the container has no program for a check. */
 export function lacksTool(output: string): boolean {
   return /^no tool(?:\n|$)/.test(output)
+}
+
+/** curl marks the response with `< `, among lines of its own. Each line, and the empty last one, ends in CRLF. */
+function bytesOfHead(head: string): number {
+  const mark = head.startsWith('< ') ? '< ' : ''
+  const sizes = head.split(/\n(?!cut \d+$)/m).map((entry) => {
+    const [line = '', cut] = entry.split('\ncut ')
+    // What was cut includes the CR.
+    return line.startsWith(mark) ? line.length - mark.length + (cut ? Number(cut) + 1 : 2) : 0
+  })
+  return sizes.reduce((sum, size) => sum + size, 2)
 }
 
 function certificateFault(text: string): string | undefined {

@@ -14,14 +14,18 @@ export function redirectOf(check: Check, location: string): Redirect {
   const [from, to] = [new URL(base), new URL(location, base)]
   if (to.hostname !== from.hostname || !/^https?:$/.test(to.protocol)) return { kind: 'away' }
   const path = `${to.pathname}${to.search}`
-  if (to.origin === from.origin) return { kind: 'follow', check: { ...check, path } }
+  // A whole URL replaces the one that the user named, and so the server name.
+  const followed = { ...check, path, serverName: URL.canParse(location) ? undefined : check.serverName }
+  if (to.origin === from.origin) return { kind: 'follow', check: followed }
   if (to.port !== '') return { kind: 'port' }
   if (check.port !== (check.kind === 'https' ? 443 : 80)) return { kind: 'unmapped' }
   const kind = to.protocol === 'https:' ? 'https' : 'http'
-  return { kind: 'follow', check: { ...check, kind, port: kind === 'https' ? 443 : 80, host: to.host, path } }
+  return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, host: to.host } }
 }
 
 /** Whether two checks send the same request. */
 export function isSameRequest(one: Check, other: Check): boolean {
-  return one.kind === other.kind && one.port === other.port && one.path === other.path
+  return (
+    one.kind === other.kind && one.port === other.port && one.path === other.path && one.serverName === other.serverName
+  )
 }

@@ -2,7 +2,8 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import { explain } from '../diagnose/explain.ts'
 import type { Question } from '../explain/reach/read-question.ts'
-import type { Command, CommandResult, ProbeOptions } from '../probe/commands.ts'
+import type { Input } from '../input/input.ts'
+import { type Command, type CommandResult, hostNameOf, type ProbeOptions } from '../probe/commands.ts'
 import type { Probed } from '../probe/judge.ts'
 import { type ProbePlan, planProbe } from '../probe/plan-probe.ts'
 import { probe } from '../probe/probe.ts'
@@ -10,10 +11,10 @@ import { object, service } from './objects.ts'
 import { runningCluster } from './outcome.ts'
 
 /** What differs from a healthy cluster, in which `client` calls `http://api`. */
-export interface World extends Partial<Question>, Partial<ProbeOptions> {
+export interface World extends Partial<Question>, Partial<ProbeOptions>, Pick<Input, 'partial'> {
   readonly objects?: readonly KubeObject[]
   readonly replicas?: number
-  /** The output of the checks whose `PLACE KIND ADDRESS PORT HOST PATH` matches; PLACE is a Pod, `here` or `forward`. */
+  /** The output of the checks whose `PLACE KIND ADDRESS PORT HOST PATH` matches; PLACE is a Pod, `here` or `forward`. A server name of its own follows, after `as`. */
   readonly outputs?: { readonly [pattern: string]: string }
   /** As `tcp 00000000:1F90`. */
   readonly sockets?: readonly string[]
@@ -52,7 +53,7 @@ export async function probeIn(
     service('api', { clusterIP: '10.96.0.80' }),
   ]
   const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
-  const input = runningCluster([...byName.values()])
+  const input = { ...runningCluster([...byName.values()]), ...(world.partial && { partial: world.partial }) }
   const question = { from: 'pod/client', to: 'http://api', ...world }
   const plan = await planProbe(input, question, { scripts, ...world })
   const commands: Command[] = []
@@ -70,8 +71,10 @@ function resultOf(
   const { kubectl = [], node } = command
   const find = (table: typeof outputs, line: string): string | undefined =>
     Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
+  const serverName = ([, , , host = '', , name = '']: readonly string[]): readonly string[] =>
+    name === hostNameOf(host) ? [] : ['as', name]
   const outputOf = (place: string, words: readonly string[]): string =>
-    find(outputs, [place, ...words].join(' ')) ??
+    find(outputs, [place, ...words.slice(0, 5), ...serverName(words)].join(' ')) ??
     { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[words[0] ?? ''] ??
     answer(200)
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
@@ -85,8 +88,8 @@ function resultOf(
   if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
   const words = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
   const place = kubectl.find((word) => word.startsWith('pod/'))?.slice(4) ?? ''
-  const checks = Array.from({ length: words.length / 5 }, (_, index) =>
-    outputOf(place, words.slice(5 * index, 5 * index + 5)).replaceAll(/^/gm, `${index} `),
+  const checks = Array.from({ length: words.length / 6 }, (_, index) =>
+    outputOf(place, words.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
   )
   return { stdout: checks.join('\n'), stderr: '' }
 }

@@ -124,6 +124,7 @@ export const faults: readonly Case[] = [
   ['http://bare --from pod/bash', 'fails', /^fails.* on loopback only/],
   ['http://bare-port --from pod/bash', 'fails', /^fails.* does not listen on TCP port 9090/],
   ["INGRESS -H 'Host: tls.test'", 'fails', /speaks TLS.*\ncause: Ingress probe\/tls/],
+  ["INGRESS/cookie -H 'Host: api.test'", 'fails', /^fails.* at least 6\d{3} bytes of response headers.* holds 4096/],
   ["INGRESS -H 'Host: loopback.test'", 'fails', /^fails.* listens on 127.0.0.1:8081 only/],
   [
     "INGRESS/cups -H 'Host: rewrite.test'",
@@ -135,10 +136,10 @@ export const faults: readonly Case[] = [
     'fails',
     /8081 only.*not observed: Pod probe\/distroless has no shell; --probe-image/s,
   ],
-  ['http://dropped --from pod/distroless', 'reaches', /^reaches.* predicted only/],
+  ['http://dropped --from pod/distroless', 'unknown', /^unknown.* predicted only/],
   [
     'http://loopback --from pod/bash --kubeconfig viewer.conf',
-    'reaches',
+    'unknown',
     /predicted only.*permission to create pods\/exec in namespace probe/s,
   ],
 ]

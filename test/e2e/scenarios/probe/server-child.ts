@@ -10,6 +10,7 @@ const { BAD, KEY: key, CERT: cert } = process.env
 const serve: RequestListener = ({ url }, response) => {
   if (url === '/loop') response.writeHead(302, { location: '/loop' })
   else if (url === '/old') response.writeHead(301, { location: '/' })
+  else if (url === '/cookie') response.writeHead(200, { 'set-cookie': `a=${'b'.repeat(6000)}` })
   else response.writeHead(BAD ? 500 : url === '/' ? 200 : 404)
   response.end()
 }

@@ -5,13 +5,15 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../../input/pod-index.ts'
 import { portOf, type Scene } from './scene.ts'
 
-/** A connection, with the HTTP request that it carries or may carry. `host` has no port, and is also the TLS server name. */
+/** A connection, with the HTTP request that it carries or may carry. `host` has no port. */
 export interface WebRequest extends SimulatedRequest {
   /** TCP, UDP or SCTP. */
   readonly protocol: string
   /** The client named a port, not a URL, so the request is a guess. */
   readonly isOpaque: boolean
   readonly scheme: 'http' | 'https'
+  /** The name that TLS uses, if it is not `host`. */
+  readonly serverName?: string | undefined
   readonly port: number
   /** The port that the client uses, where the controller's Service maps it to `port`. */
   readonly publicPort?: number

@@ -8,13 +8,14 @@ import type { Peer } from '../../policy/network-policy.ts'
 import { explainAnswer } from '../ask-request.ts'
 import { simulateIngress } from '../simulate-ingress.ts'
 import type { WebRequest } from './entrance.ts'
+import { missingTlsSecret, otherServerName, serverNameHops } from './handshake.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
 import type { Scene } from './scene.ts'
-import { sentByNginx } from './sent-request.ts'
+import { limitsOf, sentByNginx } from './sent-request.ts'
 
 /** Simulates the request. */
 export function throughNginx(
@@ -46,7 +47,7 @@ export function throughNginx(
     const object = refOf(passed.ingress)
     const what = `${printRef(object)} passes TLS through to Service ${passed.backend?.service?.name}`
     return {
-      hops: [passes('route', what, [object], steps), ...toBackend(from, passed)],
+      hops: [...serverNameHops(object, request), passes('route', what, [object], steps), ...toBackend(from, passed)],
       sends: () => sentByNginx(passed.ingress, outcome, request),
     }
   }
@@ -94,18 +95,7 @@ export function throughNginx(
   const object = refOf(ingress)
   const access = accessHop(scene, model, ingress, trace, request, errorOf(object))
   if (access?.verdict === 'fails') return { hops: [{ ...access, steps }] }
-  const secret = ingress.spec?.tls?.find(({ hosts }) =>
-    hosts?.some((one) => hostRank(one, request.host) !== undefined),
-  )?.secretName
-  if (
-    request.scheme === 'https' &&
-    secret &&
-    scene.knows('Secret', object.namespace) &&
-    !scene.snapshot.secrets.get(secret, object.namespace)
-  )
-    scene.notes.add(
-      `Secret ${object.namespace}/${secret} does not exist, so clients get the default certificate and must skip verification`,
-    )
+  if (request.scheme === 'https') noteCertificate(scene, ingress, request)
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
   const names = serving.map(({ backend, probability }) => {
     const name = backend.service?.name ?? ruleOf(backend)?.backend?.service?.name
@@ -153,6 +143,7 @@ export function throughNginx(
   return {
     hops: [matched, ...(access ? [access] : []), split(branches, 'backends')],
     sends: () => sentByNginx(ingress, outcome, request),
+    limits: limitsOf(model, trace),
   }
 }
 
@@ -183,6 +174,14 @@ function displacedHop({ snapshot, options, translation }: Controller, request: S
       fix: 'ask the owner to share the host, or use another',
     })
   )
+}
+
+/** That clients accept the certificate is assumed, so a wrong one is a note. */
+function noteCertificate(scene: Scene, ingress: Ingress, { serverName, host, port }: WebRequest): void {
+  const missing = missingTlsSecret(scene, ingress, host)
+  if (missing) scene.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
+  if (serverName !== undefined)
+    scene.notes.add(`the certificate is not chosen for ${host}: ${otherServerName(serverName, host, port).what}`)
 }
 
 /** The name that nginx has for the backend of a rule. */

@@ -10,6 +10,12 @@ const [fails, unknown] = ['fails at backend:', 'unknown at backend:']
 const unready = slice('web', [{ addresses: ['10.1.0.5'], conditions: { ready: false } }])
 const selector = 'Service web spec.selector'
 
+describe('a Pod without labels', () => {
+  itAnswers([...base, pod('web', '10.1.0.5', { labels: {} })], { ...question, isCluster: true }, [
+    ['cannot be selected', [], {}, `${fails} ${selector}`, { fix: /^label Pod default\/web with app=web$/ }],
+  ])
+})
+
 describe('a Service without a selector', () => {
   const manual = (spec) => service('web', { selector: undefined, ...spec })
   const named = manual({

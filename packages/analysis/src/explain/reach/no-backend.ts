@@ -114,8 +114,9 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
     })
   const miss = selectorMiss(scene.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
+  const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
   const edits =
-    miss?.selector === undefined
+    miss?.selector === undefined || isUnlabelled
       ? []
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
@@ -128,7 +129,11 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       fix: 'ask a cluster',
     })
   if (scene.knows('Pod', namespace) || (miss?.isCertain && idle === undefined)) {
-    const fix = isSetLater ? 'check what sets that label at run time' : 'correct the selector, or deploy the Pods'
+    const fix = isUnlabelled
+      ? `label ${printRef(miss.pod.ref)} with ${printLabels(selector)}`
+      : isSetLater
+        ? 'check what sets that label at run time'
+        : 'correct the selector, or deploy the Pods'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }
   if (scene.input.isCluster && slices.length > 0)

@@ -90,6 +90,15 @@ export interface RouteResult {
   readonly location?: string | undefined
   /** What a backend gets, if that is known. */
   sends?(service: Service): SentRequest
+  readonly limits?: ResponseLimits | undefined
+}
+
+/** Beyond these, nginx answers 502 or 504 in place of the backend. */
+export interface ResponseLimits {
+  /** `proxy-buffer-size`. */
+  readonly headerBytes: number
+  /** `proxy-read-timeout`. */
+  readonly readSeconds: number
 }
 
 /** What a controller sends to a backend. `tcp` stands for any protocol other than HTTP/1.1, such as gRPC or FastCGI. */

@@ -13,12 +13,15 @@ import { peerOf, portOf, type Scene } from './scene.ts'
 import { entrancesFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
 
 /** What a controller would get. */
-export function requestTo(from: Peer, { request, host, hostHeader, port, protocol = 'TCP' }: Target): WebRequest {
+export function requestTo(from: Peer, target: Target): WebRequest {
+  const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
+  const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
   return {
     scheme: port === '443' ? 'https' : 'http',
     path: '/',
     ...request,
-    host: (hostHeader ?? host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1'),
+    host,
+    ...(serverName !== undefined && serverName !== host && { serverName }),
     port: Number(port),
     protocol,
     isOpaque: request === undefined,

@@ -20,6 +20,8 @@ export interface Question {
   readonly method?: string
   /** Each as `Name: value`. */
   readonly headers?: readonly string[]
+  /** `HOST:PORT:ADDRESS`, as for curl: the URL's host is at this address, whatever DNS says. */
+  readonly resolve?: string
   /** The namespace of names that have none; default `default`. */
   readonly namespace?: string
 }
@@ -32,26 +34,32 @@ export interface Target {
   readonly port: string
   readonly protocol: string | undefined
   readonly isService: boolean
-  /** The Host header and TLS server name, if `headers` has one. */
+  /** The Host header, if `headers` or `resolve` gives one. Without a URL, it is also the TLS server name. */
   readonly hostHeader: string | undefined
+  /** The host of an HTTPS URL, which TLS uses whatever the Host header says. An address is verified, but not sent. */
+  readonly serverName?: string
   /** Set for a URL. */
   readonly request?: ReturnType<typeof requestOf>
 }
 
 /** @throws ArgumentError when the destination is malformed */
-export function readTarget({ to, method = 'GET', headers = [] }: Question): Target {
+export function readTarget({ to, method = 'GET', headers = [], resolve = '' }: Question): Target {
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
     const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
+    const named = hostOf(request.host.replace(/:\d+$/, ''), to)
+    const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
     return {
-      ...hostOf(request.host.replace(/:\d+$/, ''), to),
-      port: String(request.port ?? (request.scheme === 'https' ? 443 : 80)),
+      ...(resolve === '' ? named : resolved(resolve, `${named.host}:${port}:`)),
+      port,
       protocol: 'TCP',
       isService: false,
-      hostHeader,
+      hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
+      ...(request.scheme === 'https' && { serverName: named.host.replace(/\.$/, '') }),
       request,
     }
   }
+  if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
   const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
   const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
   if (service !== undefined)
@@ -66,6 +74,13 @@ function hostOf(text: string, whole: string): Pick<Target, 'host' | 'ip'> {
   const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
   if (ip === undefined && !isName) throw malformed(whole)
   return { host: ip?.text ?? text.toLowerCase(), ip }
+}
+
+function resolved(entry: string, prefix: string): Pick<Target, 'host' | 'ip'> {
+  const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
+  const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
+  if (ip === undefined) throw new ArgumentError(`expected --resolve ${prefix}ADDRESS, found ${quoteFound(entry)}`)
+  return { host: ip.text, ip }
 }
 
 function malformed(to: string): ArgumentError {

@@ -1,11 +1,13 @@
-// The request that a controller sends to a backend, after its rewrites.
+// The request that a controller sends to a backend, after its rewrites, and what it accepts as the response.
 
 import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
-import type { RequestOutcome } from '@kubewire/nginx-gen'
+import type { Model, RequestOutcome, Trace } from '@kubewire/nginx-gen'
+import { bytesOf } from '@kubewire/nginx-gen/internal'
+import { argumentInForce } from '../simulate-ingress.ts'
 import type { WebRequest } from './entrance.ts'
 import { nginx } from './ingress-rules.ts'
-import type { SentRequest } from './plan.ts'
+import type { ResponseLimits, SentRequest } from './plan.ts'
 
 /** By the simulated location of an Ingress. */
 export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {
@@ -18,6 +20,14 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
     host: annotations[`${nginx}upstream-vhost`] ?? host,
     path: outcome.path,
   }
+}
+
+/** By the simulated location, which has what the annotations and the ConfigMap set. */
+export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
+  const setting = (name: string): string => argumentInForce(model, trace, name) ?? ''
+  const [size, timeout] = [setting('proxy_buffer_size'), setting('proxy_read_timeout')]
+  if (size === '' || !/^\d+s?$/.test(timeout)) return undefined
+  return { headerBytes: bytesOf(size), readSeconds: Number.parseInt(timeout, 10) }
 }
 
 /** By the rule of an HTTPRoute or GRPCRoute. For other controllers, only the written rule has the filters. */

@@ -95,6 +95,7 @@ export function routeHop(scene: Scene, leg: Legs['route']): Plan {
   const redirected: WebRequest = {
     ...request,
     isOpaque: false,
+    serverName: undefined,
     scheme: isSecure ? 'https' : 'http',
     port: Number(port ?? (isSecure ? 443 : 80)),
     path,

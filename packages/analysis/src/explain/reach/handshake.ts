@@ -1,0 +1,42 @@
+// What the TLS handshake decides before a controller reads the request: the certificate, and at times the route.
+
+import { type Ingress, type ObjectRef, parseIp, printRef, refOf } from '@kubewire/kube-model'
+import type { WebRequest } from './entrance.ts'
+import { type Hop, type Trouble, unknown } from './hop.ts'
+import { hostRank } from './ingress-rules.ts'
+import type { Scene } from './scene.ts'
+
+/** For a client whose URL does not have the name in its Host header. */
+export function otherServerName(serverName: string, host: string, port: number): Pick<Trouble, 'what' | 'fix'> {
+  const isAddress = parseIp(serverName) !== undefined
+  const url = `https://${host}${port === 443 ? '' : `:${port}`}/`
+  return {
+    what: `the Host header does not set the TLS server name, so the client sends ${isAddress ? 'none' : serverName}`,
+    fix: `put the name in the URL: ${url} --resolve ${host}:${port}:${isAddress ? serverName : 'ADDRESS'}`,
+  }
+}
+
+/** A hop for an object that is chosen by the server name, if that is not the host. Controllers differ in what follows. */
+export function serverNameHops(object: ObjectRef, { serverName, host, port, publicPort }: WebRequest): readonly Hop[] {
+  if (serverName === undefined) return []
+  const { what, fix } = otherServerName(serverName, host, publicPort ?? port)
+  return [unknown('route', { what: `${printRef(object)} serves ${host} by its server name; ${what}`, object, fix })]
+}
+
+/** If the Ingress names a Secret for the host that is known not to exist. Only the names of Secrets are read. */
+export function missingTlsSecret({ snapshot, knows }: Scene, ingress: Ingress, host: string): Trouble | undefined {
+  const object = refOf(ingress, 'Ingress')
+  const { namespace } = object
+  const entries = ingress.spec?.tls ?? []
+  const at = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
+  const name = entries[at]?.secretName
+  if (!name || !knows('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
+  const others = [...snapshot.secrets].flatMap(({ metadata }) => (metadata?.name === name && metadata.namespace) || [])
+  const elsewhere = `; namespace ${others.sort()[0]} has one of that name, but an Ingress uses only those of its own`
+  return {
+    what: `Secret ${namespace}/${name} does not exist${others.length > 0 ? elsewhere : ''}`,
+    object,
+    field: `spec.tls[${at}].secretName`,
+    fix: `create the Secret in namespace ${namespace}, or correct the name`,
+  }
+}

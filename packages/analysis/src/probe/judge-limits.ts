@@ -1,0 +1,45 @@
+// A 502 or 504 of a controller, for a backend that answers when it is asked directly.
+
+import type { ObjectRef } from '@kubewire/kube-model'
+import { fails, type Hop } from '../explain/reach/hop.ts'
+import { nginx } from '../explain/reach/ingress-rules.ts'
+import type { ResponseLimits } from '../explain/reach/plan.ts'
+import { checkSeconds } from './commands.ts'
+import type { Reply } from './read-output.ts'
+
+/** What a backend answers by itself, and what its controller accepts. */
+export interface OwnAnswer {
+  readonly reply: Reply | undefined
+  readonly limits: ResponseLimits | undefined
+}
+
+/** `undefined` unless a limit accounts for the controller's status. */
+export function judgeLimits(
+  controller: string,
+  route: ObjectRef | undefined,
+  status: number | undefined,
+  { reply, limits }: OwnAnswer,
+): Hop | undefined {
+  if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
+  const { headerBytes = 0 } = reply
+  const exceeds = (annotation: string, why: string, value: string): Hop =>
+    fails('route', {
+      what: `${controller} answers ${status}: ${why}`,
+      object: route,
+      field: `metadata.annotations["${nginx}${annotation}"]`,
+      fix: `set ${annotation} to ${value}`,
+    })
+  if (status === 502 && headerBytes > limits.headerBytes)
+    return exceeds(
+      'proxy-buffer-size',
+      `the backend sends at least ${headerBytes} bytes of response headers, and proxy-buffer-size holds ${limits.headerBytes}`,
+      `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
+    )
+  if (status === 504 && limits.readSeconds < checkSeconds)
+    return exceeds(
+      'proxy-read-timeout',
+      `proxy-read-timeout is ${limits.readSeconds} s, and the backend answers ${reply.status} when it is given ${checkSeconds} s`,
+      `${checkSeconds} or more`,
+    )
+  return undefined
+}

@@ -1,0 +1,106 @@
+// Why a running Pod is not ready: the request of its readiness probe, and what the answer to it shows.
+
+import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
+import { fails, type Hop, unknown } from '../explain/reach/hop.ts'
+import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import { type Check, checkSeconds } from './commands.ts'
+import { isGood, printReply, type Reply, type Socket } from './read-output.ts'
+
+/** What the kubelet asks of a container that runs and is not ready. */
+export interface Readiness {
+  readonly field: string
+  readonly port: number
+  /** Absent unless it is a GET with no other header than Host. */
+  readonly check: Check | undefined
+  readonly timeoutSeconds: number
+  readonly cpuLimit: string | undefined
+}
+
+interface Container {
+  readonly name?: string
+  readonly resources?: { readonly limits?: { readonly cpu?: string } }
+  readonly readinessProbe?: {
+    readonly timeoutSeconds?: number
+    readonly httpGet?: Action
+    readonly tcpSocket?: Action
+    readonly grpc?: Action
+  }
+}
+
+interface Action {
+  readonly port?: number | string
+  readonly host?: string
+  readonly scheme?: string
+  readonly path?: string
+  readonly httpHeaders?: readonly { readonly name: string; readonly value: string }[]
+}
+
+interface Status {
+  readonly containerStatuses?: readonly {
+    readonly name?: string
+    readonly ready?: boolean
+    readonly started?: boolean
+    readonly state?: { readonly running?: object }
+  }[]
+}
+
+/** `undefined` if no such container has a probe that connects to the Pod. */
+export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
+  const { containerStatuses = [] } = (pod.object as { readonly status?: Status }).status ?? {}
+  // Until it has started, the startup probe decides.
+  const unready = containerStatuses.find(({ ready, started, state }) => !ready && started !== false && state?.running)
+  const containers = (pod.spec.containers ?? []) as readonly Container[]
+  const at = containers.findIndex(({ name }) => name === unready?.name)
+  const { readinessProbe = {}, resources } = containers[at] ?? {}
+  const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe
+  const { port: named, host, scheme, path = '/', httpHeaders = [] } = httpGet ?? tcpSocket ?? grpc ?? {}
+  const port = typeof named === 'string' ? declaredPorts(pod).find(({ name }) => name === named)?.port : named
+  if (port === undefined || host) return undefined
+  const isPlainGet = httpGet !== undefined && httpHeaders.every(({ name }) => /^host$/i.test(name))
+  const kind = scheme === 'HTTPS' ? 'https' : 'http'
+  const header = httpHeaders[0]?.value ?? joinHostPort(ip.text, port)
+  return {
+    field: `spec.containers[${at}].readinessProbe`,
+    port,
+    check: isPlainGet ? { kind, address: ip.text, port, host: header, path } : undefined,
+    timeoutSeconds,
+    cpuLimit: resources?.limits?.cpu,
+  }
+}
+
+/** `reply` is the answer to the probe's request through a port-forward. */
+export function judgeReadiness(
+  pod: KnownPod,
+  { field, port, check, timeoutSeconds, cpuLimit }: Readiness,
+  sockets: readonly Socket[] | undefined,
+  reply: Reply | undefined,
+): Hop | undefined {
+  const place = { object: pod.ref, field }
+  const name = printRef(pod.ref)
+  if (sockets?.every((one) => one.port !== port || one.protocol !== 'TCP'))
+    return fails('backend', {
+      what: `${name} does not listen on port ${port}, which its readiness probe uses`,
+      ...place,
+      fix: "correct the probe's port",
+    })
+  if (check === undefined || reply === undefined) return undefined
+  const request = `the request of its readiness probe, GET ${check.path} on port ${port}`
+  const ifSlow = `see its logs and its CPU use${cpuLimit ? `, which is limited to ${cpuLimit}` : ''}; if it is only slow, raise timeoutSeconds`
+  if (reply.outcome === 'silent')
+    return fails('backend', {
+      what: `${name} does not answer ${request}, within ${checkSeconds} s; the kubelet waits ${timeoutSeconds} s`,
+      ...place,
+      fix: ifSlow,
+    })
+  if (isGood(reply))
+    return unknown('backend', {
+      what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
+      ...place,
+      fix: ifSlow,
+    })
+  return fails('backend', {
+    what: `in ${name}, ${request}, ${printReply(reply)}`,
+    ...place,
+    fix: "correct the probe's path, port or scheme, or see the logs for why it is not served",
+  })
+}
