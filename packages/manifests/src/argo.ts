@@ -2,7 +2,7 @@
 // Source: the Application specification reference of argoproj.io/v1alpha1.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, stringsOf, textOf } from './fields.ts'
-import { escapedValue, type Owner, type Release } from './release.ts'
+import { escapedValue, isRoot, type Owner, type Release } from './release.ts'
 
 /** One release for each source that has a path or a chart. */
 export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
@@ -64,17 +64,21 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const remote = /^https?:/.test(repo)
     ? { chart: chart ?? '', repo, version }
     : { chart: `oci://${repo.replace(/^oci:\/\//, '')}/${chart}`, version }
+  const isChart = !isEmpty(helm)
+  const mayBeElsewhere = chart === undefined && !isChart && isRoot(path ?? '')
   return {
     name: ref,
-    path: chart === undefined ? path : undefined,
-    isChart: !isEmpty(helm),
+    path: chart !== undefined || mayBeElsewhere ? undefined : path,
+    isChart,
     remote: chart === undefined ? undefined : remote,
     isRecursive: recurse === true,
     include: textOf(include),
     exclude: textOf(exclude),
     edits: kustomizeEdits(kustomize),
     ignoresMissing: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
-    obstacle: obstacleOf(source, inline),
+    obstacle: mayBeElsewhere
+      ? 'its path is the root, which may be that of another repository'
+      : obstacleOf(source, inline),
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),

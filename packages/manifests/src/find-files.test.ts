@@ -101,6 +101,20 @@ describe('a chart', () => {
     )
   })
 
+  it.each([
+    [[], ['chart/r.yml']],
+    [['r.yml'], []],
+  ])('with --exclude %j gives its own files %j, which hold a release', (exclude, ids) => {
+    const release = argo({ path: 'far' })
+    const files = {
+      'chart/r.yml': release,
+      'chart/r.yaml.md': release,
+      'chart/a.yaml/r.yaml': release,
+      'chart/values.yaml': 'a: argoproj.io',
+    }
+    expect(idsOf(find({ ...chart(), ...files }, { exclude }))).toEqual([...ids, 'chart/(rendered)'])
+  })
+
   it('has none there that a release uses', () => {
     const release = argo({ path: 'chart', helm: { valueFiles: ['values-prod.yaml'] } })
     expect(find({ ...chart(), ...empty('chart/values-prod.yaml'), 'r.yaml': release }).skips).toEqual([])

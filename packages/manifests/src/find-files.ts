@@ -11,6 +11,7 @@ import { generatorSources } from './generator-sources.ts'
 import { kustomizationFile, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
+import { releasesIn } from './releases.ts'
 import { type ChartValues, startChart } from './render.ts'
 import { renderTree } from './render-repository.ts'
 import type { Tree } from './start-release.ts'
@@ -146,17 +147,30 @@ function walk(root: string, values: FileValues, found: FoundFiles): Tree {
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (!entry.isDirectory()) {
         // kubectl takes these endings from a directory.
-        if (/\.(?:ya?ml|json)$/.test(name))
-          tree.files.push({ name, id: relative(root, name), text: readFileText(name), isDiscovered: true })
+        if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(discovered(name, root))
         else if (entry.isFile()) otherFiles.push(name)
       } else if (!values.recursive) found.hasSubdirectories = true
-      else if (isChart(name)) tree.charts.push(name)
-      else visit(name)
+      else if (isChart(name)) {
+        tree.charts.push(name)
+        tree.files.push(...releaseFiles(name, root).filter((file) => !excluded.ignores(relative(root, file.name))))
+      } else visit(name)
     }
   }
   visit(root)
   for (const one of generatorSources(otherFiles, root)) found.skipped.push(one)
   return tree
+}
+
+/** The Flux and Argo CD objects beside a `Chart.yaml`, which helm does not read. */
+function releaseFiles(chart: string, root: string): readonly ManifestFile[] {
+  return entriesOf(chart)
+    .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
+    .map((entry) => discovered(join(chart, entry.name), root))
+    .filter(({ text, name }) => releasesIn(text, name).length > 0)
+}
+
+function discovered(name: string, root: string): ManifestFile {
+  return { name, id: relative(root, name), text: readFileText(name), isDiscovered: true }
 }
 
 function entriesOf(directory: string): readonly Dirent[] {

@@ -2,7 +2,7 @@
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
 import { type Fields, fieldsOf, isEmpty, listOf, picked, textOf } from './fields.ts'
-import { escapedValue, type Lookup, type Owner, type Release } from './release.ts'
+import { escapedValue, isRoot, type Lookup, type Owner, type Release } from './release.ts'
 
 /** What a Kustomization deploys. */
 export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: Lookup): Release {
@@ -15,8 +15,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
     .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
   const { kind, name, namespace: sourceNamespace = namespace } = fieldsOf(spec['sourceRef'])
   const path = textOf(spec['path']) ?? '.'
-  // The root of any other source exists here too, and would be mistaken for it.
-  const isElsewhere = /^\.?\/?$/.test(path) && (kind !== 'GitRepository' || name !== 'flux-system')
+  const isElsewhere = isRoot(path) && (kind !== 'GitRepository' || name !== 'flux-system')
   return {
     name: ref,
     path: isElsewhere ? undefined : path,

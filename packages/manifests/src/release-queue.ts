@@ -3,10 +3,7 @@ import type { ManifestFile } from '@kubewire/analysis'
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Lookup, Release } from './release.ts'
-import { releasesOf } from './releases.ts'
-
-/** Whether a text may hold a Flux or Argo CD object. */
-export const mentionsRelease: RegExp = /toolkit\.fluxcd\.io|argoproj\.io/
+import { mentionsRelease, releasesOf } from './releases.ts'
 
 /** A release, with the absolute path of the file or directory that defines it. */
 export interface DueRelease {

@@ -69,5 +69,8 @@ export interface Owner {
   readonly namespace: string
 }
 
+/** Whether a source path is the root. Every repository has one, so that of another would be mistaken for this one's. */
+export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
+
 /** A value as Helm's `--set` takes it. */
 export const escapedValue = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')

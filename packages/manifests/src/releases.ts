@@ -1,10 +1,20 @@
 // The releases of an object.
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { parseManifests } from '@kubewire/kube-model/manifest'
 import { argoReleases } from './argo.ts'
 import { fieldsOf } from './fields.ts'
 import { fluxKustomization, helmRelease } from './flux.ts'
 import type { Lookup, Release } from './release.ts'
 import { sortFields } from './release-fields.ts'
+
+/** Whether a text may hold a Flux or Argo CD object. */
+export const mentionsRelease: RegExp = /toolkit\.fluxcd\.io|argoproj\.io/
+
+/** The releases in a file as it is written, without the objects that they refer to. */
+export function releasesIn(text: string, name: string): readonly Release[] {
+  if (!mentionsRelease.test(text)) return []
+  return parseManifests(text, name).objects.flatMap((object) => releasesOf(object, () => undefined))
+}
 
 /** None for other kinds than Flux's Kustomization and HelmRelease, and Argo CD's Application. */
 export function releasesOf(object: KubeObject, find: Lookup): readonly Release[] {

@@ -173,6 +173,15 @@ describe('a release', () => {
       { ...kustomized('apps'), 'apps/more/b.yaml': service('b'), 'r.yaml': flux() },
       'apps b',
     ],
+    [
+      'of Argo CD finds another beside a kustomization that does not list it',
+      {
+        ...kustomized('all/apps'),
+        'all/apps/r.yaml': argo({ path: 'all/apps' }),
+        'r.yaml': argo({ path: 'all', directory: { recurse: true, include: '*/r.yaml' } }, {}, 'root'),
+      },
+      'shop/apps',
+    ],
     ['deploys a chart', { ...chart(), 'r.yaml': helmRelease() }, 'default/web'],
     ['deploys a directory that another one deploys too', { ...apps, 'r.yaml': [argo(), flux()] }, 'a shop/a'],
     ['that is written twice deploys once', { ...apps, 'r.yaml': argo(), 's.yaml': argo() }, 'shop/a'],
@@ -277,13 +286,45 @@ describe('a release', () => {
       },
       'web-prod',
     ],
+    ['need not be listed by the kustomization there', { ...kustomized('apps'), 'apps/r.yaml': argo() }, 'shop/apps'],
+    ['is read beside a chart', { ...chart('apps'), 'apps/r.yaml': argo({ helm: { releaseName: 'own' } }) }, 'shop/own'],
     [
-      'does not move the root, which may be that of another repository',
-      { 'a.yaml': service('a'), 'r.yaml': argo({ path: '.' }) },
-      'a',
+      'deploys each of its sources',
+      {
+        ...apps,
+        'apps/b.yaml': service('b'),
+        'apps/r.yaml': argo(
+          {},
+          { sources: ['a.yaml', 'b.yaml'].map((include) => ({ path: 'apps', directory: { include } })) },
+        ),
+      },
+      'shop/a shop/b',
+    ],
+    [
+      'leaves out what its source ignores',
+      { ...apps, 'apps/b.yaml': service('b'), 'apps/r.yaml': flux(), '.sourceignore': 'a.yaml' },
+      'b',
     ],
   ])('that names its own directory %s', (_, files, services) => {
     expect(find(files)).toMatchObject({ services, skips: [] })
+  })
+
+  it.each([{}, { kustomize: { namePrefix: 'a-' } }])(
+    'of Argo CD with %j is skipped at the root, which may be that of another repository',
+    (source) => {
+      expect(find({ ...apps, 'r.yaml': argo({ path: '.', ...source }) })).toMatchObject({
+        services: 'a',
+        skips: ['release Application default/apps'],
+      })
+    },
+  )
+
+  it('of a directory above the one that was named is skipped, and leaves the files as they are', () => {
+    const files = { 'apps/more/a.yaml': service('a'), 'apps/more/r.yaml': argo({ directory: { recurse: true } }) }
+    expect(find(files, { filename: ['apps/more'] })).toMatchObject({
+      services: 'a',
+      skips: ['release Application default/apps'],
+    })
   })
 
   it('is followed before what it deploys is tried alone, so that renders once', () => {
@@ -391,8 +432,13 @@ describe('what is not rendered', () => {
     )
   })
 
-  it('is not deployed as it is written either', () => {
-    expect(find({ ...apps, 'r.yaml': blocked() }).services).toBe('')
+  it.each([
+    ['a plugin', { ...apps, 'r.yaml': blocked() }],
+    ['absent values', { ...chart(), 'r.yaml': helmRelease({ valuesFrom: [{ kind: 'Secret', name: 'absent' }] }) }],
+    ['an override file', { ...apps, 'apps/.argocd-source.yaml': 'a: 1', 'r.yaml': argo() }],
+    ['a component outside the repository', { ...apps, 'r.yaml': flux({ components: ['../..'] }) }],
+  ])('because of %s is not deployed as it is written either', (_, files) => {
+    expect(find(files).services).toBe('')
   })
 
   it.each([

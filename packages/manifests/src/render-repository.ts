@@ -11,12 +11,13 @@ import { isInside, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { readFileText, textsAt } from './read-file.ts'
 import type { Release } from './release.ts'
-import { type DueRelease, mentionsRelease, ReleaseQueue } from './release-queue.ts'
-import { releasesOf } from './releases.ts'
+import { type DueRelease, ReleaseQueue } from './release-queue.ts'
+import { releasesIn } from './releases.ts'
 import {
   chartPart,
   contentsOf,
   idOf,
+  ignoredBy,
   kustomizationPart,
   localPath,
   type Part,
@@ -88,25 +89,28 @@ class TreeRenderer {
   readonly #failed = new Set<string>()
   readonly #replaced = new Set<ManifestFile>()
   readonly #releases = new Set<string>()
+  /** The releases that have rendered the directory that they lie in. */
+  readonly #bootstraps = new Set<string>()
   readonly #repository: Repository
   readonly #options: RenderOptions
   /** Without kubectl, the files of kustomizations are read as they are. */
   readonly #hasKubectl: boolean
   /** The directories that releases in the raw files name. */
   readonly #targets: readonly string[]
+  /** The files with a release of their own directory. Something else applies them, so no kustomization has to list them. */
+  readonly #besideSource: ReadonlySet<string>
   readonly #clusters: readonly string[]
 
   constructor(repository: Repository, options: RenderOptions) {
     this.#repository = repository
     this.#options = options
     this.#hasKubectl = repository.tree.kustomizations.length === 0 || repository.workspace.isInstalled('kubectl')
-    const written = [...repository.files]
-      .filter(([, { text }]) => mentionsRelease.test(text))
-      .flatMap(([file, { text }]) =>
-        parseManifests(text, file).objects.flatMap((object) =>
-          releasesOf(object, () => undefined).map((release) => ({ ...release, file })),
-        ),
-      )
+    const written = [...repository.files].flatMap(([file, { text }]) =>
+      releasesIn(text, file).map((release) => ({ ...release, file })),
+    )
+    this.#besideSource = new Set(
+      written.filter((release) => sourcePath(repository, release) === dirname(release.file)).map(({ file }) => file),
+    )
     this.#targets = written.flatMap((release) =>
       [sourcePath(repository, release) ?? []].flat().filter((one) => !isInside(release.file, one)),
     )
@@ -123,6 +127,7 @@ class TreeRenderer {
       (one) => !used.has(resolve(one)) && kustomizer.at(one)?.fields['kind'] !== 'Component',
     )
     const loose = [...files].filter(([path]) => !used.has(path))
+    const isUnlisted = (path: string): boolean => homes.has(dirname(path)) && !this.#besideSource.has(path)
     const isDeploying = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
@@ -131,7 +136,7 @@ class TreeRenderer {
       const isDue = (path: string): boolean =>
         !this.#done.has(resolve(path)) && (isLate || !this.#isTarget(resolve(path)))
       for (const [origin, file] of loose)
-        if (!homes.has(dirname(origin)) && isDue(origin))
+        if (!isUnlisted(origin) && isDue(origin))
           this.#add({ origin, file: () => file }, this.#ownRelease(origin), true)
       // Each of these may deploy one of the others.
       for (const directory of isLate ? tops.filter(isDue).filter(isDeploying) : []) {
@@ -152,7 +157,12 @@ class TreeRenderer {
 
     const { skipped, origins, valuesFiles } = this.#result
     for (const [path, { name }] of loose)
-      if (homes.has(dirname(path)) && !/^kustomization\.ya?ml$/.test(basename(name)) && !valuesFiles.has(path))
+      if (
+        isUnlisted(path) &&
+        !this.#done.has(path) &&
+        !/^kustomization\.ya?ml$/.test(basename(name)) &&
+        !valuesFiles.has(path)
+      )
         skipped.push({ name, reason: 'unlisted' })
     for (const path of [...files.keys(), ...homes, ...tree.charts.map((one) => resolve(one))]) {
       if (this.#alone.has(path) || this.#failed.has(path))
@@ -230,31 +240,35 @@ class TreeRenderer {
       const dues = this.#queue.take((due) => namesItself(due) && this.#changesFiles(due.release))
       if (dues.length === 0) return
       const jobs: Job[] = []
+      const bootstraps: string[] = []
       for (const due of dues) {
         const { release } = due
-        const isBootstrap = namesItself(due)
-        // Its own rendering may give it another namespace and spec.
-        const { cluster, name, path } = release
-        const key = isBootstrap ? `${cluster} ${name.split('/').at(-1)} ${path}` : JSON.stringify(release)
+        const key = JSON.stringify(release)
         followed.add(release.name)
         origins.set(idOfRelease(release), release.origin ?? '')
-        if (this.#releases.has(key) || this.#releases.has(JSON.stringify(release))) continue
-        if (isBootstrap && !this.#changesFiles(release)) continue
+        if (this.#releases.has(key)) continue
+        if (namesItself(due)) {
+          if (this.#bootstraps.has(bootstrapKey(release)) || !this.#changesFiles(release)) continue
+          bootstraps.push(bootstrapKey(release))
+        }
         this.#releases.add(key)
         for (const file of release.helm?.files ?? []) valuesFiles.add(join(this.#repository.root, file))
         jobs.push({ release, path: sourcePath(this.#repository, release), reason: 'release' })
       }
+      for (const key of bootstraps) this.#bootstraps.add(key)
       this.#render(jobs)
     }
   }
 
-  /** Whether a release deploys something else than the files of its directory as they are written. */
+  /** Whether a release may deploy something else than the files of its directory as they are written. */
   #changesFiles(release: Release): boolean {
-    const { edits, variables, namespace, include, exclude, unread = [] } = release
-    if (edits !== undefined || variables !== undefined) return true
-    // The root may be that of another repository.
-    if (sourcePath(this.#repository, release) === this.#repository.root) return false
-    return (namespace ?? include ?? exclude) !== undefined || unread.length > 0
+    const { edits, variables, helm, unread = [] } = release
+    if ((edits ?? variables ?? helm) !== undefined || unread.length > 0) return true
+    const path = sourcePath(this.#repository, release) ?? ''
+    return (
+      this.#repository.kustomizer.at(path) === undefined &&
+      contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
+    )
   }
 
   /** Starts all jobs, and then takes their results in order. */
@@ -350,6 +364,11 @@ class TreeRenderer {
     this.#queue.add(file, origin)
     return file
   }
+}
+
+/** Without the namespace and the rest of the spec, which a release's own rendering may change. */
+function bootstrapKey({ cluster, name, path }: Release): string {
+  return `${cluster} ${name.replace(/ .*\//, ' ')} ${path}`
 }
 
 function idOfRelease({ name, cluster }: Release): string {

@@ -15,7 +15,7 @@ import { copyInto, type Workspace } from './workspace.ts'
 /** What a walk of the directories found. */
 export interface Tree {
   readonly directory: string
-  /** All YAML and JSON files outside charts. */
+  /** All YAML and JSON files outside charts, and those beside a `Chart.yaml` that hold a release. */
   readonly files: readonly ManifestFile[]
   readonly kustomizations: readonly string[]
   readonly charts: readonly string[]
@@ -67,11 +67,25 @@ export const shownPath = ({ tree }: Repository, path: string): string =>
 export const idOf = ({ tree }: Repository, path: string): string => relative(tree.directory, path) || '.'
 
 /** The files and kustomizations that a release of a plain directory covers, before `include` and `exclude`. */
-export function contentsOf({ tree, files }: Repository, path: string, { isRecursive }: Release): readonly string[] {
-  const below = isRecursive ? tree.kustomizations.map((one) => resolve(one)).filter((one) => isInside(one, path)) : []
+export function contentsOf(
+  { tree, files }: Repository,
+  path: string,
+  { isRecursive, helm }: Release,
+): readonly string[] {
+  if (!isInside(path, resolve(tree.directory))) return []
+  // Flux builds the kustomizations below the directory. Argo CD, whose sources all have `helm`, reads their files.
+  const below =
+    helm === undefined ? tree.kustomizations.map((one) => resolve(one)).filter((one) => isInside(one, path)) : []
   const tops = below.filter((one) => !below.some((other) => other !== one && isInside(one, other)))
   const isCovered = (file: string): boolean => (isRecursive ? isInside(file, path) : dirname(file) === path)
   return [...tops, ...[...files.keys()].filter((file) => isCovered(file) && !tops.some((top) => isInside(file, top)))]
+}
+
+/** Tells the absolute paths that the source of a Flux Kustomization leaves out. */
+export function ignoredBy(repository: Repository, { sourceIgnore }: Release): (path: string) => boolean {
+  const file = sourceIgnore === undefined ? undefined : localPath(repository, '.sourceignore')
+  const patterns = ignore({ ignorecase: false }).add(sourceIgnore || (file ? readFileText(file) : ''))
+  return (path) => patterns.ignores(relative(repository.root, path))
 }
 
 /**
@@ -146,16 +160,15 @@ export function chartPart(repository: Repository, directory: string | undefined,
 
 /** A directory without a kustomization: its files, and the kustomizations below it. */
 function plainParts(repository: Repository, path: string, release: Release): readonly Part[] {
-  const { tree, files, root } = repository
+  const { tree, files } = repository
   if (!isInside(path, resolve(tree.directory)))
     throw new InputError(`${release.path} is outside the directory that was named`)
-  const { include = '*', exclude, sourceIgnore } = release
-  const ignoreFile = sourceIgnore === undefined ? undefined : localPath(repository, '.sourceignore')
-  const ignored = ignore({ ignorecase: false }).add(sourceIgnore || (ignoreFile ? readFileText(ignoreFile) : ''))
+  const { include = '*', exclude } = release
+  const ignored = ignoredBy(repository, release)
   const contents = contentsOf(repository, path, release).filter((one) => {
     const name = relative(path, one)
     const isExcluded = exclude !== undefined && matchesGlob(exclude, name)
-    return matchesGlob(include, name) && !isExcluded && !ignored.ignores(relative(root, one))
+    return matchesGlob(include, name) && !isExcluded && !ignored(one)
   })
   const resources = contents
     .filter((one) => /\bkind"?:/.test(files.get(one)?.text ?? 'kind:'))
