@@ -482,6 +482,7 @@ describe('what is not rendered', () => {
     expect(find({ 'r.yaml': flux() }).skipped[0]).not.toHaveProperty('hosts')
   })
 
+  const remoteBase = { 'apps/kustomization.yaml': listing('example.test/base') }
   const repository = (url) => object('source.toolkit.fluxcd.io/v1 HelmRepository', 'far', { url })
 
   it.each([
@@ -492,6 +493,20 @@ describe('what is not rendered', () => {
       (text) => ({ 'v.yaml': text, 'r.yaml': argo({ chart: 'a', helm: { valueFiles: ['/v.yaml'] } }) }),
     ],
     ['its chart repository', (text) => ({ 'r.yaml': [remoteRelease(), repository(text)] })],
+    ...['', '"'].map((quote) => [
+      `a value for a targetPath, ${quote ? 'with' : 'without'} quotes`,
+      (text) => ({
+        'r.yaml': [
+          remoteRelease({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars', valuesKey: 'A', targetPath: 'host' }] }),
+          settings({ A: quote + text + quote }),
+        ],
+      }),
+    ]),
+    [
+      'the namespace for a remote base',
+      (text) => ({ ...remoteBase, 'r.yaml': argo({}, { destination: { namespace: text } }) }),
+    ],
+    ['the variables for a remote base', (text) => ({ ...remoteBase, 'r.yaml': flux(own(text)) })],
     ['its variables', (text) => ({ 'r.yaml': [flux({ postBuild }), settings({ A: text })] })],
   ])('changes with %s', (_, filesOf) => {
     const [a, same, b] = ['a', 'a', 'b'].map((text) => find(filesOf(text)).skipped[0].digest)

@@ -337,7 +337,15 @@ class TreeRenderer {
         id: reason === 'release' ? idOfRelease(release) : idOf(this.#repository, name),
         reason,
         why: error.message,
-        digest: digestOf([release.relevant, release.remote, release.variables, helm?.set, values, own]),
+        digest: digestOf([
+          release.relevant,
+          release.remote,
+          release.variables,
+          helm?.set,
+          helm?.setString,
+          values,
+          own,
+        ]),
         ...(hosts.length > 0 ? { hosts } : {}),
         ...(hasPolicies ? { policiesIn: namespace } : {}),
       })

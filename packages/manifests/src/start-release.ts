@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import { digestOf } from '@kubewire/analysis/internal'
 import ignore from 'ignore'
 import { matchesGlob } from './argo.ts'
 import { type Fields, stringsOf } from './fields.ts'
@@ -127,7 +128,7 @@ export function kustomizationPart(repository: Repository, directory: string, rel
       name: `${part} in ${shownPath(repository, directory)}`,
       id: `${part} in ${idOf(repository, directory)}`,
       reason: 'remote',
-      digest,
+      digest: digestOf([digest, release.namespace, release.variables]),
     })),
   }
 }
