@@ -1,8 +1,9 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { findFiles } from './find-files.ts'
 import { find } from './testing/fake-programs.ts'
-import { argo, chart, service } from './testing/objects.ts'
+import { argo, chart, helmRelease, service } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
 
 const idsOf = ({ files }) => files.map(({ id }) => id)
@@ -115,6 +116,10 @@ describe('a chart', () => {
     expect(idsOf(find({ ...chart(), ...files }, { exclude }))).toEqual([...ids, 'chart/(rendered)'])
   })
 
+  it('that is excluded is not rendered', () => {
+    expect(find(chart(), { exclude: ['chart/'] }).runs).toEqual([])
+  })
+
   it('has none there that a release uses', () => {
     const release = argo({ path: 'chart', helm: { valueFiles: ['values-prod.yaml'] } })
     expect(find({ ...chart(), ...empty('chart/values-prod.yaml'), 'r.yaml': release }).skips).toEqual([])
@@ -151,4 +156,10 @@ it.each([
 ])('--var applies under %j', (values) => {
   const files = { 'app/a.yaml': service(`$\{NAME}`), 'app/kustomization.yaml': 'resources: [a.yaml]' }
   expect(find(files, { ...values, variables: { NAME: 'given' } }).services).toBe('given')
+})
+
+it('removes its temporary files, which may hold values from Secrets', () => {
+  const [{ args }] = find({ ...chart(), 'r.yaml': helmRelease() }).runs
+  const files = args.flatMap((arg) => /^--values=(.*)/.exec(arg)?.[1] ?? [])
+  expect(files.map((file) => existsSync(file))).toEqual([false])
 })

@@ -4,7 +4,7 @@ import { InputError } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
 import { loadFiles } from './load-files.ts'
 import { loadManifests } from './load-manifests.ts'
-import { argo, flux, object, remoteRelease, service } from './testing/objects.ts'
+import { argo, flux, object, remoteRelease, service, settings } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
 
 const load = (files, values = {}, hooks = undefined) =>
@@ -26,6 +26,7 @@ it.each([
   ['a release that is not rendered', { 'r.yaml': remoteRelease(), 'notes.yaml': 'a: 1' }, ['release', 'not-manifest']],
   ['a field that is not evaluated', { 'apps/a.yaml': '', 'r.yaml': argo({}, { future: 1 }) }, ['field']],
   ['an encrypted object', { 'a.yaml': object('v1 Secret', 'a', undefined, { sops: { mac: 'a' } }) }, ['encrypted']],
+  ['an object without a problem', { 'a.yaml': settings({}) }, []],
   ['a remote base', onlyRemote, ['remote']],
 ])('%s gives the skips %j, and no error', (_, files, reasons) => {
   expect(load(files).skipped.map(({ reason }) => reason)).toEqual(reasons)

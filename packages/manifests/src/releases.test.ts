@@ -3,7 +3,7 @@ import { matchesGlob } from './argo.ts'
 import { substituted } from './flux.ts'
 import { clusterDirectories } from './flux-clusters.ts'
 import { ReleaseQueue } from './release-queue.ts'
-import { releasesOf } from './releases.ts'
+import { releasesIn, releasesOf } from './releases.ts'
 
 const groups = {
   Kustomization: 'kustomize.toolkit.fluxcd.io/v1',
@@ -31,6 +31,7 @@ describe('a Flux Kustomization', () => {
     [{ sourceRef }, '.'],
     [{ path: './', sourceRef: { kind: 'GitRepository', name: 'other' } }, undefined],
     [{ path: '.', sourceRef: { kind: 'OCIRepository', name: 'flux-system' } }, undefined],
+    [{ path: '/', sourceRef: { kind: 'GitRepository', name: 'other' } }, undefined],
     [{ path: './apps', sourceRef: { kind: 'OCIRepository', name: 'other' } }, './apps'],
   ])('with %j deploys %s', (spec, path) => {
     expect(one('Kustomization', spec)).toMatchObject({
@@ -46,9 +47,32 @@ describe('a Flux Kustomization', () => {
   it.each([
     [{}, undefined],
     [{ substituteStrategy: 'Always' }, {}],
+    [{ substitute: { A: 'a' } }, { A: 'a' }],
     [{ substituteFrom: [{ kind: 'Secret', name: 'absent' }] }, {}],
   ])('with the postBuild %j has the variables %j', (postBuild, variables) => {
-    expect(one('Kustomization', { postBuild })).toMatchObject({ variables, unread: [] })
+    const release = one('Kustomization', { postBuild })
+    expect([release.variables, release.unread]).toEqual([variables, []])
+  })
+
+  it('takes empty and null fields for absent ones', () => {
+    expect(one('Kustomization', { path: '', sourceRef, targetNamespace: '', postBuild: null })).toMatchObject({
+      path: '.',
+      namespace: undefined,
+      variables: undefined,
+    })
+  })
+
+  it('has the ignore patterns of its source', () => {
+    const source = object('GitRepository', 'flux-system', { spec: { ignore: '/old' } })
+    expect([[source], []].map((others) => one('Kustomization', { sourceRef }, ...others).sourceIgnore)).toEqual([
+      '/old',
+      '',
+    ])
+  })
+
+  it('has another origin for another path or source', () => {
+    const specs = [{}, { path: 'b' }, { sourceRef: { ...sourceRef, name: 'other' } }]
+    expect(new Set(specs.map((spec) => one('Kustomization', { path: 'a', sourceRef, ...spec }).origin)).size).toBe(3)
   })
 
   it('edits the kustomization', () => {
@@ -141,6 +165,7 @@ describe('a HelmRelease', () => {
     )
     expect(release).toMatchObject({
       path: './chart',
+      isChart: true,
       remote: undefined,
       obstacle: undefined,
       ignoresMissing: false,
@@ -250,7 +275,7 @@ describe('an Argo CD Application', () => {
     const helm = {
       releaseName: 'own',
       namespace: 'n',
-      valueFiles: ['a.yaml', '/b.yaml', '$my-values/c.yaml'],
+      valueFiles: ['a.yaml', '/b.yaml', '$my-values/c.yaml', 'env/d.yaml'],
       values: 'x: 1',
       parameters,
       ignoreMissingValueFiles: true,
@@ -268,7 +293,7 @@ describe('an Argo CD Application', () => {
     expect(release.helm).toEqual({
       release: 'own',
       namespace: 'n',
-      files: ['chart/a.yaml', 'b.yaml', 'c.yaml'],
+      files: ['chart/a.yaml', 'b.yaml', 'c.yaml', 'chart/env/d.yaml'],
       values: ['x: 1'],
       set: ['a=1\\,2', 'b={1,2}'],
       setString: ['c=1'],
@@ -285,12 +310,18 @@ describe('an Argo CD Application', () => {
       { obstacle: expect.stringContaining(file) },
     ]),
     [{ helm: { valueFiles: ['$values/v.yaml'] } }, { obstacle: undefined }],
+    ...['.', './', ''].map((path) => [{ path }, { path: undefined, obstacle: expect.stringContaining('root') }]),
+    [
+      { path: '.', helm: { values: 'x: 1' } },
+      { path: '.', isChart: true, obstacle: undefined },
+    ],
     [{ plugin: {} }, { obstacle: expect.any(String) }],
     [{ directory: { recurse: true, include: 'a', exclude: 'b' } }, { isRecursive: true, include: 'a', exclude: 'b' }],
     [
       { chart: 'app', repoURL: 'https://charts.test', targetRevision: '1' },
       { path: undefined, remote: { chart: 'app', repo: 'https://charts.test', version: '1' } },
     ],
+    [{ chart: 'app', repoURL: 'http://charts.test' }, { remote: { chart: 'app', repo: 'http://charts.test' } }],
     [{ chart: 'app', repoURL: 'oci://charts.test' }, { remote: { chart: 'oci://charts.test/app' } }],
     [
       { kustomize: { commonLabels: { a: 'b' }, ignoreMissingComponents: true } },
@@ -312,13 +343,18 @@ describe('an Argo CD Application', () => {
   it('has a release for each source with content, and labels its namespace once', () => {
     const managedNamespaceMetadata = { labels: { team: 'a' } }
     const idle = { destination: { namespace: 'web' }, syncPolicy: { managedNamespaceMetadata }, source: { path: 'a' } }
-    expect(one('Application', idle).extra).toEqual([])
+    const unlabelled = { ...idle, syncPolicy: { syncOptions: ['CreateNamespace=true'] } }
+    expect([idle, unlabelled].map((spec) => one('Application', spec).extra)).toEqual([[], []])
     const syncPolicy = { managedNamespaceMetadata, syncOptions: ['CreateNamespace=true'] }
     const releases = all('Application', {
       destination: { namespace: 'web' },
       syncPolicy,
       sources: [{ ref: 'values' }, { path: 'a' }, { chart: 'b' }],
     })
+    expect(releases).toMatchObject([
+      { path: 'a' },
+      { remote: { chart: expect.stringMatching(/b$/) }, obstacle: undefined },
+    ])
     expect(releases.map(({ extra }) => extra)).toEqual([
       [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'web', labels: { team: 'a' } } }],
       [],
@@ -329,6 +365,8 @@ describe('an Argo CD Application', () => {
     [{ server: 'https://kubernetes.default.svc' }, undefined],
     [{ name: 'in-cluster' }, undefined],
     [{ name: 'prod' }, 'prod'],
+    [{ name: 'in-cluster-eu' }, 'in-cluster-eu'],
+    [{ name: 'main-cluster' }, 'main-cluster'],
     [{ server: 'https://prod.test' }, 'https://prod.test'],
   ])('to %j belongs to the cluster %s', (destination, cluster) => {
     expect(one('Application', { destination, source: { path: 'a' } }).cluster).toBe(cluster)
@@ -339,9 +377,12 @@ describe('an Argo CD Application', () => {
       source: { path: 'a', ...source },
     }))
     expect(
-      new Set([...specs, { ...specs[0], destination: { name: 'prod' } }].map((spec) => one('Application', spec).origin))
-        .size,
-    ).toBe(5)
+      new Set(
+        [...specs, ...['prod', 'test'].map((name) => ({ ...specs[0], destination: { name } }))].map(
+          (spec) => one('Application', spec).origin,
+        ),
+      ).size,
+    ).toBe(6)
   })
 })
 
@@ -423,6 +464,13 @@ it('a harmless field is no part of what is compared, and an unread one is', () =
   expect(new Set([{}, { values: { a: 2 } }, { future: 1 }, { future: 2 }].map(relevant)).size).toBe(4)
 })
 
+it.each([
+  [JSON.stringify(object('Kustomization', 'shop')), ['Kustomization ops/shop']],
+  ['note: argoproj.io', []],
+])('the file %s has the releases %j', (text, names) => {
+  expect(releasesIn(text, 'a.yaml').map(({ name }) => name)).toEqual(names)
+})
+
 it('a kustomization of kustomize itself is no release', () => {
   expect(releasesOf({ apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization' }, () => undefined)).toEqual(
     [],
@@ -437,6 +485,7 @@ it.each([
   ['{a,b}.y?ml', 'b.yaml', true],
   ['{x/*,y/{a,b}}', 'y/b', true],
   ['{a,b}.yaml', 'c.yaml', false],
+  ['{app,db}.yaml', 'app.yaml', true],
   ['[a-c]1', 'b1', true],
   ['[!a-c]1', 'b1', false],
 ])('the glob %s against %s: %s', (glob, path, matches) => {
@@ -499,6 +548,11 @@ describe('the queue', () => {
     const queue = filled(...files)
     queue.drop(files[0])
     expect(queue.take(() => false).map(({ release }) => release.name)).toEqual(['Kustomization ops/b'])
+  })
+
+  it('a release waits for no source, and for no ConfigMap that is there', () => {
+    const queue = filled(...[using('a'), using('b', 'ConfigMap'), configMap('vars', {})].map((one) => file(one)))
+    expect(queue.take(() => false)).toHaveLength(2)
   })
 
   it('renders first what may deploy the variables and values of the others', () => {

@@ -47,6 +47,12 @@ describe('without releases', () => {
       'app',
       ['unlisted app/old-kustomization.yaml'],
     ],
+    [
+      'no release that the kustomization beside it does not list',
+      { ...kustomized('app'), ...apps, 'app/r.yaml': argo() },
+      'a app',
+      ['unlisted app/r.yaml'],
+    ],
     ['no component', component, '', []],
     [
       'the others beside a kustomization that fails',
@@ -301,6 +307,16 @@ describe('a release', () => {
       'shop/a shop/b',
     ],
     [
+      'deploys after another that does',
+      {
+        ...apps,
+        'apps/r.yaml': argo(),
+        ...chart('more/chart', argo({ path: 'more' }, {}, 'more')),
+        'more/b.yaml': service('b'),
+      },
+      'shop/a shop/b',
+    ],
+    [
       'leaves out what its source ignores',
       { ...apps, 'apps/b.yaml': service('b'), 'apps/r.yaml': flux(), '.sourceignore': 'a.yaml' },
       'b',
@@ -319,12 +335,12 @@ describe('a release', () => {
     },
   )
 
-  it('of a directory above the one that was named is skipped, and leaves the files as they are', () => {
-    const files = { 'apps/more/a.yaml': service('a'), 'apps/more/r.yaml': argo({ directory: { recurse: true } }) }
-    expect(find(files, { filename: ['apps/more'] })).toMatchObject({
-      services: 'a',
-      skips: ['release Application default/apps'],
-    })
+  it.each([
+    [argo({ directory: { recurse: true } }), ['release Application default/apps']],
+    [flux(), []],
+  ])('%j of a directory above the one that was named leaves the files as they are', (release, skips) => {
+    const files = { 'apps/more/a.yaml': service('a'), 'apps/more/r.yaml': release }
+    expect(find(files, { filename: ['apps/more'] })).toMatchObject({ services: 'a', skips })
   })
 
   it('is followed before what it deploys is tried alone, so that renders once', () => {

@@ -265,10 +265,7 @@ class TreeRenderer {
     const { edits, variables, helm, unread = [] } = release
     if ((edits ?? variables ?? helm) !== undefined || unread.length > 0) return true
     const path = sourcePath(this.#repository, release) ?? ''
-    return (
-      this.#repository.kustomizer.at(path) === undefined &&
-      contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
-    )
+    return contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
   }
 
   /** Starts all jobs, and then takes their results in order. */
