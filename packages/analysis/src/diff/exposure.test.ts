@@ -88,6 +88,28 @@ describe('a Service', () => {
   ])('whose ranges go from %j to %j', (before, after, sections) => {
     expect(lines(ranges(...before), ranges(...after)).map((line) => line.split(':')[0])).toEqual(sections)
   })
+
+  it.each([
+    [{ ipFamilies: ['IPv4', 'IPv6'] }, ['10.0.0.0/8', '2001:db8::/32'], ['10.0.0.0/8'], ['lostProtections']],
+    [{ ipFamilyPolicy: 'PreferDualStack' }, ['10.0.0.0/8', '::/0'], ['::/0'], ['lostProtections']],
+    [{ ipFamilyPolicy: 'RequireDualStack' }, ['0.0.0.0/0', '2001:db8::/32'], [], ['lostProtections']],
+    [{ ipFamilyPolicy: 'RequireDualStack' }, ['10.0.0.0/8'], ['10.0.0.0/8', '::/0'], []],
+    [{ ipFamilyPolicy: 'SingleStack' }, ['10.0.0.0/8', '2001:db8::/32'], ['10.0.0.0/8'], ['closed']],
+  ])('with %j, whose ranges go from %j to %j', (spec, before, after, sections) => {
+    const [was, is] = [before, after].map((loadBalancerSourceRanges) => balancer({ ...spec, loadBalancerSourceRanges }))
+    expect(lines(was, is).map((line) => line.split(':')[0])).toEqual(sections)
+  })
+})
+
+it.each([
+  ['0.0.0.0/0', undefined, ['lostProtections']],
+  ['::/0', undefined, ['lostProtections']],
+  ['0.0.0.0/0', '0.0.0.0/0,::/0', ['lostProtections']],
+  ['0.0.0.0/0,::/0', undefined, []],
+  [undefined, '0.0.0.0/0', ['closed']],
+])('an allow list covers only its own IP families, from %s to %s', (before, after, sections) => {
+  const site = (list) => ingress('x', ['/ Prefix web'], list && { 'allowlist-source-range': list })
+  expect(lines(site(before), site(after)).map((line) => line.split(':')[0])).toEqual(sections)
 })
 
 describe('a workload', () => {

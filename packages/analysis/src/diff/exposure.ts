@@ -34,6 +34,9 @@ export interface ExposureChanges {
   readonly closed: readonly EffectChange[]
 }
 
+const allOfIPv4 = '0.0.0.0/0'
+const allOfIPv6 = '::/0'
+
 /** Compares the openings of two inputs. */
 export function exposureChanges(before: Input, after: Input, options: IngressOptions = {}): ExposureChanges {
   const [old, now] = [openingsOf(before, options), openingsOf(after, options)]
@@ -76,7 +79,7 @@ function admitsMore(ranges: readonly string[], than: readonly string[]): boolean
   const others = parse(than)
   const isCovered = ({ family, first, last }: Cidr): boolean =>
     others.some((one) => one.family === family && one.first <= first && one.last >= last)
-  return than.length > 0 && !parse(ranges.length === 0 ? ['0.0.0.0/0'] : ranges).every(isCovered)
+  return than.length > 0 && !parse(ranges.length === 0 ? [allOfIPv4, allOfIPv6] : ranges).every(isCovered)
 }
 
 /** Two ranges are nested or disjoint, so two lists have in common the ranges of each that the other covers. */
@@ -139,7 +142,10 @@ function serviceOpenings(service: Service): readonly Opening[] {
       how: isInternal ? 'an internal load balancer' : 'a public load balancer',
       isInternal,
       guards,
-      ranges: loadBalancerSourceRanges.length > 0 ? loadBalancerSourceRanges.map((text) => text.trim()) : ranges,
+      ranges: balancerRanges(
+        service,
+        loadBalancerSourceRanges.length > 0 ? loadBalancerSourceRanges.map((text) => text.trim()) : ranges,
+      ),
     }
     const hasNodePort = type === 'NodePort' || (type === 'LoadBalancer' && allocateLoadBalancerNodePorts !== false)
     return [
@@ -148,6 +154,15 @@ function serviceOpenings(service: Service): readonly Opening[] {
       ...externalIPs.map((ip) => ({ ...open, what: `${name} on ${ip}`, how: 'an external IP' })),
     ]
   })
+}
+
+/** nginx denies an IP family for which its list has no range. kube-proxy leaves it open. */
+function balancerRanges({ spec }: Service, written: readonly string[]): readonly string[] {
+  const isIPv6 = (range: string): boolean => range.includes(':')
+  if (!written.some(isIPv6) && (written.length === 0 || written.includes(allOfIPv4))) return []
+  const isDualStack = spec?.ipFamilies?.length === 2 || spec?.ipFamilyPolicy?.endsWith('DualStack')
+  const open = [allOfIPv4, allOfIPv6].filter((all) => !written.some((one) => isIPv6(one) === isIPv6(all)))
+  return isDualStack ? [...written, ...open] : written
 }
 
 function hostOpenings({ objects }: Input): readonly Opening[] {

@@ -19,6 +19,10 @@ export function hasInternalAnnotation(annotations: { readonly [key: string]: str
 export const isRangeKey = (key: string): boolean =>
   /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
 
+/** Whether an allow list has the whole IP family of a client. One whose address is not known is taken to use IPv4. */
+export const admitsAll = (ranges: readonly string[], client: { readonly family: number } | undefined): boolean =>
+  ranges.includes(client?.family === 6 ? '::/0' : '0.0.0.0/0')
+
 /** Who can reach the routes of a Gateway. Empty lists bar nobody. */
 interface GatewayAccess {
   readonly isInternal: boolean

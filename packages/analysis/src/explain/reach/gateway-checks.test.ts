@@ -290,6 +290,14 @@ describe('the source ranges', () => {
         { says: /^198\.51\.100\.0\/24 may not connect/ },
       ],
       ['admit another', [settings({ [deny]: office })], outside, 'reaches web'],
+      [
+        'of all IPv4 deny IPv6',
+        [settings({ [white]: '0.0.0.0/0' })],
+        { from: '2001:db8::7' },
+        `${fails} ${setting(white)}`,
+      ],
+      ['of all IPv6 deny IPv4', [settings({ [white]: '::/0' })], outside, `${fails} ${setting(white)}`],
+      ['of both admit IPv6', [settings({ [white]: '0.0.0.0/0,::/0' })], { from: '2001:db8::7' }, 'reaches web'],
       ['may deny everyone', [settings({ [deny]: '0.0.0.0/0' })], outside, `${fails} ${setting(deny)}`],
       ['deny a blocked client', [settings({ 'block-cidrs': office })], inside, `${fails} ${setting('block-cidrs')}`],
       [

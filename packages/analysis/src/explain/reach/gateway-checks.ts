@@ -19,7 +19,7 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
-import { gatewayAccess } from '../../input/access.ts'
+import { admitsAll, gatewayAccess } from '../../input/access.ts'
 import { writtenRoute } from '../../input/gateway-input.ts'
 import { howToKnow } from '../../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../../input/spec-gateways.ts'
@@ -162,7 +162,7 @@ export function sourceRangeHops(
     }),
   ]
   return lists.flatMap(({ ranges, isDeny, isCertain, ...place }) => {
-    if (ranges.length === 0 || (!isDeny && ranges.includes('0.0.0.0/0'))) return []
+    if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return []
     const rule = `${isDeny ? '' : 'only '}${ranges.join(', ')} may ${isDeny ? 'not ' : ''}connect`
     if (clientIp === undefined)
       return unknown('route', {

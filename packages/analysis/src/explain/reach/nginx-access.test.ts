@@ -29,6 +29,9 @@ describe('source ranges', () => {
       `unknown ${annotation(white)}`,
       { says: /198\.51\.100\.0\/24/, backends: ['Deployment a:8080'] },
     ],
+    ['of all IPv4 deny IPv6', [site({ [allow]: '0.0.0.0/0' })], { from: '2001:db8::7' }, `fails ${annotation(allow)}`],
+    ['of all IPv6 deny IPv4', [site({ [allow]: '::/0' })], outside, `fails ${annotation(allow)}`],
+    ['of both admit IPv6', [site({ [allow]: '0.0.0.0/0, ::/0' })], { from: '2001:db8::7' }, 'reaches a'],
     ['nor is a deny list', [site({ [deny]: office })], {}, `unknown ${annotation(deny)}`],
     [
       'hide no certain denial',

@@ -2,6 +2,7 @@
 
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import type { Model, Trace } from '@kubewire/nginx-gen'
+import { admitsAll } from '../../input/access.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import { nginx } from './ingress-rules.ts'
@@ -47,7 +48,7 @@ export function accessHop(
       message: error.message,
       fix: 'correct the field',
     })
-  const ranges = sourceRanges(model, ingress)
+  const ranges = sourceRanges(model, ingress, clientIp)
   if (ranges !== undefined && clientIp === undefined)
     return unknown('route', {
       ...ranges,
@@ -76,12 +77,12 @@ export function accessHop(
 }
 
 /** The first list that keeps some clients out. An annotation replaces the ConfigMap's list of the same kind. */
-function sourceRanges(model: Model, ingress: Ingress): Setting | undefined {
+function sourceRanges(model: Model, ingress: Ingress, clientIp: WebRequest['clientIp']): Setting | undefined {
   const inConfigMap = (key: 'whitelist-source-range' | 'denylist-source-range' | 'block-cidrs'): Setting | undefined =>
     model.settings[key].length > 0 ? { ...settingOf(model, key), value: model.settings[key].join(',') } : undefined
   const allowed =
     annotationOf(ingress, 'allowlist-source-range', 'whitelist-source-range') ?? inConfigMap('whitelist-source-range')
-  if (allowed !== undefined && !allowed.value.includes('0.0.0.0/0')) return allowed
+  if (allowed !== undefined && !admitsAll(allowed.value.split(/[\s,]+/), clientIp)) return allowed
   return (
     annotationOf(ingress, 'denylist-source-range') ?? inConfigMap('denylist-source-range') ?? inConfigMap('block-cidrs')
   )
