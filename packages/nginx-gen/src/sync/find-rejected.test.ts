@@ -60,6 +60,16 @@ it.each([
   expect(await search(changed(objects, changes))).toEqual(wanted)
 })
 
+it('does not blame a CA for a setting that fails only beside an Ingress', async () => {
+  const cluster = changed(
+    [httpRoute('r'), site('a')],
+    [tlsPolicy(), configMap('shop/ca', ca('')), settings({ 'ssl-reject-handshake': 'true' })],
+  )
+  const withoutServerBlocks = ({ text }) =>
+    text.includes('server_name settings.invalid') ? { message: 'no' } : undefined
+  expect(await search(cluster, withoutServerBlocks)).toEqual(['setting ssl-reject-handshake'])
+})
+
 it('needs two tests for a new Ingress among accepted ones', async () => {
   const texts = []
   const cluster = changed(

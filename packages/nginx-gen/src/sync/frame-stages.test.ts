@@ -22,7 +22,8 @@ it('the newest Ingress that has a Service as its default backend decides its bal
     afterPut(),
     afterPut(withDefault(at('d', 2))),
     afterPut(withDefault(at('e', 4, ewma)), withDefault(at('f', 3)), at('g', 5)),
-  ]).toEqual([true, false, true])
+    afterPut(at('oldest', 0)),
+  ]).toEqual([true, false, true, true])
 })
 
 it('a backend goes with its last user', () => {

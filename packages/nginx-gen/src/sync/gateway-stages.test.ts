@@ -103,6 +103,12 @@ describe('beside Ingresses', () => {
     expect([problemsOf(cluster), passed(cluster.pipeline)]).toEqual([['NGX_GATEWAY r', 'NGX_GATEWAY web'], []])
   })
 
+  it('a passthrough has a status once nginx has accepted it', () => {
+    const cluster = clusterOf(objects)
+    accept(cluster)
+    expect(passed({ frame: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
+  })
+
   const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
 
   it('with --host-ownership, they keep their hosts from a later Ingress of another namespace', () => {
@@ -146,6 +152,10 @@ describe('a TCP listener', () => {
   ]
   const streamNginx = { directory: '/run/streams', script: 'source' }
   const routeNames = ({ gateway }) => gateway.streams.flatMap(({ hosts }) => hosts.map(({ route }) => route.name))
+
+  it('is enough to start the nginx for streams', () => {
+    expect(clusterOf(objects, ownAddress, { streamNginx }).updated().streams.hasStreams).toBe(true)
+  })
 
   it('belongs to its oldest route, is in the nginx for streams, and has a status only once that has confirmed it', () => {
     const cluster = clusterOf(
