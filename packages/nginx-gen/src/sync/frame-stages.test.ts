@@ -36,7 +36,7 @@ it('a backend goes with its last user', () => {
 
 it('the Services of flags are served, and their faults reported', () => {
   const flags = { defaultBackendService: 'shop/tea', tcpServices: 'shop/tcp' }
-  const cluster = new Cluster([...tea, configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })], flags)
+  const cluster = new Cluster([...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })], flags)
   const { text, data } = wantedBy(cluster).nginx
   expect([text.includes('listen 9000;'), data.backends['upstream-default-backend'].includes('10.20.3.4')]).toEqual([
     true,
