@@ -173,7 +173,7 @@ export function judgeReply(responder: Responder, check: Check, reply: Reply, see
 /** It may hang, or only be slower than the probe waits. */
 function silence({ stage, name, object, limits }: Responder, check: Check, otherScheme: Reply | undefined): Hop {
   const isWebServer = otherScheme?.speaks !== undefined || otherScheme?.status !== undefined
-  const waits = limits ? `; the controller answers 504 after ${limits.readSeconds} s (proxy-read-timeout)` : ''
+  const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
   const fixes = [
     'see its logs, or time the request',
     ...(limits ? [`if it needs more than ${limits.readSeconds} s, raise the annotation proxy-read-timeout`] : []),

@@ -13,18 +13,18 @@ export interface OwnAnswer {
   readonly limits: ResponseLimits | undefined
 }
 
-/** `undefined` unless a limit accounts for the controller's status. */
+/** `undefined` unless a limit accounts for the controller's reply. */
 export function judgeLimits(
   controller: string,
   route: ObjectRef | undefined,
-  status: number | undefined,
+  { status, outcome }: Reply,
   { reply, limits }: OwnAnswer,
 ): Hop | undefined {
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
   const exceeds = (annotation: string, why: string, value: string): Hop =>
     fails('route', {
-      what: `${controller} answers ${status}: ${why}`,
+      what: `${controller} ${status ? `answers ${status}` : 'does not answer in time'}: ${why}`,
       object: route,
       field: `metadata.annotations["${nginx}${annotation}"]`,
       fix: `set ${annotation} to ${value}`,
@@ -35,7 +35,8 @@ export function judgeLimits(
       `the backend sends at least ${headerBytes} bytes of response headers, and proxy-buffer-size holds ${limits.headerBytes}`,
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  if (status === 504 && limits.readSeconds < checkSeconds)
+  // nginx tries again after a timeout, so its 504 may come later than the probe waits.
+  if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkSeconds)
     return exceeds(
       'proxy-read-timeout',
       `proxy-read-timeout is ${limits.readSeconds} s, and the backend answers ${reply.status} when it is given ${checkSeconds} s`,

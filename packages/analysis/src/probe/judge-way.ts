@@ -143,6 +143,12 @@ function judgeUnconnected(
       ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
     )
     const state = proxy && !proxy.isReady ? `; ${printRef(proxy.ref)} is not ready: ${stateOf(proxy.object)}` : ''
+    if (state === '' && way.backends.some(({ pod }) => pod === client))
+      return fails('service', {
+        what: `${what}, although the endpoints accept connections; the client is one of them, and reaches itself through a Service only with hairpin NAT`,
+        object: { kind: 'Node', name: client.nodeName ?? '' },
+        fix: `if other Pods on node ${client.nodeName} reach the Service, turn on hairpin mode in the network plugin or the kubelet; else check kube-proxy there`,
+      })
     return fails('service', {
       what: `${what}, although the endpoints accept connections: node ${client.nodeName} does not forward the Service's address${state}`,
       object: proxy?.ref ?? { kind: 'Node', name: client.nodeName ?? '' },
@@ -169,7 +175,8 @@ function judgeAnswer(
   const { front, service } = way
   const { status } = reply
   const isRedirected = check.path !== (way.destination ?? check).path
-  const limit = own.map((one) => front && !isRedirected && judgeLimits(front.name, route, status, one)).find(Boolean)
+  const mayBeLimit = front && !isRedirected && !['fails', 'partly'].includes(verdictOf(behind))
+  const limit = mayBeLimit && own.map((one) => judgeLimits(front.name, route, reply, one)).find(Boolean)
   const certain = limit || (verdictOf(behind) === 'reaches' && judgeServerName({ check, reply }))
   if (certain) return certain
   const isPassedOn = status !== undefined && (status >= 500 || own.some((one) => one.reply?.status === status))

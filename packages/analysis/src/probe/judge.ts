@@ -67,7 +67,7 @@ export function judge(
   const connections = seen.ways.flatMap(({ way: { client }, exchanges }) =>
     exchanges.map(({ check, reply }) => {
       const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
-      return `from ${from}, ${printCheck(check)} ${printReply(reply)}`
+      return `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`
     }),
   )
   const { check, reply } = seen.ways[0]?.exchanges.at(-1) ?? {}
