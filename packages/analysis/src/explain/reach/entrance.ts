@@ -12,7 +12,7 @@ export interface WebRequest extends SimulatedRequest {
   /** The client named a port, not a URL, so the request is a guess. */
   readonly isOpaque: boolean
   readonly scheme: 'http' | 'https'
-  /** The name that TLS uses, if it is not `host`. */
+  /** The host of the URL, if it is not `host`. A probe uses it for TLS, and a prediction uses `host`. */
   readonly serverName?: string | undefined
   readonly port: number
   /** The port that the client uses, where the controller's Service maps it to `port`. */

@@ -16,7 +16,6 @@ import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { Peer } from '../../policy/network-policy.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
 import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
-import { serverNameHops } from './handshake.ts'
 import { andThen } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { Entrance, RouteResult } from './plan.ts'
@@ -125,13 +124,10 @@ function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], 
 function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
   const { host, protocol, isOpaque } = request
   const { carries, listener } = portUse(parent, request)
-  const handshake = { ...request, host: request.serverName ?? host }
-  const chosen = portUse(parent, handshake)
-  if (chosen.carries === 'streams') {
+  if (carries === 'streams') {
     const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
-    return { hops: throughStreamRoutes(scene, { ...parent, routes }, chosen.listener, from, handshake) }
+    return { hops: throughStreamRoutes(scene, { ...parent, routes }, listener, from, request) }
   }
-  if (chosen.listener !== listener) return { hops: serverNameHops(parent.gateway.ref, request) }
   if (carries === undefined && !isHttp(request))
     return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
   const web = claiming(parent, host, ['HTTPRoute', 'GRPCRoute'])

@@ -4,6 +4,7 @@ import { app, balanced, gateway, gatewayClass, ingress, object, route, stream, t
 import { readTarget } from './read-question.ts'
 
 const byHeader = { to: 'https://203.0.113.7/', headers: ['Host: shop.test'], isComplete: true }
+const noted = { notes: /server name is taken to be shop.test.*client sends none.*--resolve/ }
 const byName = { to: 'https://shop.test/', headers: [], resolve: 'shop.test:443:203.0.113.7' }
 
 describe('an Ingress', () => {
@@ -12,9 +13,9 @@ describe('an Ingress', () => {
   const passthrough = site({ 'ssl-passthrough': 'true' })
 
   itAnswers([...app('a'), site()], { ...byHeader, ingress: { sslPassthrough: true } }, [
-    ['routes by the Host header, with another certificate', [], {}, 'reaches a', { notes: /client sends none/ }],
-    ['passes TLS through by the server name', [passthrough], {}, 'unknown at route: Ingress x', { says: /sends none/ }],
-    ['which --resolve keeps', [passthrough], byName, 'reaches a'],
+    ['routes by the Host header', [], {}, 'reaches a', noted],
+    ['passes TLS through by it', [passthrough], {}, 'reaches a', noted],
+    ['or by the URL with --resolve', [passthrough], byName, 'reaches a'],
     [
       'takes no Secret of another namespace',
       [object('v1 Secret', 'b/tls')],
@@ -36,10 +37,10 @@ describe('a Gateway', () => {
   ]
 
   itAnswers([...app('a'), gatewayClass('other')], byHeader, [
-    ['chooses an HTTPS listener by the server name', named, {}, 'unknown at route: Gateway edge', { fix: /--resolve/ }],
-    ['which --resolve keeps', named, byName, 'reaches a'],
+    ['chooses an HTTPS listener by the Host header', named, {}, 'reaches a', noted],
+    ['or by the URL with --resolve', named, byName, 'reaches a'],
     ['needs none for a listener without a hostname', [edge(https), route('x', [to('a')])], {}, 'reaches a'],
-    ['chooses a TLSRoute by the server name', tls, {}, 'fails at route: Gateway edge spec.listeners'],
+    ['chooses a TLSRoute by the Host header', tls, {}, 'reaches a', noted],
     ['also with --resolve', tls, byName, 'reaches a'],
   ])
 })

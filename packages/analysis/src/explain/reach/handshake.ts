@@ -1,8 +1,8 @@
 // What the TLS handshake decides before a controller reads the request: the certificate, and at times the route.
 
-import { type Ingress, type ObjectRef, parseIp, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
 import type { WebRequest } from './entrance.ts'
-import { type Hop, type Trouble, unknown } from './hop.ts'
+import type { Trouble } from './hop.ts'
 import { hostRank } from './ingress-rules.ts'
 import type { Scene } from './scene.ts'
 
@@ -16,11 +16,11 @@ export function otherServerName(serverName: string, host: string, port: number):
   }
 }
 
-/** A hop for an object that is chosen by the server name, if that is not the host. Controllers differ in what follows. */
-export function serverNameHops(object: ObjectRef, { serverName, host, port, publicPort }: WebRequest): readonly Hop[] {
-  if (serverName === undefined) return []
+/** A prediction takes the Host header as the server name, which most clients do not. */
+export function noteServerName({ notes }: Scene, { serverName, host, port, publicPort }: WebRequest): void {
+  if (serverName === undefined) return
   const { what, fix } = otherServerName(serverName, host, publicPort ?? port)
-  return [unknown('route', { what: `${printRef(object)} serves ${host} by its server name; ${what}`, object, fix })]
+  notes.add(`the TLS server name is taken to be ${host}. With curl, ${what}; ${fix}`)
 }
 
 /** If the Ingress names a Secret for the host that is known not to exist. Only the names of Secrets are read. */

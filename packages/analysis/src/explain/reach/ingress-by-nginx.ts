@@ -8,7 +8,7 @@ import type { Peer } from '../../policy/network-policy.ts'
 import { explainAnswer } from '../ask-request.ts'
 import { simulateIngress } from '../simulate-ingress.ts'
 import type { WebRequest } from './entrance.ts'
-import { missingTlsSecret, otherServerName, serverNameHops } from './handshake.ts'
+import { missingTlsSecret } from './handshake.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHop } from './nginx-access.ts'
@@ -47,7 +47,7 @@ export function throughNginx(
     const object = refOf(passed.ingress)
     const what = `${printRef(object)} passes TLS through to Service ${passed.backend?.service?.name}`
     return {
-      hops: [...serverNameHops(object, request), passes('route', what, [object], steps), ...toBackend(from, passed)],
+      hops: [passes('route', what, [object], steps), ...toBackend(from, passed)],
       sends: () => sentByNginx(passed.ingress, outcome, request),
     }
   }
@@ -95,7 +95,8 @@ export function throughNginx(
   const object = refOf(ingress)
   const access = accessHop(scene, model, ingress, trace, request, errorOf(object))
   if (access?.verdict === 'fails') return { hops: [{ ...access, steps }] }
-  if (request.scheme === 'https') noteCertificate(scene, ingress, request)
+  const missing = request.scheme === 'https' && missingTlsSecret(scene, ingress, request.host)
+  if (missing) scene.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
   const names = serving.map(({ backend, probability }) => {
     const name = backend.service?.name ?? ruleOf(backend)?.backend?.service?.name
@@ -174,14 +175,6 @@ function displacedHop({ snapshot, options, translation }: Controller, request: S
       fix: 'ask the owner to share the host, or use another',
     })
   )
-}
-
-/** That clients accept the certificate is assumed, so a wrong one is a note. */
-function noteCertificate(scene: Scene, ingress: Ingress, { serverName, host, port }: WebRequest): void {
-  const missing = missingTlsSecret(scene, ingress, host)
-  if (missing) scene.notes.add(`clients get the default certificate and must skip verification: ${missing.what}`)
-  if (serverName !== undefined)
-    scene.notes.add(`the certificate is not chosen for ${host}: ${otherServerName(serverName, host, port).what}`)
 }
 
 /** The name that nginx has for the backend of a rule. */

@@ -34,9 +34,9 @@ export interface Target {
   readonly port: string
   readonly protocol: string | undefined
   readonly isService: boolean
-  /** The Host header, if `headers` or `resolve` gives one. Without a URL, it is also the TLS server name. */
+  /** The Host header, if `headers` or `resolve` gives one. A prediction also takes it as the TLS server name. */
   readonly hostHeader: string | undefined
-  /** The host of an HTTPS URL, which TLS uses whatever the Host header says. An address is verified, but not sent. */
+  /** The host of an HTTPS URL, which a probe uses for TLS, as curl does. An address is verified, but not sent. */
   readonly serverName?: string
   /** Set for a URL. */
   readonly request?: ReturnType<typeof requestOf>

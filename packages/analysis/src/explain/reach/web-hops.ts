@@ -11,6 +11,7 @@ import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorNaming } fro
 import type { Peer } from '../../policy/network-policy.ts'
 import { frontService, isHttp, type WebRequest } from './entrance.ts'
 import { gatewayEntrances } from './gateway-hop.ts'
+import { noteServerName } from './handshake.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { ingressEntrances } from './ingress-hop.ts'
 import type { Entrance } from './plan.ts'
@@ -87,6 +88,7 @@ const mostRedirects = 10
 /** From a controller on. Redirects within the host are followed. */
 export function routeHop(scene: Scene, leg: Legs['route']): Plan {
   const { entrance, controller, request, visited = [] } = leg
+  noteServerName(scene, request)
   const { hops, location = '' } = entrance.route(controller, request)
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
   if (host !== request.host) return hops
