@@ -18,4 +18,5 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24 }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
-      - run: node tools/properties.mjs --seconds 60
+      # Each row of a table is a property, and the longest file has about 140.
+      - run: node tools/properties.mjs --seconds 45

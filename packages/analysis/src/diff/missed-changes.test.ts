@@ -128,23 +128,19 @@ it.each([
   ['dns', diffDns],
   ['proxy', diffProxy],
   ['ingress', diffIngress],
-])(
-  'the %s diff misses no change of one field',
-  (area, diff) => {
-    const picks = fc.record(
-      Object.fromEntries(Object.entries(choices).map(([key, { length }]) => [key, fc.nat(length - 1)])),
-    )
-    let differing = 0
-    const property = fc.property(picks, picks, fc.constantFrom(...Object.keys(choices)), (base, other, key) => {
-      const [before, after] = [base, { ...base, [key]: other[key] }].map((one) => toInput(objectsOf(one)))
-      if (base[key] === other[key]) expect(diff(before, after).changes).toEqual([])
-      else if (JSON.stringify(renderers[area](before)) !== JSON.stringify(renderers[area](after))) {
-        differing++
-        expect(diff(before, after).changes).not.toEqual([])
-      }
-    })
-    fc.assert(property, { seed: 1, numRuns })
-    expect(differing).toBeGreaterThan(numRuns / 30)
-  },
-  180_000,
-)
+])('the %s diff misses no change of one field', (area, diff) => {
+  const picks = fc.record(
+    Object.fromEntries(Object.entries(choices).map(([key, { length }]) => [key, fc.nat(length - 1)])),
+  )
+  let differing = 0
+  const property = fc.property(picks, picks, fc.constantFrom(...Object.keys(choices)), (base, other, key) => {
+    const [before, after] = [base, { ...base, [key]: other[key] }].map((one) => toInput(objectsOf(one)))
+    if (base[key] === other[key]) expect(diff(before, after).changes).toEqual([])
+    else if (JSON.stringify(renderers[area](before)) !== JSON.stringify(renderers[area](after))) {
+      differing++
+      expect(diff(before, after).changes).not.toEqual([])
+    }
+  })
+  fc.assert(property, { seed: 1, numRuns })
+  expect(differing).toBeGreaterThan(numRuns / 30)
+})
