@@ -529,3 +529,10 @@ describe('what is not rendered', () => {
     expect([a === same, a === b]).toEqual([true, false])
   })
 })
+
+it('reports releases instead of rendering them when there are more than 5,000', () => {
+  const releases = Array.from({ length: 5001 }, (_, at) => argo({}, {}, `a${at}`))
+  const { services, skipped } = find({ ...apps, 'r.yaml': releases })
+  expect(services).not.toContain('shop/a')
+  expect(skipped[0]).toMatchObject({ reason: 'release', why: expect.stringContaining('more than 5000') })
+})
