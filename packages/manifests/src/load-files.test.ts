@@ -71,3 +71,31 @@ it('a program names paths or URLs, and a kustomization among them is only render
     ['remote'],
   ])
 })
+
+it.each(
+  ['gateway.networking.k8s.io/v1 HTTPRoute', 'multicluster.x-k8s.io/v1alpha1 ServiceImport'].flatMap((type) => [
+    [type, '{name: a, labels: null, annotations: null, finalizers: null}', []],
+    [type, '{name: a, labels: {a: null}, annotations: {b: null}}', []],
+    [type, '{name: a, labels: {a: 1}}', ['metadata.labels["a"]']],
+    [type, '{name: a, finalizers: a}', ['metadata.finalizers']],
+    [type, 'null', ['metadata.name']],
+  ]),
+)('a %s with the metadata %s has the errors %j', (type, metadata, paths) => {
+  const [apiVersion, kind] = type.split(' ')
+  const { objects, problems } = load({
+    'a.yaml': `{apiVersion: ${apiVersion}, kind: ${kind}, metadata: ${metadata}, spec: {}}`,
+  })
+  expect(problems.filter(({ severity }) => severity === 'error').map(({ path }) => path)).toEqual(paths)
+  expect(objects).toHaveLength(paths.length === 0 ? 1 : 0)
+})
+
+it.each([
+  ['machine: {}\n---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: a', [], [false]],
+  ['apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block', [], [true]],
+  ['metadata: {name: a}\n---\napiVersion: v1alpha1\nkind: VolumeConfig', ['MODEL_NOT_AN_OBJECT'], []],
+  ['a: [\n---\napiVersion: v1alpha1\nkind: VolumeConfig', ['MODEL_YAML'], []],
+])('the Talos configuration %j has the problems %j, and is skipped with a digest: %j', (text, codes, digests) => {
+  const { problems, skipped } = load({ 'node.yaml': text, 'a.yaml': settings({}) })
+  expect(problems.map(({ code }) => code)).toEqual(codes)
+  expect(skipped.map(({ digest }) => digest !== undefined)).toEqual(digests)
+})

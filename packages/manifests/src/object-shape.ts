@@ -14,13 +14,20 @@ import { workloadKinds } from '@kubewire/kube-model/infer'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { checkShape, type UnknownField } from '@kubewire/mini-apiserver/check-shape'
 
-/** Custom kinds have no schema here; of such a workload, the fields that are read are checked as a Deployment's. */
+/**
+ * Custom kinds have no schema here, except for `metadata`, which is the same for all kinds. Of a custom workload, the
+ * fields that are read are checked as a Deployment's.
+ */
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
   const version = builtInVersions.get(kind)
   if (version !== undefined)
     return checkShape(object as never, `${version === 'v1' ? 'core' : version.split(/[./]/)[0]}.${kind}`)
-  if (!workloadKinds.has(kind)) return { object: object as never, misfits: [], unknown: [] }
+  if (!workloadKinds.has(kind)) {
+    const { metadata, ...rest } = object
+    const checked = checkShape({ metadata } as never, 'core.Namespace')
+    return { object: { ...rest, ...checked.object } as never, misfits: checked.misfits, unknown: [] }
+  }
   const workload = { ...object, spec: { replicas: spec?.replicas, template: spec?.template }, status: undefined }
   return { ...checkShape(workload as never, 'apps.Deployment'), unknown: [] }
 }

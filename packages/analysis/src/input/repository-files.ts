@@ -28,13 +28,20 @@ export const placeholder: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A
 
 /** Why a discovered file is not read as a manifest, if it is not. */
 export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manifests): SkipReason | undefined {
-  if (problems.length === 0) return undefined
   const isBroken = problems.some(({ code }) => code === 'MODEL_YAML')
+  if (!isBroken && objects.length > 0 && objects.every(isToolConfiguration) && !/^metadata:/m.test(text))
+    return 'not-manifest'
+  if (problems.length === 0) return undefined
   const keys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
   const isManifest =
     objects.length > 0 || keys.size > 1 || (isBroken && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text))
   if (!isManifest) return 'not-manifest'
   return isBroken && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
+}
+
+/** Talos and other tools give their configuration a kind. In Kubernetes, only `v1` has no group. */
+function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean {
+  return metadata === undefined && /^v\d+(?:alpha|beta)\d+$/.test(apiVersion)
 }
 
 /** A file that is not read. One that is not a manifest counts for a diff only if it may hold settings of networking. */
