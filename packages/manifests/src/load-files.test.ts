@@ -99,3 +99,18 @@ it.each([
   expect(problems.map(({ code }) => code)).toEqual(codes)
   expect(skipped.map(({ digest }) => digest !== undefined)).toEqual(digests)
 })
+
+it.each([
+  ['monitor.yaml', 'receivers:\n  otlp:\n    port: 4317', true],
+  ['monitor.yaml', 'extraPorts: []', true],
+  ['monitor.yaml', 'service: {type: ClusterIP}', true],
+  ['monitor.yaml', 'web:\n  - host: a.test', true],
+  ['monitor.yaml', 'auth: {enabled: false}', true],
+  ['monitor.yaml', 'ipAllowList: []', true],
+  ['monitor.yaml', 'author: a\nreports: []', false],
+  ['dev/docker-compose.test.yml', 'services:\n  a:\n    ports: [80]', false],
+  ['package.json', '{\n"gateway": "1"\n}', false],
+])('whether a diff looks at %s with %j is %s', (name, text, isLookedAt) => {
+  const { skipped } = load({ [name]: text, 'a.yaml': settings({}) })
+  expect(skipped.map(({ digest }) => digest !== undefined)).toEqual([isLookedAt])
+})

@@ -36,6 +36,27 @@ it.each([
     'Deployment oauth-proxy',
   ],
   ["a proxy's command", (n) => deployment('oauth2-proxy', { container: { command: [n] } }), 'Deployment oauth2-proxy'],
+  ...[
+    'server {',
+    'location = /admin {',
+    'allow 10.0.0.0/8;',
+    'ProxyPass / http://a',
+    'reverse_proxy a:80',
+    'http-request deny',
+    'filter_chains:',
+    'skip_auth_routes = []',
+  ].map((line) => [
+    `a ConfigMap with ${line}`,
+    (n) => configMap('dashboard', { a: `# ${n}\n  ${line}\n` }),
+    'ConfigMap dashboard',
+  ]),
+  ...['containers', 'initContainers'].flatMap((list) =>
+    [{ name: 'oauth2-proxy' }, { name: 'a', image: 'quay.io/brancz/kube-rbac-proxy' }].map((sidecar) => [
+      `the sidecar ${JSON.stringify(sidecar)} in ${list}`,
+      (n) => deployment('x', { pod: { [list]: [{ ...sidecar, args: [n] }] } }),
+      'Deployment x',
+    ]),
+  ),
   [
     "a tunnel's ConfigMap, whatever its hash",
     (n) => configMap(`cloudflared-${n * 2}2bcdfghkm`, { n }),
@@ -105,6 +126,7 @@ it.each([
     'ConfigMaps that are modelled',
     (n) => ['ingress-nginx-controller', 'ingress-ts'].map((name) => configMap(name, { n })),
   ],
+  ['prose about a server', (n) => configMap('x', { a: `allow ${n} users; the location of the server {a}` })],
   ['a dashboard', (n) => configMap('cilium-dashboard', { n })],
   ['bookkeeping', (n) => [traefik, service('x')].map((one) => annotated(one, { 'meta.helm.sh/release-name': n }))],
   [

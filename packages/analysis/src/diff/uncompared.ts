@@ -1,5 +1,5 @@
 // What differs between two inputs, may affect networking, and is in no model. A diff that cannot know must say so.
-import type { KubeObject } from '@kubewire/kube-model'
+import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../input/api-versions.ts'
 import { nameOfObject } from '../input/environments.ts'
@@ -46,19 +46,34 @@ function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly
 }
 
 const proxies =
-  /traefik|cloudflare|tunnel|envoy|haproxy|istio|linkerd|oauth2?-proxy|authelia|cilium|calico|metallb|kong|caddy|contour|tailscale|ingress/
+  /traefik|cloudflare|tunnel|envoy|haproxy|istio|linkerd|oauth2?-proxy|authelia|cilium|calico|metallb|kong|caddy|contour|tailscale|ingress|rbac-proxy/
 
-/** The configuration of a workload or ConfigMap that is named like a product that publishes or guards others. */
+/** A line that is typical of the configuration of nginx, Apache, Caddy, HAProxy, Envoy or oauth2-proxy. */
+const proxyDirective =
+  /^[ \t]*(?:server[ \t]*\{|location [^\n{]*\{|(?:allow|deny) (?:all|[\d.:a-f/]+);|(?:proxy_pass|auth_basic|auth_request|ProxyPass|reverse_proxy|forward_auth|basic_?auth|use_backend|default_backend|http-request) |<(?:VirtualHost|Location|Directory) |(?:filter_chains|virtual_hosts):|(?:skip_auth_\w+|email_domains) *=)/m
+
+/** The configuration of a product that publishes or guards others, known by a name, an image or its directives. */
 function proxySettings(object: KubeObject): readonly Version[] {
-  const { name = '' } = object.metadata ?? {}
-  if (!proxies.test(name) || !isReadKind(object)) return []
-  // The ConfigMaps of ingress-nginx are modelled. kustomize appends a hash of the content to a name.
+  if (!isReadKind(object) || object.kind === 'Pod') return []
+  // kustomize appends a hash of the content to a name.
   if (object.kind === 'ConfigMap')
-    return /ingress-(?:nginx|ts)|dashboard/.test(name)
-      ? []
-      : [[nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, ''), contentOf(object)]]
-  const containers = object.kind === 'Pod' ? undefined : podTemplateOf(object)?.spec?.containers
-  return containers ? [[nameOfObject(object), containers.map(({ command, args, env }) => [command, args, env])]] : []
+    return configuresProxy(object as ConfigMap)
+      ? [[nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, ''), contentOf(object)]]
+      : []
+  const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
+  const isProxy = proxies.test(object.metadata?.name ?? '')
+  const settings = [...containers, ...initContainers]
+    .filter(({ name, image }) => isProxy || proxies.test(`${name} ${image}`))
+    .map(({ command, args, env }) => [command, args, env])
+  return settings.length > 0 ? [[nameOfObject(object), settings]] : []
+}
+
+function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
+  // The ConfigMaps of ingress-nginx are modelled.
+  if (/ingress-(?:nginx|ts)/.test(name)) return false
+  return (
+    (proxies.test(name) && !name.includes('dashboard')) || Object.values(data).some((text) => proxyDirective.test(text))
+  )
 }
 
 function foreignAnnotations(object: KubeObject): readonly Version[] {

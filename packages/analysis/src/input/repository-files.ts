@@ -46,13 +46,23 @@ function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean
 
 /** A file that is not read. One that is not a manifest counts for a diff only if it may hold settings of networking. */
 export function skippedFile({ name, id = name, text, namespace = '*' }: ManifestFile, reason: SkipReason): Skipped {
-  if (reason === 'not-manifest' && !(/values|helmfile/i.test(id) || networkingKey.test(text))) return { name, reason }
+  if (reason === 'not-manifest' && !mayHoldSettings(id, text)) return { name, reason }
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
   const policiesIn = /^ +namespace: *([a-z0-9-]+) *$/m.exec(text)?.[1] ?? namespace
   return { name, reason, id, digest: digestOf(text), ...(hasPolicy ? { policiesIn } : {}) }
 }
 
-const networkingKey = /^[\s"-]*(?:ingress|\w*routes?|gateway|network_?polic\w+|host_?names?)"?:|LoadBalancer|NodePort/im
+const networkingKey =
+  /^[\s"-]*(?:ingress\w*|\w*routes?|gateway|network_?polic\w+|host(?:_?name)?s?|host_?network|(?:container|host|node|target|service|extra|https?)?_?ports?|service|expose|o?auth(?:2|entication|orization)?|oidc|\w*(?:allow|white|deny)_?list|\w*source_?ranges?)"?:|LoadBalancer|NodePort/im
+
+/** A script may pass a file of any name to helm as its values. Those of Compose and npm are known to be something else. */
+function mayHoldSettings(id: string, text: string): boolean {
+  if (/values|helmfile/i.test(id)) return true
+  return (
+    !/(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|package(?:-lock)?\.json|pnpm-lock\.yaml)$/.test(id) &&
+    networkingKey.test(text)
+  )
+}
 
 /** An object that is not read. */
 export function skippedObject(name: string, object: KubeObject, reason: SkipReason): Skipped {
