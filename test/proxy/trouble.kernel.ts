@@ -76,10 +76,8 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
   }
   const start = async (env: Readonly<Record<string, string>> = {}, mode?: string): Promise<RunningProgram> => {
     daemon = await launch(env, mode)
-    await daemon.waitUntil(
-      async () => metricSum(await metrics(), 'kubeproxy_sync_proxy_rules_last_timestamp_seconds') > 0,
-      20_000,
-    )
+    // The families sync side by side, and the tests read the rules of IPv4.
+    await daemon.waitUntil(async () => /last_timestamp_seconds\{ip_family="IPv4"\} [1-9]/.test(await metrics()), 20_000)
     return daemon
   }
   // A folder with the programs of one variant under the names that daemons call.
@@ -102,14 +100,7 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
     ])
     try {
       expect(await save()).toContain('is incompatible')
-      for (let i = 0; i < 2; i++) {
-        const running = await start()
-        await running.waitUntil(
-          async () => /last_timestamp_seconds\{ip_family="IPv4"\} [1-9]/.test(await metrics()),
-          20_000,
-        )
-        await running.stop('SIGKILL')
-      }
+      for (let i = 0; i < 2; i++) await (await start()).stop('SIGKILL')
       expect(count(await netns.mustRun('nft', ['list chain ip nat PREROUTING']), 'KUBE-SERVICES')).toBe(1)
     } finally {
       await netns.mustRun('nft', ['flush ruleset'])
