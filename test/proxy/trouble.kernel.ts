@@ -228,6 +228,8 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts in trouble', () => {
   it('follows an API server that was put back to an older state', async () => {
     const { server } = cluster
     const backup = Number(server.resourceVersion())
+    // More versions than the proxy's own Events can make up for after the rollback.
+    for (let last = 10; last < 20; last++) await cluster.put(endpoints(`10.244.1.${last}`))
     await cluster.put(endpoints('10.244.1.7'))
     const running = await start()
     expect(await save()).toContain('10.244.1.7:8080')
