@@ -6,6 +6,7 @@ import { loadFiles } from './load-files.ts'
 import { loadManifests } from './load-manifests.ts'
 import { argo, flux, object, remoteRelease, service, settings } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
+import { isInstalled } from './workspace.ts'
 
 const load = (files, values = {}, hooks = undefined) =>
   inRepository(files, (root) => loadFiles({ filename: [root], recursive: true, ...values }, hooks))
@@ -27,9 +28,12 @@ it.each([
   ['a field that is not evaluated', { 'apps/a.yaml': '', 'r.yaml': argo({}, { future: 1 }) }, ['field']],
   ['an encrypted object', { 'a.yaml': object('v1 Secret', 'a', undefined, { sops: { mac: 'a' } }) }, ['encrypted']],
   ['an object without a problem', { 'a.yaml': settings({}) }, []],
-  ['a remote base', onlyRemote, ['remote']],
 ])('%s gives the skips %j, and no error', (_, files, reasons) => {
   expect(load(files).skipped.map(({ reason }) => reason)).toEqual(reasons)
+})
+
+it.runIf(isInstalled('kubectl'))('a remote base gives a skip, and no error', () => {
+  expect(load(onlyRemote).skipped.map(({ reason }) => reason)).toEqual(['remote'])
 })
 
 it('an object that the API server refuses is a problem, also if it is the only one', () => {

@@ -15,6 +15,9 @@ import {
   settings,
 } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
+import { isInstalled } from './workspace.ts'
+
+const hasRenderers = ['helm', 'kubectl'].every(isInstalled)
 
 const load = (files, options = {}, path = '.') =>
   inRepository(files, (root) => loadManifests(join(root, path), options))
@@ -30,7 +33,7 @@ const servicesOf = ({ objects }) =>
     .sort()
     .join(' ')
 
-it.each([
+it.runIf(hasRenderers).each([
   [
     'a prefix over that of the kustomization',
     {
@@ -103,7 +106,7 @@ it.each([
   expect(servicesOf(load(files))).toBe(wanted)
 })
 
-it('renders a packaged chart', () => {
+it.runIf(hasRenderers)('renders a packaged chart', () => {
   const input = inRepository({ ...chartOf('../web'), 'flux.yaml': release({}, './web-1.0.0.tgz') }, (root) => {
     execFileSync('helm', ['package', '../web'], { cwd: root })
     return loadManifests(root)
@@ -117,7 +120,7 @@ it('takes variables that the repository lacks', () => {
     expect(servicesOf(load(files, { variables: { NAME: 'given' } }, path))).toBe('web-given')
 })
 
-it('downloads nothing for a kustomization that is named', () => {
+it.runIf(hasRenderers)('downloads nothing for a kustomization that is named', () => {
   const input = load({
     'a.yaml': service('a'),
     'kustomization.yaml': 'resources: [a.yaml, "file:///absent/b.yaml"]',
@@ -125,7 +128,7 @@ it('downloads nothing for a kustomization that is named', () => {
   expect([servicesOf(input), input.skipped.map(({ reason }) => reason)]).toEqual(['a', ['remote']])
 })
 
-it("labels a Namespace by commonMetadata and by Argo CD's managedNamespaceMetadata", () => {
+it.runIf(hasRenderers)("labels a Namespace by commonMetadata and by Argo CD's managedNamespaceMetadata", () => {
   const labels = { team: 'a' }
   const inputs = [
     load({ 'apps/a.yaml': object('v1 Namespace', 'shop'), 'flux.yaml': flux({ commonMetadata: { labels } }) }),
@@ -172,7 +175,7 @@ describe('what is not evaluated', () => {
     'apps/policies/b.yaml': service('b'),
   })
 
-  it.each([
+  it.runIf(hasRenderers).each([
     [
       'the values of a remote chart',
       { 'r.yaml': remote({}) },

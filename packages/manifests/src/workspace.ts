@@ -41,7 +41,8 @@ export function createWorkspace(): Workspace {
   }
 }
 
-function isInstalled(program: string): boolean {
+/** Whether a program is on `PATH`. */
+export function isInstalled(program: string): boolean {
   return (process.env['PATH'] ?? '')
     .split(delimiter)
     .some((directory) => ['', '.exe'].some((ending) => existsSync(join(directory, program + ending))))
