@@ -4,6 +4,7 @@ import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-mo
 import { type Backend, type Model, type SimulatedRequest, servingBackends } from '@kubewire/nginx-gen'
 import type { Controller } from '../../input/find-controller.ts'
 import { translateInput } from '../../input/ingress-input.ts'
+import { oncePer } from '../../input/knows.ts'
 import type { Peer } from '../../policy/network-policy.ts'
 import { explainAnswer } from '../ask-request.ts'
 import { simulateIngress } from '../simulate-ingress.ts'
@@ -71,7 +72,8 @@ export function throughNginx(
   const ingress = located ?? (isOwnAnswer ? (verifying ?? first) : undefined)
   if (ingress === undefined || (isUnserved && !isOwnAnswer)) {
     if (rejected === undefined) {
-      const served = ingresses.filter((one) => accepted.some((ref) => printRef(ref) === printRef(refOf(one))))
+      const counted = new Set(accepted.map(printRef))
+      const served = ingresses.filter((one) => counted.has(printRef(refOf(one))))
       const named = served.includes(first) ? first : (served[0] ?? first)
       return { hops: [{ ...(displacedHop(controller, asked) ?? noPath(named, rulesIn(served), request)), steps }] }
     }
@@ -157,11 +159,15 @@ function passthroughRule({ servers }: Model, rules: readonly Rule[], host: strin
   return rules.find((rule) => upstreamOf(rule) === root?.backend.replace(/~.*/, ''))
 }
 
+const withoutOwnership = oncePer(
+  ({ snapshot, options }: Controller): Model => translateInput(snapshot, { ...options, hostOwnership: false }).value,
+)
+
 /** A hop if an Ingress would serve the request without `--host-ownership`. */
-function displacedHop({ snapshot, options, translation }: Controller, request: SimulatedRequest): Hop | undefined {
-  const lost = translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
-  if (!options.hostOwnership || lost.length === 0) return undefined
-  const { variables } = simulateIngress(translateInput(snapshot, { ...options, hostOwnership: false }).value, request)
+function displacedHop(controller: Controller, request: SimulatedRequest): Hop | undefined {
+  const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
+  if (!controller.options.hostOwnership || lost.length === 0) return undefined
+  const { variables } = simulateIngress(withoutOwnership(controller), request)
   const problem = lost.find(
     ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
   )
