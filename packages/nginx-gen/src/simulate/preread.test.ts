@@ -16,6 +16,18 @@ it.each([
     { host: 'other.test' },
     { upstream: 'upstream-default-backend' },
   ],
+  [
+    'so is a name that only ends like it',
+    { annotations: passing },
+    { host: 'green-tea.example' },
+    { upstream: 'upstream-default-backend' },
+  ],
+  [
+    'plain HTTP is not passed on the HTTPS port',
+    { annotations: passing },
+    { scheme: 'http', port: 443 },
+    { kind: 'refused' },
+  ],
   ['plain HTTP keeps the access rules', { annotations: passing }, { scheme: 'http' }, { status: 403 }],
   ['nothing listens on another port', { annotations: passing }, { port: 444 }, { kind: 'refused' }],
 ])('with --enable-ssl-passthrough, %s', (_, test, request, expected) => {
@@ -38,4 +50,15 @@ it.each([
   const { tree } = shop({ annotations, configMap, options: { sslPassthrough: true } })
   const { outcome } = simulateRequest(tree, { scheme: 'https', host: 'tea.example', clientAddress: '10.0.0.1' })
   expect(outcome.kind).toBe(kind)
+})
+
+it('an allow list with the loopback address admits every client whose address the stream server hides', () => {
+  const annotations = { 'allowlist-source-range': '127.0.0.1/32' }
+  const { tree } = shop({
+    annotations,
+    configMap: { 'use-forwarded-headers': 'true' },
+    options: { sslPassthrough: true },
+  })
+  const { outcome } = simulateRequest(tree, { scheme: 'https', host: 'tea.example', clientAddress: '192.0.2.1' })
+  expect(outcome).toMatchObject(proxied)
 })
