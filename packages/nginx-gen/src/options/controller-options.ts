@@ -121,7 +121,16 @@ export const defaultControllerOptions: ControllerOptions = {
 }
 
 /** Whether nginx is 1.25.1 or newer, where the `http2` directive replaces `listen … http2` and server push is gone. */
-export function hasHttp2Directive({ nginxVersion = '1.22.0' }: ControllerOptions): boolean {
+export function hasHttp2Directive(options: ControllerOptions): boolean {
+  return versionNumber(options) >= 1_025_001
+}
+
+/** Whether nginx is 1.25.4 or newer. At a reload, an older one drops requests that wait for a thread's file I/O. */
+export function hasSafeThreads(options: ControllerOptions): boolean {
+  return versionNumber(options) >= 1_025_004
+}
+
+function versionNumber({ nginxVersion = '1.22.0' }: ControllerOptions): number {
   const [major = 0, minor = 0, patch = 0] = nginxVersion.split('.').map(Number)
-  return major * 1_000_000 + minor * 1000 + patch >= 1_025_001
+  return major * 1_000_000 + minor * 1000 + patch
 }

@@ -10,6 +10,7 @@ import { snippetNode } from '../lua/set-misc.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { Model } from '../model/model.ts'
 import type { NamePattern } from '../model/server.ts'
+import { hasSafeThreads } from '../options/controller-options.ts'
 import { renderCompression } from '../settings/compression.ts'
 import { renderGeoip2 } from '../settings/geoip2.ts'
 import { listenArgument } from './listeners.ts'
@@ -91,7 +92,7 @@ function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
 function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
   return [
     directive('include', literal(paths.mimeTypes)),
-    directive('aio', 'threads'),
+    ...(hasSafeThreads(model.options) ? [directive('aio', 'threads')] : []),
     directive('tcp_nopush', 'on'),
     directive('tcp_nodelay', 'on'),
     directive('log_subrequest', 'on'),

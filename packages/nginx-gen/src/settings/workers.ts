@@ -128,7 +128,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   'enable-aio-write': {
     value: flag,
     fallback: true,
-    summary: 'writes files in threads',
+    summary: 'writes files in threads; ignored before nginx 1.25.4',
     place: 'http',
     render: (on) => (on ? [directive('aio_write', 'on')] : []),
   },
