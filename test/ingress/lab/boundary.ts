@@ -34,12 +34,14 @@ export async function boundary(lab: Lab, { seed, seconds }) {
   for (const [, [read, right]] of checks) await until(read, right, 60_000)
   const wrong: string[] = []
   let isOver = false
+  let reading = Promise.resolve('')
   const watching = (async () => {
     for (; !isOver; result.victimRequests++) {
       const [name, [read, right]] = checks[result.victimRequests % checks.length]
       // Only waiting counts: this process also makes the tenant's objects and is the API server.
       const start = performance.eventLoopUtilization()
-      const answer = await read()
+      reading = read()
+      const answer = await reading
       const tookMs = Math.round(performance.eventLoopUtilization(start).idle)
       result.slowestRequestMs = Math.max(result.slowestRequestMs, tookMs)
       if (answer !== right || tookMs > requestLimitMs)
@@ -53,6 +55,8 @@ export async function boundary(lab: Lab, { seed, seconds }) {
       Date.now() < endMs || hostile.unusedAnnotations() > 0;
       result.rounds++
     ) {
+      // Making objects blocks this process for seconds, which must not fall between a connection and its request.
+      await reading
       const objects = Array.from({ length: 6 }, hostile.next).flat()
       for (const object of objects) {
         result.objects++

@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { makePair } from '../../deploy/canaries.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
@@ -97,6 +99,14 @@ export const sharedNginxScenarios = {
       await settle(lab)
       assert.deepEqual(lab.seen.tenant.map(({ headers }) => headers['x-ingress-hops']).sort(), ['1', '2', '3'])
     })
+  },
+
+  'a connection gets its first answer after several reloads': async (lab: Lab) => {
+    const waiting = connect(80, '127.0.0.1')
+    await once(waiting, 'connect')
+    for (let reloads = 0; reloads < 3; reloads++) await settle(lab)
+    waiting.write('GET / HTTP/1.0\r\nHost: shop.victim.test\r\n\r\n')
+    assert.match(await text(waiting), /^HTTP\/1.1 200 .*victim$/s)
   },
 
   'a worker that crashes before a reload loses no update': async (lab: Lab) => {

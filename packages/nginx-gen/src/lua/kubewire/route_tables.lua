@@ -40,6 +40,11 @@ local function fill(file, prefix)
   return dict:safe_set(prefix .. "version", 1)
 end
 
+-- Exists for as long as the workers of a replaced table may get requests.
+local function in_use_key(number)
+  return prefix_of(number) .. "in-use"
+end
+
 -- init: loads the table of this configuration, and returns its prefix. Without a file the current table stays.
 function _M.load()
   local current = dict:get("current") or 0
@@ -47,10 +52,17 @@ function _M.load()
   local file = io.open(ngx.config.prefix() .. "control/routes", "rb")
   if file then
     drop(function(number)
-      return number ~= current
+      return number ~= current and not dict:get(in_use_key(number))
     end)
     own = dict:incr("tables", 1, 0)
-    if not fill(file, prefix_of(own)) then
+    local is_filled = fill(file, prefix_of(own))
+    -- A push may need half of the dictionary, and comes before the requests of old workers.
+    if not is_filled or dict:free_space() < dict:capacity() / 2 then
+      drop(function(number)
+        return number < current
+      end)
+    end
+    if not is_filled and not fill(file, prefix_of(own)) then
       drop(function(number)
         return number ~= own
       end)
@@ -63,6 +75,10 @@ end
 
 -- init_worker: pushes go to this table from now on. Every worker does it, since any may be the first to answer.
 function _M.activate()
+  local replaced = dict:get("current") or 0
+  if replaced < own then
+    dict:safe_set(in_use_key(replaced), true, keep_old_seconds)
+  end
   dict:set("current", own)
 end
 
