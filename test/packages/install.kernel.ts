@@ -71,7 +71,8 @@ describe('the packed libraries', () => {
   it.each([
     ['npm', ['npm', '--prefer-offline', '--no-audit', '--no-fund']],
     ['pnpm', ['npx', '--yes', 'pnpm@10.34.8']],
-    ['yarn', ['npx', '--yes', 'yarn@1.22.22']],
+    // Yarn 1 would take an earlier run's tarball of the same name from its cache.
+    ['yarn', ['npx', '--yes', 'yarn@1.22.22', '--cache-folder', join(dir, 'yarn-cache')]],
   ])('install with %s, which asks no registry for them', { timeout: timeoutMs }, async (name, manager) => {
     const asked = []
     const registry = createServer((request, response) => {
