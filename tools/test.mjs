@@ -2,6 +2,7 @@
 // all: `N passed, N failed, N skipped`. Plain Node without dependencies.
 //   npm test -- --require-programs   also gets the upstream programs; a skipped test is then a failure
 //   npm test -- PATH…                only the test files whose path contains one of these, and no checks
+// Packing and installing the packages is tested only with KUBEWIRE_THOROUGH, or where a PATH names those tests.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,6 +13,7 @@ import { runCounted, runStages } from './test/run-stages.mjs'
 
 const requiresPrograms = process.argv.includes('--require-programs')
 const filters = process.argv.slice(2).filter((word) => !word.startsWith('--'))
+const testsPackages = Boolean(process.env['KUBEWIRE_THOROUGH']) || filters.length > 0
 const sums = { passed: 0, failed: 0, skipped: 0 }
 
 try {
@@ -31,16 +33,15 @@ async function main() {
     return fail('set-up: the dependencies could not be installed')
   }
   const programs = { name: 'programs', run: () => awaitPrograms(upstream, missing) }
-  const files = await runStages(
-    filters,
-    filters.length === 0 ? [programs, { name: 'checks', run: runChecks }] : [programs],
-  )
+  const otherJobs = filters.length === 0 ? [programs, { name: 'checks', run: runChecks }] : [programs]
+  const files = await runStages(filters, otherJobs, testsPackages ? [] : ['packages'])
   files.forEach(add)
   console.log()
   for (const { file, failed, isRepeated } of files)
     if (failed > 0) console.log(`not ok ${file}`)
     else if (isRepeated) console.log(`unstable: ${file} passed only on its second run`)
   reportSkips(files.filter(({ skipped }) => skipped > 0))
+  if (!testsPackages) console.log('not run: packing and installing the packages; `.ci/run` tests that too')
 }
 
 async function awaitPrograms(upstream, missingPackages) {
@@ -51,7 +52,8 @@ async function awaitPrograms(upstream, missingPackages) {
 }
 
 async function runChecks() {
-  const { status, report } = await runCounted('checks', ['tools/check/check.mjs'])
+  const without = testsPackages ? [] : ['--without=packages', '--without=version']
+  const { status, report } = await runCounted('checks', ['tools/check/check.mjs', ...without])
   if (report !== undefined) add(report)
   if (status !== 0 && !report?.failed) fail('checks: they ended without a report')
 }

@@ -24,14 +24,15 @@ const bundles = join(root, `node_modules/.cache/test-bundles/${process.pid}`)
  *
  * @param {readonly string[]} filters
  * @param {readonly { name: string, run: () => Promise<unknown> }[]} otherJobs - run beside the stages, which may wait for them
+ * @param {readonly string[]} leftOut - stages that do not run
  * @returns {Promise<{ file: string, passed: number, failed: number, skipped: number, isRepeated?: boolean }[]>}
  */
-export async function runStages(filters, otherJobs) {
+export async function runStages(filters, otherJobs, leftOut) {
   const read = (file) => readFileSync(join(root, file), 'utf8')
   const stages = planStages(listFiles(filters), read, {
     cores: availableParallelism(),
     ownNetwork: canHaveOwnNetwork(),
-  })
+  }).filter(({ name }) => !leftOut.includes(name))
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
   removeBundles()

@@ -142,7 +142,8 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
 }
 
 const client = { address: '10.20.0.9', port: 40_000 }
-const seeds = [0, 1, 2].map((i) => 1 + ((Number(process.env.KUBEWIRE_SEED ?? 0) + i) % 200_000))
+const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 0)
+const seeds = (process.env.KUBEWIRE_THOROUGH ? [0, 1, 2] : [0]).map((i) => 1 + ((firstSeed + i) % 200_000))
 
 /** Returns the server with shortcuts. */
 async function compare(lines: string, seed: number, asked: readonly string[]) {
@@ -215,12 +216,9 @@ async function compare(lines: string, seed: number, asked: readonly string[]) {
 }
 
 describe.each(Object.entries(searching))('autopath with %s', (_name, lines) => {
-  it.each(seeds.slice(0, process.env.KUBEWIRE_THOROUGH ? 3 : 1))(
-    'leaves out only search list entries that do not exist, seed %i',
-    async (seed) => {
-      await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
-    },
-  )
+  it.each(seeds)('leaves out only search list entries that do not exist, seed %i', async (seed) => {
+    await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
+  })
 })
 
 it('autopath asks the cache only for the name that can exist', async () => {
