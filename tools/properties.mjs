@@ -20,7 +20,7 @@ const { values, positionals } = parseArgs({
 const files = listFiles(root)
   .filter((file) => file.endsWith('.test.ts') && !file.startsWith('tools/'))
   .filter((file) => positionals.length === 0 || positionals.some((path) => file.includes(path)))
-  .filter((file) => /'fast-check'|KUBEWIRE_SEED/.test(readFileSync(join(root, file), 'utf8')))
+  .filter((file) => /'fast-check'|KUBEWIRE_SEED|KUBEWIRE_FUZZ_SECONDS/.test(readFileSync(join(root, file), 'utf8')))
 if (files.length === 0) throw new Error(`no property test matches ${positionals.join(' ')}`)
 
 const replay = `seed ${values.seed}; to repeat: pnpm properties --seed ${values.seed} --seconds ${values.seconds} PATH`

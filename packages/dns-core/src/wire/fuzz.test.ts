@@ -11,7 +11,7 @@ import { encodeQuery } from './encode-query.ts'
 import { encodeReply } from './writer.ts'
 
 const packets = Number(process.env['FUZZ_PACKETS'] ?? 200_000)
-const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_129)
+const seed = Number(process.env['FUZZ_SEED'] ?? process.env['KUBEWIRE_SEED'] ?? 20_261_129)
 
 /** Far above what a packet costs, so that only a hang ends a long run. */
 const limitMs = 60_000 + packets / 2
