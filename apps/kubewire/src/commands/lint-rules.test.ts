@@ -1,5 +1,6 @@
 // Every rule on its own example: what it finds there, and that a small change of the example cures it.
 
+import { lint } from '@kubewire/analysis'
 import { lintRules } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
@@ -167,6 +168,11 @@ test.each([
   },
 )
 
+test.each(lintRules)('the example of $id has a finding', async ({ id, example }) => {
+  const input = await readText(example)
+  expect(lint(input, { isComplete: true }).findings.map(({ rule }) => rule)).toContain(id)
+})
+
 test('rules are in the order of their names, each with a page of its own', () => {
   const ids = lintRules.map(({ id }) => id)
   expect(ids).toEqual([...ids].sort())
@@ -181,8 +187,7 @@ test('no rule throws when a line of an example is missing', async () => {
     const lines = example.split('\n')
     for (const left of lines.keys()) {
       const text = lines.filter((_, i) => i !== left).join('\n')
-      const output: Output = { data: () => {}, note: () => {}, readStdin: async () => text, hasColour: false }
-      const { snapshot, objects } = await readFiles({ filename: ['-'], recursive: false }, output)
+      const { snapshot, objects } = await readText(text)
       for (const { id, check } of lintRules) {
         expect(() => check(snapshot, objects), `${id} without line ${left + 1} of\n${example}`).not.toThrow()
       }
@@ -197,7 +202,11 @@ function ruleOf(file: string): (typeof lintRules)[number] {
 }
 
 async function lintText(id: string, text: string): Promise<ReturnType<(typeof lintRules)[number]['check']>> {
-  const output: Output = { data: () => {}, note: () => {}, readStdin: async () => text, hasColour: false }
-  const { snapshot, objects } = await readFiles({ filename: ['-'], recursive: false }, output)
+  const { snapshot, objects } = await readText(text)
   return ruleOf(`rules/${id}`).check(snapshot, objects)
+}
+
+function readText(text: string): ReturnType<typeof readFiles> {
+  const output: Output = { data: () => {}, note: () => {}, readStdin: async () => text, hasColour: false }
+  return readFiles({ filename: ['-'], recursive: false }, output)
 }

@@ -82,6 +82,16 @@ it('the Ingress of these tests is served while every value is valid', () => {
   expect([isDenied(built), built.problems]).toEqual([false, []])
 })
 
+it('an annotation about access is protective, unless it only adjusts another one', () => {
+  const adjusting = [
+    /^auth-(signin|cache|keepalive)\b/,
+    /^auth-(proxy-set-headers|request-redirect|always-set-cookie|realm)$/,
+    /^auth-tls-(verify-depth|error-page|pass-certificate-to-upstream)$/,
+  ]
+  const names = annotations.filter((one) => one.group === 'access' && !one.protective).map((one) => one.names[0])
+  expect(names.filter((name) => !adjusting.some((pattern) => pattern.test(name)))).toEqual([])
+})
+
 it.each(subjects)('an invalid $name fails closed', ({ name, isInvalid, input }) => {
   fc.assert(
     fc.property(garbage, fc.boolean(), (text, validatesAnnotations) => {
