@@ -43,10 +43,14 @@ async function main() {
   const copy = mkdtempSync(join(tmpdir(), 'mutate-'))
   try {
     copyCheckout(root, files, copy)
+    console.error(`Stryker changes only a copy of the checkout, in ${copy}.`)
     const limits = { workers: Number(values.workers), seconds: Number(values.seconds) }
     const report = await runStryker(stryker, copy, { sources, tests, ...limits })
     console.log(printReport(report))
-    return scoreOf(Object.values(report.files).flatMap(({ mutants }) => mutants)).percent >= Number(values.min) ? 0 : 1
+    const { percent } = scoreOf(Object.values(report.files).flatMap(({ mutants }) => mutants))
+    if (percent >= Number(values.min)) return 0
+    console.log(`The score is below ${values.min}% (--min).`)
+    return 1
   } finally {
     rmSync(copy, { recursive: true, force: true })
   }

@@ -21,9 +21,13 @@ const files = listFiles(root)
   .filter((file) => file.endsWith('.test.ts') && !file.startsWith('tools/'))
   .filter((file) => positionals.length === 0 || positionals.some((path) => file.includes(path)))
   .filter((file) => /'fast-check'|KUBEWIRE_SEED|KUBEWIRE_FUZZ_SECONDS/.test(readFileSync(join(root, file), 'utf8')))
-if (files.length === 0) throw new Error(`no property test matches ${positionals.join(' ')}`)
+if (files.length === 0) {
+  console.error(`no property test matches ${positionals.join(' ')}`)
+  process.exit(2)
+}
 
-const replay = `seed ${values.seed}; to repeat: pnpm properties --seed ${values.seed} --seconds ${values.seconds} PATH`
+const words = ['--seed', values.seed, '--seconds', values.seconds, ...positionals]
+const replay = `seed ${values.seed}; to repeat: pnpm properties ${words.join(' ')}`
 console.log(replay)
 const vitest = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--project', 'unit']
 const { status } = spawnSync(process.execPath, [...vitest, `--maxWorkers=${values.workers}`, ...files], {

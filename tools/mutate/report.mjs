@@ -41,7 +41,7 @@ function printMissed(file, { source, mutants }) {
       const rest = lines.slice(start.line - 1, end.line)
       rest[rest.length - 1] = rest.at(-1).slice(0, end.column - 1)
       const original = rest.join(' ').slice(start.column - 1)
-      const verdict = status === 'Survived' ? 'survived' : 'not run'
+      const verdict = status === 'Survived' ? 'survived' : 'no test reaches it'
       return `${file}:${start.line} ${verdict}: ${shorten(original)} → ${shorten(replacement)}`
     })
 }
