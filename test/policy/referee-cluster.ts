@@ -1,6 +1,6 @@
 // A seeded cluster for `kubewire up`, and connections to try in it.
 import type { Question } from '@kubewire/analysis'
-import type { KubeObject, Service } from '@kubewire/kube-model'
+import { compareText, type KubeObject, keyOf, type Service } from '@kubewire/kube-model'
 import { demoNetwork } from '../../apps/kubewire/src/up/plan.ts'
 import type { Seeded } from '../differential/seeded.ts'
 
@@ -58,6 +58,17 @@ export function seededCluster(random: Seeded): readonly KubeObject[] {
       ...routes(random, namespace),
     ]),
   ]
+}
+
+/**
+ * The older of two objects wins a conflict, and ages count in seconds. Created in the order in which names decide
+ * between equal ages, the same objects win wherever a new second begins.
+ */
+export function inOrderOfPrecedence(objects: readonly KubeObject[]): readonly KubeObject[] {
+  const byName = (kind: string) =>
+    objects.filter((one) => one.kind === kind).sort((a, b) => compareText(keyOf(a), keyOf(b)))
+  const others = objects.filter(({ kind }) => kind !== 'Ingress' && kind !== 'HTTPRoute')
+  return [...others, ...byName('Ingress').reverse(), ...byName('HTTPRoute')]
 }
 
 function pod(
