@@ -34,6 +34,33 @@ describe('a canary', () => {
   ])
 })
 
+describe('another Ingress with the path', () => {
+  const other = (pathType, annotations = {}, more = {}) => ingress('w', [`/ ${pathType} b`], annotations, more)
+  const dated = (one, year) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` } })
+  const [named, unnamed] = [{ notes: /Ingress \S*w has the same host and path/ }, { notes: /^public DNS.*$/ }]
+
+  itAnswers(apps, question, [
+    ['is named, since it may be older', [site(), other('Prefix')], {}, 'reaches a', named],
+    ['is named with another type of prefix', [site(), other('ImplementationSpecific')], {}, 'reaches a', named],
+    [
+      'is not named if the ages are known',
+      [dated(site(), 2020), dated(other('Prefix'), 2021)],
+      {},
+      'reaches a',
+      unnamed,
+    ],
+    ['is not named if it is a canary', [site(), other('Prefix', { canary: 'true' })], {}, 'reaches a', unnamed],
+    [
+      'is not named if its host is a wildcard',
+      [site(), other('Prefix', {}, { host: '*.test' })],
+      {},
+      'reaches a',
+      unnamed,
+    ],
+    ['is not named if only one path is exact', [site(), other('Exact')], {}, 'reaches b', unnamed],
+  ])
+})
+
 describe('a backend', () => {
   const two = service('a', {
     ports: [

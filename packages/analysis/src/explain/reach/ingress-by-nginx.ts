@@ -1,6 +1,6 @@
 // A request to an Ingress of ingress-nginx or ingress-ts, through the nginx simulation.
 
-import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { creationTimeMs, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, type Model, type SimulatedRequest, servingBackends } from '@kubewire/nginx-gen'
 import type { Controller } from '../../input/find-controller.ts'
 import { translateInput } from '../../input/ingress-input.ts'
@@ -95,6 +95,8 @@ export function throughNginx(
     }
   }
   const object = refOf(ingress)
+  for (const rival of undatedRivals(rules, ingress, variables['location_path'], request.host))
+    scene.notes.add(`${printRef(refOf(rival))} has the same host and path, and may get the request if it is older`)
   const access = accessHop(scene, model, ingress, trace, request, errorOf(object))
   if (access?.verdict === 'fails') return { hops: [{ ...access, steps }] }
   const missing = request.scheme === 'https' && missingTlsSecret(scene, ingress, request.host)
@@ -148,6 +150,24 @@ export function throughNginx(
     sends: () => sentByNginx(ingress, outcome, request),
     limits: limitsOf(model, trace),
   }
+}
+
+/** The Ingresses that compete with `ingress` for a path, where the input does not say which is older. */
+function undatedRivals(
+  rules: readonly Rule[],
+  ingress: Ingress,
+  path: string | undefined,
+  host: string,
+): readonly Ingress[] {
+  const onPath = rules.filter((rule) => rule.path === path && hostRank(rule.host, host) !== undefined)
+  const own = onPath.filter((rule) => rule.ingress === ingress)
+  const competes = (rule: Rule): boolean =>
+    own.some((one) => one.host === rule.host && (one.pathType === 'Exact') === (rule.pathType === 'Exact'))
+  return onPath
+    .filter(competes)
+    .map((rule) => rule.ingress)
+    .filter((other) => other !== ingress && other.metadata?.annotations?.[`${nginx}canary`] !== 'true')
+    .filter((other) => creationTimeMs(other) === undefined || creationTimeMs(ingress) === undefined)
 }
 
 /** The rule whose Service gets the connections of a host with SSL passthrough. */
