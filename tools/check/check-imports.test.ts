@@ -178,3 +178,14 @@ it('finds directories that import each other although no file does', () => {
   const files = new Map(Object.entries(sources).map(([name, text]) => [`packages/dns-core/src/${name}.ts`, text]))
   expect(checkImports({ files, exports: new Map() })).toEqual([expect.stringContaining('import each other')])
 })
+
+it.each([
+  ['read', 'generate', ['packages/nginx-gen/src/read/a.ts:1: read/ may not import generate/']],
+  ['generate', 'read', []],
+])('checks an import from the group %s to %s', (from, to, faults) => {
+  const files = new Map([
+    [`packages/nginx-gen/src/${from}/a.ts`, `import { b } from '../${to}/b.ts'`],
+    [`packages/nginx-gen/src/${to}/b.ts`, ''],
+  ])
+  expect(checkImports({ files, exports: new Map() })).toEqual(faults)
+})

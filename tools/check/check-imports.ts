@@ -34,14 +34,21 @@ export function checkImports(tree: SourceTree): readonly string[] {
     faults.push(...impureCalls(path, source), ...legacyUses(path, source, legacyNames))
   }
   for (const cycle of findCycles(edges)) faults.push(`${cycle[0]}:1: cycle of imports: ${cycle.join(' → ')}`)
-  for (const cycle of findCycles(directoryEdges(edges)).filter((parts) => parts.some((part) => part.endsWith('/'))))
+  const cycles = levels.flatMap((level) => findCycles(directoryEdges(edges, level)))
+  for (const cycle of cycles.filter((parts) => parts.some((part) => part.endsWith('/'))))
     faults.push(`${cycle[0]}:1: these directories import each other: ${cycle.join(', ')}`)
   return faults.sort()
 }
 
-/** The imports between the directories and files directly below each `src/`, tests aside. */
-function directoryEdges(edges: ReadonlyMap<string, readonly string[]>): ReadonlyMap<string, readonly string[]> {
-  const partOf = (path: string): string | undefined => /^(?:packages|apps)\/[^/]+\/src\/[^/]+\/?/.exec(path)?.[0]
+/** What is directly below each `src/`, and what is directly below each group of nginx-gen. */
+const levels = [/^(?:packages|apps)\/[^/]+\/src\/[^/]+\/?/, /^packages\/nginx-gen\/src\/(?!legacy)[^/]+\/[^/]+\/?/]
+
+/** The imports between the directories and files of one level, tests aside. */
+function directoryEdges(
+  edges: ReadonlyMap<string, readonly string[]>,
+  level: RegExp,
+): ReadonlyMap<string, readonly string[]> {
+  const partOf = (path: string): string | undefined => level.exec(path)?.[0]
   const parts = new Map<string, readonly string[]>()
   for (const [path, targets] of edges) {
     const from = partOf(path)
@@ -104,9 +111,17 @@ function faultOfRelative(path: string, one: ScannedImport, tree: SourceTree): st
     return target.startsWith('tools/') ? undefined : `${one.specifier}: expected a .ts file`
   if (!tree.files.has(target)) return `${one.specifier}: no such file`
   const [from, to] = [ownerOf(path), ownerOf(target)]
-  if (from === to) return undefined
+  if (from === to) return faultOfGroups(path, target)
   if (!(from in importTable) && !target.startsWith('packages/')) return undefined
   return `${one.specifier} reaches into ${to} (deep import)`
+}
+
+/** In a package with groups, a source imports only from its own group and earlier ones. */
+function faultOfGroups(path: string, target: string): string | undefined {
+  const groups = importTable[ownerOf(path)]?.groups ?? []
+  const [from = -1, to = -1] = [path, target].map((file) => groups.indexOf(file.split('/')[3] ?? ''))
+  if (from === -1 || to <= from || /\.test(-d)?\.ts$/.test(path)) return undefined
+  return `${groups[from]}/ may not import ${groups[to]}/`
 }
 
 /** What entry points export from a `legacy/` directory: released, superseded, and used by no daemon. */
@@ -119,7 +134,11 @@ function legacyExports({ files }: SourceTree): ReadonlySet<string> {
 
 /** Only entry points, tests and `legacy/` itself may use it. */
 function legacyUses(path: string, source: string, names: ReadonlySet<string>): readonly string[] {
-  if (!(ownerOf(path) in importTable) || /\/legacy\/|\/index\.ts$|\.test(-d)?\.ts$/.test(path)) return []
+  if (
+    !(ownerOf(path) in importTable) ||
+    /\/legacy\/|\/index\.ts$|\/src\/(gateway|quarantine)\.ts$|\.test(-d)?\.ts$/.test(path)
+  )
+    return []
   return [...source.matchAll(/^(?:import|export) (?:type )?\{([^}]*)\} from '(.*)'/gm)].flatMap((found) => {
     const [, listed = '', from = ''] = found
     const isLegacy = from.startsWith('@kubewire/')

@@ -3,6 +3,8 @@
 
 /** What the sources of one package may import. Its own files and what `everywhere` allows come on top. */
 export interface ImportRule {
+  /** Directories of `src/` in order: each may import only those before it. */
+  readonly groups?: readonly string[]
   /** Our packages, by name without scope. */
   readonly ours: readonly string[]
   /** Third-party packages. */
@@ -47,6 +49,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
     isPure: true,
   },
   'packages/nginx-gen': {
+    groups: ['language', 'read', 'lua', 'generate', 'simulate', 'control', 'cases', 'testing'],
     ours: ['kube-model'],
     thirdParty: ['@noble/hashes', 're2js'],
     only: [{ module: 'vitest', below: ['src/testing/'] }],

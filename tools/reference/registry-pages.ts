@@ -45,7 +45,7 @@ interface ShownLintRule {
 export async function printAnnotationsPage(root: string): Promise<string | undefined> {
   const annotations = await load<readonly ShownAnnotation[]>(
     root,
-    'packages/nginx-gen/src/annotations/registry.ts',
+    'packages/nginx-gen/src/read/annotations/registry.ts',
     'annotations',
   )
   if (annotations === undefined) return undefined
@@ -79,7 +79,7 @@ export async function printAnnotationsPage(root: string): Promise<string | undef
 export async function printSettingsPage(root: string): Promise<string | undefined> {
   const settings = await load<Readonly<Record<string, ShownSetting>>>(
     root,
-    'packages/nginx-gen/src/settings/registry.ts',
+    'packages/nginx-gen/src/read/config-map/registry.ts',
     'settings',
   )
   if (settings === undefined) return undefined

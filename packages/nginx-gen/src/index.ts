@@ -1,53 +1,58 @@
 // Translation and rendering: Ingresses in, configuration out
 
-export { type CertificateFacts, coversHost, readCertificate } from './encoding/certificate.ts'
-export type { ExtendedOptions } from './model/extended-options.ts'
-export { type ControllerOptions, defaultControllerOptions } from './options/controller-options.ts'
-export type { InstalledModules, ModsecurityFiles } from './options/optional-modules.ts'
-export { type ConfigPaths, defaultConfigPaths } from './render/paths.ts'
-export { createRenderer, type Renderer, renderConfig } from './render/render.ts'
-export type { HostPlan } from './routes/plan-hosts.ts'
+export { type ConfigPaths, defaultConfigPaths } from './generate/nginx-conf/paths.ts'
+export { createRenderer, type Renderer, renderConfig } from './generate/nginx-conf/render.ts'
+export type { HostPlan } from './generate/routing/plan-hosts.ts'
 export {
   createRoutedRenderer,
   type RoutedConfig,
   type RoutedRenderer,
   readFrame,
   renderRouted,
-} from './routes/render-routed.ts'
-export { findServicePort } from './translate/endpoints.ts'
-export { ingressFeatures } from './translate/ingress-features.ts'
-export { ownClass, selectIngresses } from './translate/select.ts'
-export { createTranslator, type Translation, type Translator, translateIngresses } from './translate/translate.ts'
+} from './generate/routing/render-routed.ts'
+export {
+  createTranslator,
+  type Translation,
+  type Translator,
+  translateIngresses,
+} from './generate/translate-ingresses.ts'
+export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
+export { type ControllerOptions, defaultControllerOptions } from './read/flags/controller-options.ts'
+export type { InstalledModules, ModsecurityFiles } from './read/flags/optional-modules.ts'
+export type { ExtendedOptions } from './read/model/extended-options.ts'
+export { findServicePort } from './read/translate/endpoints.ts'
+export { ingressFeatures } from './read/translate/ingress-features.ts'
+export { ownClass, selectIngresses } from './read/translate/select.ts'
 
 // Admission: whether an Ingress may be written
 
-export { type Admission, admitIngress } from './admission/admit-ingress.ts'
-export { predictSnippetFaults } from './admission/snippet-faults.ts'
+export { type Admission, admitIngress } from './control/admission/admit-ingress.ts'
+export { predictSnippetFaults } from './control/admission/snippet-faults.ts'
 
 // Annotations and settings, for reference pages, linters and extensions
 
-export { annotations, families } from './annotations/registry.ts'
-export { type Annotation, defineAnnotation, defineFamily, type Family, featureOf } from './model/annotation.ts'
-export type { Setting } from './settings/define.ts'
-export { parseSettings } from './settings/parse.ts'
-export { type Settings, settings } from './settings/registry.ts'
+export { annotations, families } from './read/annotations/registry.ts'
+export type { Setting } from './read/config-map/define.ts'
+export { parseSettings } from './read/config-map/parse.ts'
+export { type Settings, settings } from './read/config-map/registry.ts'
+export { type Annotation, defineAnnotation, defineFamily, type Family, featureOf } from './read/model/annotation.ts'
 
 // Extensions
 
-export { createExtension, type Extension, type ExtensionKit, extensionKit } from './extension.ts'
+export { createExtension, type Extension, type ExtensionKit, extensionKit } from './read/extension.ts'
 
 // The model
 
-export { type Backend, type BackendEndpoint, defaultBackendName } from './model/backend.ts'
-export type { Location, Route } from './model/location.ts'
-export type { Model } from './model/model.ts'
-export { catchAllHost, type Server } from './model/server.ts'
-export type { StreamService } from './model/stream.ts'
-export type { Certificate, ConfigFile, TlsModel } from './model/tls.ts'
+export { type Backend, type BackendEndpoint, defaultBackendName } from './read/model/backend.ts'
+export type { Location, Route } from './read/model/location.ts'
+export type { Model } from './read/model/model.ts'
+export { catchAllHost, type Server } from './read/model/server.ts'
+export type { StreamService } from './read/model/stream.ts'
+export type { Certificate, ConfigFile, TlsModel } from './read/model/tls.ts'
 
 // The configuration tree, text ↔ tree, and the check of a tree
 
-export { checkConfig } from './config/check.ts'
+export { checkConfig } from './language/syntax/check.ts'
 export type {
   Argument,
   ArgumentLike,
@@ -62,7 +67,7 @@ export type {
   Origin,
   Raw,
   TextArgument,
-} from './config/node.ts'
+} from './language/syntax/node.ts'
 export {
   block,
   comment,
@@ -75,32 +80,38 @@ export {
   regex,
   withOrigin,
   word,
-} from './config/node.ts'
-export { parseConfig } from './config/parse.ts'
-export { type PlainNode, plainLine, plainTree } from './config/plain.ts'
-export { printConfig } from './config/print.ts'
-export { literalDollar } from './config/quote.ts'
+} from './language/syntax/node.ts'
+export { parseConfig } from './language/syntax/parse.ts'
+export { type PlainNode, plainLine, plainTree } from './language/syntax/plain.ts'
+export { printConfig } from './language/syntax/print.ts'
+export { literalDollar } from './language/syntax/quote.ts'
 
 // Routes as data: the table of the router, and the router's twin
 
-export { imageModsecurity, imageModules } from './options/image-modules.ts'
-export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './routes/match.ts'
-export type { HostEntry, HostRoutes, RouteEntry } from './routes/route.ts'
-export { lookupIn, type RouteTable } from './routes/table.ts'
+export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './generate/routing/match.ts'
+export type { HostEntry, HostRoutes, RouteEntry } from './generate/routing/route.ts'
+export { lookupIn, type RouteTable } from './generate/routing/table.ts'
+export { imageModsecurity, imageModules } from './read/flags/image-modules.ts'
 export { isInspected } from './simulate/modsecurity.ts'
 
 // The data plane in Lua, and what an update of a running nginx takes
 
-export { backendTexts, type DynamicData, dynamicData, externalNames, type ResolveName } from './dynamic/backends.ts'
+export {
+  backendTexts,
+  type DynamicData,
+  dynamicData,
+  externalNames,
+  type ResolveName,
+} from './generate/shared-memory/backends.ts'
 export {
   type DataChange,
   isEmptyChange,
   type NginxState,
   reloadReasons,
-} from './dynamic/changes.ts'
-export { inspectState } from './dynamic/inspect.ts'
-export { defaultSharedDicts, type LuaOptions } from './lua/directives.ts'
+} from './generate/shared-memory/changes.ts'
+export { inspectState } from './generate/shared-memory/inspect.ts'
 export { luaFiles } from './lua/manifest.ts'
+export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-directives.ts'
 
 // Simulation of requests on any tree
 
@@ -118,15 +129,15 @@ export { type NginxProblemCode, nginxProblemCodes } from './problem-codes.ts'
 
 // Command-line flags of the controller
 
-export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './encoding/key-matcher.ts'
-export { checkIngressFlags, maxmindEditions } from './options/check-flags.ts'
-export { type IngressFlags, type IngressFlagTable, ingressFlags } from './options/flags.ts'
-export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './options/from-flags.ts'
+export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
+export { checkIngressFlags, maxmindEditions } from './read/flags/check-flags.ts'
+export { type IngressFlags, type IngressFlagTable, ingressFlags } from './read/flags/flags.ts'
+export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
 
 // Canary selection and Ingress status
 
+export { type AddressSources, statusAddresses } from './control/status/status-addresses.ts'
 export { backendsByName, type ServingBackend, servingBackends } from './simulate/canary.ts'
-export { type AddressSources, statusAddresses } from './status/status-addresses.ts'
 
 // Deprecated: updates planned from whole states
 

@@ -1,7 +1,7 @@
 // Facts about a rendered configuration: lines, blocks, directives that must not be there, order of servers, size.
 
-import { parseConfig } from '../config/parse.ts'
-import { type PlainNode, plainLine, plainTree } from '../config/plain.ts'
+import { parseConfig } from '../language/syntax/parse.ts'
+import { type PlainNode, plainLine, plainTree } from '../language/syntax/plain.ts'
 import type { ConfigSpec } from './ingress-case.ts'
 
 /** One fact and what is wrong with it (`undefined`: nothing). */

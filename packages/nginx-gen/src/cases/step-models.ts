@@ -1,11 +1,11 @@
 // The models of a scenario's steps. As in the controller, a rejected update leaves the last good version served.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
-import type { Model } from '../model/model.ts'
-import type { ControllerOptions } from '../options/controller-options.ts'
-import { checkpoint } from '../sync/pending.ts'
-import { Pipeline } from '../sync/pipeline.ts'
-import { indexSlices } from '../translate/endpoints.ts'
+import { Pipeline } from '../control/pipeline/pipeline.ts'
+import { checkpoint } from '../control/sync/pending.ts'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
+import type { Model } from '../read/model/model.ts'
+import { indexSlices } from '../read/translate/endpoints.ts'
 
 /** Returns a function that takes the objects of one step after another. */
 export function createStepModels(): (objects: readonly KubeObject[], options: Partial<ControllerOptions>) => Model {

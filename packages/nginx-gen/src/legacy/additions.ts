@@ -9,11 +9,11 @@ import {
   type Problem,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import { type DynamicData, externalNames } from '../dynamic/backends.ts'
-import type { DataChange, NginxState } from '../dynamic/changes.ts'
-import { type Backend, backendLabel, defaultBackendName } from '../model/backend.ts'
-import { catchAllHost, type Server } from '../model/server.ts'
-import { collectionOf } from '../quarantine/collection-of.ts'
+import { collectionOf } from '../control/quarantine/collection-of.ts'
+import { type DynamicData, externalNames } from '../generate/shared-memory/backends.ts'
+import type { DataChange, NginxState } from '../generate/shared-memory/changes.ts'
+import { type Backend, backendLabel, defaultBackendName } from '../read/model/backend.ts'
+import { catchAllHost, type Server } from '../read/model/server.ts'
 
 type Reported = NginxState & { readonly problems: readonly Problem[] }
 

@@ -1,8 +1,8 @@
 // Order of change where hosts are data: what nginx can serve goes at once, what needs a new class waits for the reload.
 
 import { describe, expect, it } from 'vitest'
-import type { NginxState } from '../dynamic/changes.ts'
-import type { Model } from '../model/model.ts'
+import type { NginxState } from '../generate/shared-memory/changes.ts'
+import type { Model } from '../read/model/model.ts'
 import { foundState } from './found-state.ts'
 import { planUpdate, withChange, withDataOf } from './plan-update.ts'
 

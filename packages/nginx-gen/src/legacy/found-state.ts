@@ -1,7 +1,7 @@
 // The state of an nginx that another controller has started: what of it can be read from its configuration.
 
-import type { NginxState } from '../dynamic/changes.ts'
-import { readFrame } from '../routes/render-routed.ts'
+import { readFrame } from '../generate/routing/render-routed.ts'
+import type { NginxState } from '../generate/shared-memory/changes.ts'
 
 /**
  * What runs, if the data of `wanted` is pushed to it: its text is the one found, whatever else is as wanted.

@@ -1,12 +1,12 @@
 // Finds what only nginx can tell is invalid, such as a damaged CA bundle or a regex that is too large.
 
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
-import type { GatewayModel } from '../model/gateway.ts'
-import { regexesOf } from '../model/gateway.ts'
-import { type GatewayOptions, versionKey } from '../options/gateway-options.ts'
-import type { Rejection } from '../quarantine/isolate.ts'
-import { findGuilty } from '../quarantine/search.ts'
-import type { PatternCompiler } from '../quarantine/state-options.ts'
+import type { Rejection } from '../control/quarantine/isolate.ts'
+import { findGuilty } from '../control/quarantine/search.ts'
+import type { PatternCompiler } from '../control/quarantine/state-options.ts'
+import { type GatewayOptions, versionKey } from '../read/flags/gateway-options.ts'
+import type { GatewayModel } from '../read/model/gateway.ts'
+import { regexesOf } from '../read/model/gateway.ts'
 
 type Rejected = NonNullable<GatewayOptions['rejected']>
 

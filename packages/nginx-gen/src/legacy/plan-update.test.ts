@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { dynamicData, externalNames } from '../dynamic/backends.ts'
-import type { NginxState } from '../dynamic/changes.ts'
-import type { Backend } from '../model/backend.ts'
-import type { Model } from '../model/model.ts'
-import type { Server } from '../model/server.ts'
+import { dynamicData, externalNames } from '../generate/shared-memory/backends.ts'
+import type { NginxState } from '../generate/shared-memory/changes.ts'
+import type { Backend } from '../read/model/backend.ts'
+import type { Model } from '../read/model/model.ts'
+import type { Server } from '../read/model/server.ts'
 import { planUpdate } from './plan-update.ts'
 
 const backend = (more: Partial<Backend> = {}): Backend => ({

@@ -1,9 +1,15 @@
 // What it takes to bring a running nginx from one whole state to another: nothing, new data, or a reload.
 
-import type { DynamicData } from '../dynamic/backends.ts'
-import { classesIn, type DataChange, isEmptyChange, type NginxState, reloadReasons } from '../dynamic/changes.ts'
-import type { Model } from '../model/model.ts'
-import type { Server } from '../model/server.ts'
+import type { DynamicData } from '../generate/shared-memory/backends.ts'
+import {
+  classesIn,
+  type DataChange,
+  isEmptyChange,
+  type NginxState,
+  reloadReasons,
+} from '../generate/shared-memory/changes.ts'
+import type { Model } from '../read/model/model.ts'
+import type { Server } from '../read/model/server.ts'
 
 const mostReasons = 10
 

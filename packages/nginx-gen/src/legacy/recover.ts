@@ -2,16 +2,16 @@
 // themselves, then Ingresses that conflict with others. nginx confirms every result.
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
-import { collectionOf } from '../quarantine/collection-of.ts'
-import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import { collectionOf } from '../control/quarantine/collection-of.ts'
+import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } from '../control/quarantine/isolate.ts'
 import {
   keysByDependency,
   mainConfigMap,
   plainIngress,
   withoutLeftOut,
   withoutSettings,
-} from '../quarantine/left-out-settings.ts'
-import { findGuilty } from '../quarantine/search.ts'
+} from '../control/quarantine/left-out-settings.ts'
+import { findGuilty } from '../control/quarantine/search.ts'
 import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
 
 /** What the search works with. */

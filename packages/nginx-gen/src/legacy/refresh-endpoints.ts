@@ -2,12 +2,12 @@
 // text of the configuration stays, too. Where endpoints do decide text, the answer is that only a translation can tell.
 
 import { type ClusterSnapshot, type ObjectKey, objectKey } from '@kubewire/kube-model'
-import { errorHandling } from '../annotations/default-backend.ts'
-import { featureOf } from '../model/annotation.ts'
-import { type Backend, defaultBackendName } from '../model/backend.ts'
-import type { Model } from '../model/model.ts'
-import { withEndpoints } from '../translate/backends.ts'
-import { indexSlices } from '../translate/endpoints.ts'
+import { errorHandling } from '../read/annotations/default-backend.ts'
+import { featureOf } from '../read/model/annotation.ts'
+import { type Backend, defaultBackendName } from '../read/model/backend.ts'
+import type { Model } from '../read/model/model.ts'
+import { withEndpoints } from '../read/translate/backends.ts'
+import { indexSlices } from '../read/translate/endpoints.ts'
 
 /**
  * The model with the endpoints of these Services computed anew.

@@ -11,22 +11,26 @@ import {
   objectKey,
   type Problem,
 } from '@kubewire/kube-model'
-import type { ConfigTree } from '../config/node.ts'
-import { printConfig } from '../config/print.ts'
-import { backendTexts, dynamicData } from '../dynamic/backends.ts'
-import type { NginxState } from '../dynamic/changes.ts'
-import { type DictionarySizes, grownDictionaries, storedBytes } from '../dynamic/dictionary-sizes.ts'
-import type { Extension } from '../extension.ts'
-import type { Model } from '../model/model.ts'
-import type { NamedFile } from '../model/tls.ts'
-import type { ControllerOptions } from '../options/controller-options.ts'
-import { collectionOf } from '../quarantine/collection-of.ts'
-import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../quarantine/left-out-settings.ts'
-import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
-import { createRenderer } from '../render/render.ts'
-import type { HeldClasses } from '../routes/kept-classes.ts'
-import { createRoutedRenderer, type RoutedConfig } from '../routes/render-routed.ts'
-import { createTranslator, type Translator } from '../translate/translate.ts'
+import { collectionOf } from '../control/quarantine/collection-of.ts'
+import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../control/quarantine/left-out-settings.ts'
+import {
+  defaultCertificateFile,
+  type NamedExtension,
+  type StateRendererOptions,
+} from '../control/quarantine/state-options.ts'
+import { createRenderer } from '../generate/nginx-conf/render.ts'
+import type { HeldClasses } from '../generate/routing/kept-classes.ts'
+import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
+import { backendTexts, dynamicData } from '../generate/shared-memory/backends.ts'
+import type { NginxState } from '../generate/shared-memory/changes.ts'
+import { type DictionarySizes, grownDictionaries, storedBytes } from '../generate/shared-memory/dictionary-sizes.ts'
+import { createTranslator, type Translator } from '../generate/translate-ingresses.ts'
+import type { ConfigTree } from '../language/syntax/node.ts'
+import { printConfig } from '../language/syntax/print.ts'
+import type { Extension } from '../read/extension.ts'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
+import type { Model } from '../read/model/model.ts'
+import type { NamedFile } from '../read/model/tls.ts'
 import { snapshotOfIngresses } from './additions.ts'
 import { refreshEndpoints } from './refresh-endpoints.ts'
 

@@ -9,11 +9,11 @@ import {
   routeServices,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
-import { backendTexts, externalNames } from '../dynamic/backends.ts'
-import { classesIn, type DataChange } from '../dynamic/changes.ts'
-import { socketName } from '../model/gateway.ts'
-import { collectionOf } from '../quarantine/collection-of.ts'
-import { partCount, partKey, rulesKey } from '../routes/gateway-entry.ts'
+import { collectionOf } from '../control/quarantine/collection-of.ts'
+import { partCount, partKey, rulesKey } from '../generate/routing/gateway-entry.ts'
+import { backendTexts, externalNames } from '../generate/shared-memory/backends.ts'
+import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts'
+import { socketName } from '../read/model/gateway.ts'
 import type { WantedState } from './render-state.ts'
 
 /** Finds objects without going through all of them. */

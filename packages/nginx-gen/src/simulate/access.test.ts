@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseConfig } from '../config/parse.ts'
+import { parseConfig } from '../language/syntax/parse.ts'
 import { simulateRequest } from './run.ts'
 
 const steps = (directives: string): readonly string[] => {

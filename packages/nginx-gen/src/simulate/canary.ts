@@ -1,8 +1,8 @@
 // Canary selection for a simulated request; mirrors lua/kubewire/canary.lua.
 
-import type { Backend } from '../model/backend.ts'
-import type { Model } from '../model/model.ts'
-import { compilePattern } from '../values/pattern.ts'
+import { compilePattern } from '../language/values/pattern.ts'
+import type { Backend } from '../read/model/backend.ts'
+import type { Model } from '../read/model/model.ts'
 import type { SimulatedRequest } from './request.ts'
 
 /** A backend that may get a request. */

@@ -1,7 +1,7 @@
 // Who makes the answer once a location is chosen, what the backend gets, which headers are added.
 // Source: nginx ngx_http_proxy_module (URI and headers), headers and headers-more modules.
 
-import { escapePath } from '../encoding/escape-path.ts'
+import { escapePath } from '../language/encoding/escape-path.ts'
 import { inForce, type SourceNode } from './source-tree.ts'
 import type { RequestOutcome } from './trace.ts'
 import { expand, type RequestState } from './variables.ts'

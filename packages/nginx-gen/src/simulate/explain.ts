@@ -1,7 +1,7 @@
 // A trace as an explanation for people: where the request was, what decided, which object said so.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
-import type { ConfigNode } from '../config/node.ts'
+import type { ConfigNode } from '../language/syntax/node.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
 
 /** The steps of a trace, with the outcome as the first line; origins are the Ingresses the nodes were made from. */

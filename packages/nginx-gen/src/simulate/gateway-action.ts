@@ -1,9 +1,9 @@
 // The pure twin of lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
-import { escapePath } from '../encoding/escape-path.ts'
-import type { ActionEntry, CorsEntry } from '../routes/gateway-entry.ts'
-import { compilePattern } from '../values/pattern.ts'
+import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
+import { escapePath } from '../language/encoding/escape-path.ts'
+import { compilePattern } from '../language/values/pattern.ts'
 import type { LuaEffect } from './lua-port.ts'
 import { type FullRequest, hostName } from './request.ts'
 import type { Trace } from './trace.ts'

@@ -1,8 +1,8 @@
 // The seam for Lua in a simulation, and the pure twin of our own rewrite step (lua/kubewire/redirect.lua, canary.lua).
 // nginx's rules do not say what Lua does; whoever wrote the code must.
 
-import { qualifiedBackendName } from '../model/backend.ts'
-import { matchRoute, type RoutedRequest, type RouteLookup } from '../routes/match.ts'
+import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
+import { qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
 import { type RequestState, variable } from './variables.ts'
 

@@ -1,7 +1,7 @@
 // Which location takes a URI: exact, then the longest prefix, then the first expression, also in nested blocks.
 // Source: nginx ngx_http_core_module location, ngx_http_core_find_location.
 
-import { capturesOf, compilePattern } from '../values/pattern.ts'
+import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 
 /** The chosen location and the rule that chose it. */

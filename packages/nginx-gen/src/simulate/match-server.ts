@@ -1,7 +1,7 @@
 // Which server answers: first by the listener, then by name.
 // Source: nginx "How nginx processes a request", ngx_http_core_module server_name.
 
-import { capturesOf, compilePattern } from '../values/pattern.ts'
+import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'
 

@@ -1,8 +1,8 @@
 // What the dictionaries of a running nginx would hold for a model, for the twin of our Lua code.
 
-import type { Model } from '../model/model.ts'
-import { namesUnderAliases } from '../routes/listed-names.ts'
-import type { RouteLookup } from '../routes/match.ts'
+import { namesUnderAliases } from '../generate/routing/listed-names.ts'
+import type { RouteLookup } from '../generate/routing/match.ts'
+import type { Model } from '../read/model/model.ts'
 import { kubewireLua, type LuaPort } from './lua-port.ts'
 
 const known = new WeakMap<Model, LuaPort>()

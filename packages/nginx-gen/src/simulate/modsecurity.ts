@@ -1,6 +1,6 @@
 // ModSecurity in a trace. Its rules are not simulated.
 
-import type { Model } from '../model/model.ts'
+import type { Model } from '../read/model/model.ts'
 import type { Trace } from './trace.ts'
 
 /** Whether ModSecurity inspects the traced request. */

@@ -1,7 +1,7 @@
 // A stream server in front of the HTTP servers, which chooses by the server name of the TLS handshake.
 // Source: ngx_stream_ssl_preread_module, ngx_stream_map_module.
 
-import { compilePattern } from '../values/pattern.ts'
+import { compilePattern } from '../language/values/pattern.ts'
 import { listenPort } from './match-server.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'

@@ -1,7 +1,7 @@
 // The directives of the rewrite module: `set`, `if`, `return`, `rewrite`, `break`, in the order of the file.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
-import { capturesOf, compilePattern, type PatternMatch } from '../values/pattern.ts'
+import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
 import type { SourceNode } from './source-tree.ts'
 import { expand, type RequestState } from './variables.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseConfig } from '../config/parse.ts'
+import { parseConfig } from '../language/syntax/parse.ts'
 import { describeRequests } from '../testing/describe-requests.ts'
 import { requestTables } from '../testing/request-tables.ts'
 import { kubewireLua } from './lua-port.ts'

@@ -1,7 +1,7 @@
 // A request through a configuration tree, phase by phase, as nginx would take it. Knows nginx's rules and nothing of
 // ours, so any parsed nginx.conf can be asked. What only a running system knows (backends, passwords) stays open.
 
-import type { ConfigTree } from '../config/node.ts'
+import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
 import { addedHeaders, contentOf } from './content.ts'
 import type { LuaPort } from './lua-port.ts'

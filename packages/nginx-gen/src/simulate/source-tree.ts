@@ -1,9 +1,9 @@
 // The tree as the simulator walks it: texts as nginx holds them, each node with the node it came from, so that a trace
 // can name objects. Raw text is parsed here: nginx would read it too.
 
-import type { ConfigNode, ConfigTree } from '../config/node.ts'
-import { parseConfig } from '../config/parse.ts'
-import { argumentText } from '../config/quote.ts'
+import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
+import { parseConfig } from '../language/syntax/parse.ts'
+import { argumentText } from '../language/syntax/quote.ts'
 
 /** One node as nginx reads it. */
 export interface SourceNode {

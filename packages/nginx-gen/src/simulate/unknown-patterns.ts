@@ -1,7 +1,7 @@
 // Regular expressions of a server that the simulator cannot evaluate. The trace names them, since they may decide.
 
-import { oncePerObject } from '../model/once-per-object.ts'
-import { compilePattern, mayHitMatchLimit } from '../values/pattern.ts'
+import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
+import { oncePerObject } from '../read/model/once-per-object.ts'
 import type { SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 

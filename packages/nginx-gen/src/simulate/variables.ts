@@ -2,7 +2,7 @@
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
-import { capturesOf, compilePattern } from '../values/pattern.ts'
+import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { addressRange } from './address.ts'
 import { type FullRequest, hostName } from './request.ts'
 import { childrenNamed, type SourceNode } from './source-tree.ts'

@@ -1,7 +1,7 @@
 // Request tables for tests: what a configuration does with a request, one row each. A failing row prints the trace.
 
 import { printExplanation } from '@kubewire/kube-model'
-import type { ConfigTree } from '../config/node.ts'
+import type { ConfigTree } from '../language/syntax/node.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
 import { answersOf, readRequest } from './read-request.ts'

@@ -2,7 +2,7 @@
 
 import { type Explanation, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
-import { type Backend, defaultBackendName } from '../model/backend.ts'
+import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import { servingBackends } from '../simulate/canary.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { simulateGateway } from '../simulate/gateway.ts'

@@ -2,7 +2,7 @@
 import { type ClusterSnapshot, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
-import type { Model } from '../model/model.ts'
+import type { Model } from '../read/model/model.ts'
 
 /**
  * Names an object of another class that may serve a host.

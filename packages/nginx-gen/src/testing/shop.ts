@@ -3,11 +3,11 @@
 
 import { type KubeObject, type Problem, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
-import type { ConfigNode, ConfigTree } from '../config/node.ts'
-import { printConfig } from '../config/print.ts'
-import type { ControllerOptions } from '../options/controller-options.ts'
-import { renderConfig } from '../render/render.ts'
-import { type Translation, translateIngresses } from '../translate/translate.ts'
+import { renderConfig } from '../generate/nginx-conf/render.ts'
+import { type Translation, translateIngresses } from '../generate/translate-ingresses.ts'
+import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
+import { printConfig } from '../language/syntax/print.ts'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
 /** What a test varies. */
 export interface ShopOptions {

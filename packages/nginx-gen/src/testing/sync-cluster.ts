@@ -9,9 +9,9 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import type { ControllerOptions } from '../options/controller-options.ts'
-import type { Change } from '../sync/inputs.ts'
-import { Pipeline, type PipelineOptions } from '../sync/pipeline.ts'
+import type { Change } from '../control/graph/inputs.ts'
+import { Pipeline, type PipelineOptions } from '../control/pipeline/pipeline.ts'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
 
 /** The flags of every simulation. */
 export const simulatedOptions: Partial<ControllerOptions> = {

@@ -2,14 +2,14 @@
 // the package's entry points.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { DynamicData } from '../dynamic/backends.ts'
-import { classesIn, type DataChange } from '../dynamic/changes.ts'
-import type { ControllerOptions } from '../options/controller-options.ts'
-import type { Rejection } from '../quarantine/isolate.ts'
-import { readFrame } from '../routes/render-routed.ts'
-import type { Change } from '../sync/inputs.ts'
-import type { Candidate, ReloadRequest, SyncPort, SyncReport } from '../sync/sync-port.ts'
-import { Synchronizer } from '../sync/synchronizer.ts'
+import type { Change } from '../control/graph/inputs.ts'
+import type { Rejection } from '../control/quarantine/isolate.ts'
+import type { Candidate, ReloadRequest, SyncPort, SyncReport } from '../control/sync/sync-port.ts'
+import { Synchronizer } from '../control/sync/synchronizer.ts'
+import { readFrame } from '../generate/routing/render-routed.ts'
+import type { DynamicData } from '../generate/shared-memory/backends.ts'
+import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { Cluster } from './sync-cluster.ts'
 
 /** What may go wrong. A worker that crashes fails the next call, before or after its effect. */

@@ -1,5 +1,5 @@
 -- The ExternalAuth filter. auth_request can only deny with 401 or 403, so its subrequest notes the service's answer in
--- a variable, and the access phase decides. routes/gateway-auth.ts renders the subrequest.
+-- a variable, and the access phase decides. generate/routing/gateway-auth.ts renders the subrequest.
 
 local backends = require("kubewire.backends")
 local cjson = require("cjson.safe")

@@ -1,4 +1,4 @@
--- Which listener, route hostname and target of a Gateway take a request. Its twin is routes/gateway-match.ts.
+-- Which listener, route hostname and target of a Gateway take a request. Its twin is generate/routing/gateway-match.ts.
 
 local find_route = require("kubewire.match").find
 local hostnames = require("kubewire.hostnames")

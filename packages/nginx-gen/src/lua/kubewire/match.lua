@@ -1,5 +1,5 @@
 -- Which route of a host takes a request, for Ingress and Gateway API alike: an exact path, then the first regex, then
--- the longest prefix. A route whose conditions do not hold is skipped. Its pure twin is routes/path-index.ts.
+-- the longest prefix. A route whose conditions do not hold is skipped. Its pure twin is generate/routing/path-index.ts.
 
 local find_pattern = ngx.re.find
 local byte, sub = string.byte, string.sub

@@ -1,4 +1,4 @@
--- Routes take request headers that nginx would drop or reject. routes/gateway-headers.ts says where nginx admits them.
+-- Routes take request headers that nginx would drop or reject. generate/routing/gateway-headers.ts says where nginx admits them.
 
 local find = string.find
 

@@ -1,5 +1,5 @@
 -- The router: which route takes a request, by nginx's rules for server names and locations, and the class of settings
--- that it enters. Its pure twin is routes/match.ts of nginx-gen; both read the same table.
+-- that it enters. Its pure twin is generate/routing/match.ts of nginx-gen; both read the same table.
 
 local backends = require("kubewire.backends")
 local gateway_action = require("kubewire.gateway_action")

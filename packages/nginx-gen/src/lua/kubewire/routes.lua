@@ -10,7 +10,7 @@ local seen_version, seen_at
 -- The keys of this worker's table: see route_tables.lua.
 local version_key, host_key, next_key
 
--- What a host has none of is not written (routes/table.ts of nginx-gen). Thousands of entries in turn cost cache lines: an
+-- What a host has none of is not written (generate/routing/table.ts of nginx-gen). Thousands of entries in turn cost cache lines: an
 -- entry has no field for it.
 local none = {}
 local empty_parts = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }

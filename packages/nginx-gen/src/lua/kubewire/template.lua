@@ -1,4 +1,4 @@
--- Texts with nginx variables and groups of a pattern, taken apart by the controller (routes/template.ts of nginx-gen).
+-- Texts with nginx variables and groups of a pattern, taken apart by the controller (generate/routing/template.ts of nginx-gen).
 
 local concat = table.concat
 

@@ -1,0 +1,35 @@
+// Whether an HTTPRoute or GRPCRoute may be written. Only its size and the owners of its hostnames can deny it:
+// every other fault is for its status.
+
+import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { claimantsOf, translateIngresses } from '../../generate/translate-ingresses.ts'
+import type { Claimant } from '../../read/claims/claims.ts'
+import { tooLarge } from '../../read/flags/budgets.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { collectionOf } from '../quarantine/collection-of.ts'
+import type { Admission } from './admit-ingress.ts'
+
+/** Answers whether `route`, which has its `kind`, may be created or replace the one of its name. `whyForeign` judges its names. */
+export function admitRoute(
+  snapshot: GatewaySnapshot,
+  route: GatewayRoute,
+  options: Partial<ControllerOptions>,
+  whyForeign: (claimant: Claimant) => string | undefined = () => undefined,
+): Admission {
+  const none = collectionOf<never>([])
+  const only = (kind: string): GatewaySnapshot['httpRoutes'] & object =>
+    route.kind === kind && !route.metadata?.deletionTimestamp ? collectionOf([route]) : none
+  const alone: GatewaySnapshot = {
+    ...snapshot,
+    ingresses: none,
+    endpointSlices: none,
+    httpRoutes: only('HTTPRoute'),
+    grpcRoutes: only('GRPCRoute'),
+    ...{ tlsRoutes: none, tcpRoutes: none, udpRoutes: none },
+  }
+  const { problems } = translateIngresses(alone, options)
+  const message =
+    problems.find(({ object, message }) => object.kind === route.kind && message.startsWith(tooLarge))?.message ??
+    (options.hostOwnership ? claimantsOf(alone, options).map(whyForeign).find(Boolean) : undefined)
+  return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
+}

@@ -1,0 +1,188 @@
+// Predicts, without running nginx, which snippets `nginx -t` will reject: unknown directives, variables and zones, wrong
+// contexts, and duplicates. Invalid argument values and missing files are not predicted.
+
+import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf } from '@kubewire/kube-model'
+import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
+import { renderModelOf } from '../../generate/nginx-conf/render-model.ts'
+import { renderServer } from '../../generate/nginx-conf/server.ts'
+import type { Translation } from '../../generate/translate-ingresses.ts'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { directiveRule } from '../../language/syntax/directives.ts'
+import { block, type ConfigTree } from '../../language/syntax/node.ts'
+import { parseConfig } from '../../language/syntax/parse.ts'
+import { type PlainNode, plainLine, plainTree } from '../../language/syntax/plain.ts'
+import { snippetNode } from '../../language/syntax/set-misc.ts'
+import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { parseValue } from '../../language/values/values.ts'
+import { captureNames, withCaptureVariables } from '../../read/annotations/captures.ts'
+import { annotations } from '../../read/annotations/registry.ts'
+import { isDefinedVariable, unknownVariable } from '../../read/annotations/variables.ts'
+import type { Settings } from '../../read/config-map/registry.ts'
+import type { Model } from '../../read/model/model.ts'
+import { hostOf } from '../../read/translate/rule-parts.ts'
+
+const contexts: { readonly [key: string]: readonly string[] } = {
+  'http-snippet': ['http'],
+  'server-snippet': ['http', 'server'],
+  'location-snippet': ['http', 'server', 'location'],
+  'configuration-snippet': ['http', 'server', 'location'],
+  'auth-snippet': ['http', 'server', 'location'],
+  'global-auth-snippet': ['http', 'server', 'location'],
+}
+
+/** Variables of the generated locations that snippets may read. */
+const generated = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
+
+/** One problem for each snippet that nginx is expected to reject, and each annotation whose variable no snippet defines. */
+export function predictSnippetFaults(
+  snapshot: ClusterSnapshot,
+  { value: model, accepted }: Translation,
+): readonly Problem[] {
+  const { settings, options } = model
+  const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
+  const render = renderModelOf(model, defaultConfigPaths, undefined, false)
+  const problems: Problem[] = []
+  const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
+  const report = (object: ObjectRef, path: string, message: string | undefined, effect: string): void => {
+    if (message !== undefined)
+      problems.push({
+        code: 'NGX_CONFIG_DIRECTIVE',
+        severity: 'error',
+        object,
+        path,
+        message,
+        fallback: `${effect} until you correct or remove that line`,
+      })
+  }
+  for (const [key, context] of Object.entries(contexts)) {
+    const global = settings[key as keyof Settings]
+    if (typeof global === 'string')
+      report(
+        { kind: 'ConfigMap', namespace, name },
+        `data["${key}"]`,
+        ownFault(global, context, served, model),
+        'the value is not applied',
+      )
+    const annotation = `${options.annotationsPrefix}/${key}`
+    if (!settings['allow-snippet-annotations'] || !annotations.some(({ names }) => names.includes(key))) continue
+    for (const ref of accepted) {
+      const ingress = snapshot.ingresses.get(ref.name, ref.namespace)
+      const text = ingress && annotationText(ingress, annotation, options.annotationsPrefix)
+      if (text === undefined) continue
+      const hosts = (ingress?.spec?.rules ?? []).map(hostOf)
+      const servers = model.servers
+        .filter(({ host }) => hosts.includes(host))
+        .map((server) => renderServer(server, render).server)
+      const own = new Set(nestedDirectives(snippetDirectives(text)).map(identityOf))
+      const conflict = nestedDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, own))[0]
+      report(
+        ref,
+        `metadata.annotations["${annotation}"]`,
+        ownFault(text, context, served, model) ?? conflict,
+        'the Ingress is quarantined',
+      )
+    }
+  }
+  for (const ingress of served) {
+    for (const {
+      names: [key],
+      value,
+    } of annotations) {
+      const annotation = `${options.annotationsPrefix}/${key}`
+      const text = annotationText(ingress, annotation, options.annotationsPrefix)
+      if (
+        text === undefined ||
+        !expandsInNginx.test(key) ||
+        parseValue(value, text, options.validatesAnnotations) === undefined
+      )
+        continue
+      report(
+        refOf(ingress, 'Ingress'),
+        `metadata.annotations["${annotation}"]`,
+        variableFault(text, served, model),
+        'the Ingress is quarantined',
+      )
+    }
+  }
+  return problems
+}
+
+/** The text as nginx gets it. */
+function annotationText(ingress: Ingress, annotation: string, prefix: string): string | undefined {
+  const text = ingress.metadata?.annotations?.[annotation]
+  return text && withCaptureVariables(text, captureNames(ingress, prefix))
+}
+
+const expandsInNginx = /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
+
+function variableFault(
+  text: string,
+  served: readonly Ingress[],
+  model: Pick<Model, 'settings' | 'options'>,
+): string | undefined {
+  const names = (text.match(/\$(?:\{\w+\}|\w+)/g) ?? []).join(' ')
+  const unknown = unknownVariable(names, (one) => generated.test(one) || isDefinedVariable(one, model, served))
+  return unknown && `no snippet defines the variable ${unknown}`
+}
+
+function ownFault(
+  text: string,
+  context: readonly string[],
+  served: readonly Ingress[],
+  { settings, options }: Model,
+): string | undefined {
+  // An added module or an included file can define anything.
+  if (/\b(?:load_module|include)\s/.test(settings['main-snippet'] + settings['http-snippet'])) return undefined
+  const { value, problems } = parseConfig(snippetNode(text).text)
+  const tree = context.reduceRight<ConfigTree>(
+    (children, name) => [block(name, name === 'location' ? ['/'] : [], children)],
+    value,
+  )
+  const [problem] = [...problems, ...checkConfig(tree)]
+  if (problem !== undefined) return problem.message
+  for (const { name, args } of nestedDirectives(plainTree(value))) {
+    const read =
+      name === 'rewrite'
+        ? args.slice(1)
+        : name === 'if'
+          ? args.slice(0, 1)
+          : /^(?:location|modsecurity_rules)$/.test(name)
+            ? []
+            : args
+    const unknown = variableFault(read.join(' '), served, { settings, options })
+    if (unknown !== undefined) return unknown
+    const zone =
+      name === 'limit_req'
+        ? /zone=(\S+)/.exec(args.join(' '))?.[1]
+        : /^(?:proxy_cache|limit_conn)$/.test(name)
+          ? args[0]
+          : undefined
+    if (zone !== undefined && !/^off$|\$/.test(zone) && !settings['http-snippet'].includes(`zone=${zone}`))
+      return `the http-snippet does not define the zone ${zone}`
+  }
+  return undefined
+}
+
+function identityOf(node: PlainNode): string {
+  return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
+}
+
+const oncePerBlock =
+  /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
+
+/** What a block holds twice, or cannot hold, among the directives of one snippet. */
+function conflictsIn(parent: PlainNode, own: ReadonlySet<string>): readonly string[] {
+  const seen = new Set<string>()
+  return (parent.children ?? []).flatMap((node) => {
+    const identity = identityOf(node)
+    if (!own.has(identity)) return []
+    if (seen.has(identity) && (oncePerBlock.test(identity) || directiveRule(node.name)?.isFlag))
+      return [`${identity} appears twice in one block`]
+    seen.add(identity)
+    if (parent.name !== 'location' || node.name !== 'location') return []
+    const isInside =
+      parent.args[0] !== '=' &&
+      (node.args[0]?.startsWith('~') || node.args.at(-1)?.startsWith(parent.args.at(-1) ?? ''))
+    return isInside ? [] : [`${identity} cannot be nested in ${plainLine(parent)}`]
+  })
+}

@@ -1,0 +1,45 @@
+// What the annotation families demand of a request, in a form that can be compared between an Ingress and a route.
+
+import type { RuleTarget } from '@kubewire/kube-model/gateway'
+import { builtInFamilies } from '../../read/annotations/registry.ts'
+import { featureOf } from '../../read/model/annotation.ts'
+import type { ProtectedRule, Protections } from '../../read/model/built-in-family.ts'
+import type { FeatureValues } from '../../read/model/location.ts'
+import type { Model } from '../../read/model/model.ts'
+
+const unprotected: Protections = {
+  basicAuth: undefined,
+  authUrl: undefined,
+  authHeaders: [],
+  allowed: [],
+  denied: [],
+  satisfiesAny: false,
+  limits: {},
+}
+
+/** The protections of a rule with this path; for a route, with those of its target's filters. */
+export function protectionsOf(
+  { settings, files }: Model,
+  features: FeatureValues,
+  path: string,
+  target?: RuleTarget,
+): Protections {
+  const rule: ProtectedRule = {
+    settings,
+    isExempt: settings['no-auth-locations'].some((prefix) => path.startsWith(prefix)),
+    readFile: (name) => files.find((file) => file.name === name)?.content ?? '',
+  }
+  const parts = builtInFamilies.map((family) => family.protections(featureOf(features, family), rule))
+  const limits = Object.fromEntries(parts.flatMap((part) => Object.entries(part.limits ?? {})))
+  return Object.assign({}, unprotected, ...parts, { limits }, filterProtections(target))
+}
+
+function filterProtections(target: RuleTarget | undefined): Partial<Protections> {
+  if (target?.filters.externalAuth === undefined) return {}
+  const { backend, pathPrefix, responseHeaders } = target.filters.externalAuth
+  const { name, namespace } = backend.service.metadata ?? {}
+  return {
+    authUrl: `http${backend.tls ? 's' : ''}://${name}.${namespace}.svc:${backend.port.port}${pathPrefix}`,
+    authHeaders: responseHeaders.map((header) => header.toLowerCase()),
+  }
+}

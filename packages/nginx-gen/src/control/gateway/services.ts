@@ -1,0 +1,313 @@
+// The objects behind a Gateway's own address: ports of nginx, a Service without selector, and EndpointSlices that point
+// at the controller's Pods. Ports are recorded in the controller's namespace, where a Gateway's owner cannot change them.
+
+import {
+  type ClusterSnapshot,
+  type ConfigMap,
+  deepEqual,
+  type EndpointSlice,
+  groupBy,
+  isLabelValue,
+  type ObjectRef,
+  printRef,
+  type Service,
+  type ServicePort,
+  serviceNameLabel,
+} from '@kubewire/kube-model'
+import { type Gateway, type GatewaySnapshot, gatewayGroup, type ResolvedGateway } from '@kubewire/kube-model/gateway'
+import { ownSocket } from '@kubewire/kube-model/internal/gateway'
+import { hashText } from '../../language/encoding/hash.ts'
+import { budgets } from '../../read/flags/budgets.ts'
+import {
+  type GatewayOptions,
+  gatewayPortRange,
+  portsConfigMapOf,
+  sharesAddress,
+} from '../../read/flags/gateway-options.ts'
+import type { GatewayModel, GatewayParameters } from '../../read/model/gateway.ts'
+import type { Model } from '../../read/model/model.ts'
+import { indexSlices } from '../../read/translate/endpoints.ts'
+import { lastGoodEntry } from '../../read/translate/gateway-parameters.ts'
+import { listenersBySocket, passthroughSocket, recordedPorts } from '../../read/translate/gateway-ports.ts'
+
+/** A write to the API server. `apply` is server-side apply. */
+export interface InfrastructureWrite {
+  readonly verb: 'create' | 'update' | 'apply' | 'delete'
+  readonly object: ConfigMap | Service | EndpointSlice
+}
+
+const controllerAnnotation = 'kubewire/gateway-controller'
+const hashAnnotation = 'kubewire/applied-hash'
+const managedBy = { 'endpointslice.kubernetes.io/managed-by': 'ingress-ts.kubewire' } as const
+
+/** The name of a Gateway's Service. A Gateway's own name may be too long, and may have dots. */
+export function gatewayServiceName(gateway: string): string {
+  return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
+}
+
+/** Whether the controller created this Service for a Gateway that still exists. */
+export function isGatewayService(
+  { metadata }: Service,
+  { controllerName }: GatewayOptions,
+  { gateways }: GatewaySnapshot,
+): boolean {
+  const owner = metadata?.ownerReferences?.[0]
+  if (owner?.kind !== 'Gateway' || metadata?.annotations?.[controllerAnnotation] !== controllerName) return false
+  const { name = '' } = owner
+  const gateway = gateways?.get(name, metadata.namespace)
+  return (
+    gateway !== undefined && owner.uid === (gateway.metadata?.uid ?? '') && metadata.name === gatewayServiceName(name)
+  )
+}
+
+/** A port of a Gateway's own Service that nginx has opened. */
+export interface ExposedPort {
+  readonly gateway: ObjectRef
+  readonly protocol: string
+  readonly port: number
+  readonly localPort: number | undefined
+  readonly parameters?: GatewayParameters
+}
+
+/** The ports of all protocols. One with both HTTPS and TLS listeners leads to the passthrough. */
+export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
+  const fronts = new Map(passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])))
+  const exposed = ports.map((one) => ({
+    ...one,
+    protocol: one.scheme.toUpperCase(),
+    localPort: fronts.get(one.localPort ?? 0) ?? one.localPort,
+  }))
+  return [...exposed, ...streams]
+}
+
+/** The leader's writes: the record of ports, and a Service for the ports that nginx has opened. */
+export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
+  const {
+    gateway,
+    options: { gateway: options },
+  } = model
+  if (gateway === undefined || options?.serviceType === undefined) return []
+  const existing = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
+  const gateways = gateway.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
+  const portsOf = groupBy(exposedPorts(gateway), (port) => printRef(port.gateway))
+  const wanted = gateways.flatMap(({ ref, object }) => {
+    const ports = portsOf.get(printRef(ref))
+    const current = snapshot.gateways?.get(ref.name, ref.namespace)
+    return ports === undefined || current === undefined || current.metadata?.deletionTimestamp
+      ? []
+      : serviceOf(object, ports, options)
+  })
+  const isDue = (service: Service): boolean => {
+    const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
+    return (
+      found === undefined ||
+      (isGatewayService(found, options, snapshot) && !deepEqual(essentials(found), essentials(service)))
+    )
+  }
+  // An address is hard to get back, so a missing GatewayClass deletes nothing. Garbage collection follows the Gateway.
+  const isObsolete = ({ metadata }: Service): boolean => {
+    const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
+    const controller =
+      snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')?.spec?.controllerName ?? options.controllerName
+    return (
+      owner !== undefined &&
+      !metadata?.deletionTimestamp &&
+      (sharesAddress(options, owner) || controller !== options.controllerName)
+    )
+  }
+  const lastGood = gateway.resolution.classes
+    .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
+    .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
+  return [
+    ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
+    ...wanted.filter(isDue).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
+    ...existing
+      .filter(isObsolete)
+      .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),
+  ]
+}
+
+/** Ports are given out in a circle, so a freed one rests while load balancers may still send to it. */
+function planPorts(
+  gateways: readonly ResolvedGateway[],
+  services: readonly Service[],
+  { options, stream }: Model,
+  record: ConfigMap | undefined,
+  lastGood: Readonly<Record<string, string>>,
+): readonly InfrastructureWrite[] {
+  const { first, last } = gatewayPortRange
+  const size = last - first + 1
+  const recorded = recordedPorts(record)
+  const sockets = [...groupBy(gateways, ({ ref }) => ref.namespace).values()].flatMap((ofNamespace) =>
+    ofNamespace
+      .flatMap((one) => [...listenersBySocket(one).keys()])
+
+      // Recorded ports come first and stay, also those that an earlier release allocated beyond the budget.
+      .sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
+      .filter((socket, at) => at < budgets.gatewayPortsPerNamespace || recorded.has(socket)),
+  )
+  const wanted = new Set(sockets)
+  const taken = new Set<unknown>([
+    ...recorded.values(),
+    // A Gateway's owner can edit its Service, so only a port of one of its listeners is reserved.
+    ...services.flatMap((service) =>
+      (service.spec?.ports ?? []).flatMap((port) => (wanted.has(socketOf(service, port)) ? [port.targetPort] : [])),
+    ),
+    ...stream.map(({ port }) => port),
+    ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
+  ])
+  let count = Math.abs(Number.parseInt(record?.data?.['allocated'] ?? '', 10)) || 0
+  const allocate = (): number | undefined => {
+    for (let step = 0; step < size; step++) {
+      const port = first + ((count + step) % size)
+      if (taken.has(port)) continue
+      taken.add(port)
+      count += step + 1
+      return port
+    }
+    return undefined
+  }
+  const entries = sockets.map((socket) => [recorded.get(socket) ?? allocate(), socket] as const)
+  const data = {
+    ...Object.fromEntries(entries.filter(([port]) => port !== undefined)),
+    ...lastGood,
+    allocated: String(count),
+  }
+  if (record === undefined ? entries.length === 0 : deepEqual(record.data, data)) return []
+  const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
+  return [
+    {
+      verb: record === undefined ? 'create' : 'update',
+      object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: record?.metadata ?? { namespace, name }, data },
+    },
+  ]
+}
+
+function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
+  return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
+}
+
+function serviceOf(
+  { metadata, spec }: Gateway,
+  ports: readonly ExposedPort[],
+  { controllerName, ...options }: GatewayOptions,
+): Service {
+  const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
+  const families = new Set(spec?.addresses?.flatMap(({ value }) => (value ? value.includes(':') : [])))
+  // Local keeps the client's address, which source ranges and rate limits need.
+  const {
+    externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
+    ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined,
+    ipFamilies,
+    sourceRanges,
+  } = parameters
+  const chosen = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
+  const { name = '', namespace = '', uid = '' } = metadata ?? {}
+  // Never externalIPs: with those, a Gateway's owner could capture traffic to any address (CVE-2020-8554).
+  const loadBalancerIP = serviceType === 'LoadBalancer' ? spec?.addresses?.find(({ value }) => value)?.value : undefined
+  const names = {
+    [`${gatewayGroup}/gateway-name`]: name,
+    [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
+  }
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      namespace,
+      name: gatewayServiceName(name),
+      labels: {
+        ...spec?.infrastructure?.labels,
+        ...Object.fromEntries(Object.entries(names).filter(([, value]) => isLabelValue(value))),
+      },
+      annotations: {
+        ...spec?.infrastructure?.annotations,
+        [controllerAnnotation]: controllerName,
+        [hashAnnotation]: hashText(
+          JSON.stringify([uid, names, spec?.infrastructure, loadBalancerIP, ...(chosen.some(Boolean) ? chosen : [])]),
+        ),
+      },
+      ownerReferences: [{ apiVersion: `${gatewayGroup}/v1`, kind: 'Gateway', name, uid, controller: true }],
+    },
+    spec: {
+      type: serviceType,
+      ...(serviceType !== 'ClusterIP' && externalTrafficPolicy && { externalTrafficPolicy }),
+      ...(serviceType === 'LoadBalancer' && sourceRanges && { loadBalancerSourceRanges: sourceRanges }),
+      ...(ipFamilyPolicy && { ipFamilyPolicy }),
+      ...(ipFamilies && { ipFamilies }),
+      ...(loadBalancerIP === undefined ? {} : { loadBalancerIP }),
+      ports: ports.map(({ protocol, port, localPort = 0 }) => ({
+        name: `${protocol.toLowerCase()}-${port}`,
+        protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
+        port,
+        targetPort: localPort,
+      })),
+    },
+  }
+}
+
+function essentials({ metadata, spec }: Service): unknown {
+  return [
+    metadata?.annotations?.[hashAnnotation],
+    spec?.type,
+    spec?.ports?.map(({ name, port, targetPort }) => `${name} ${port} ${targetPort}`).sort(),
+  ]
+}
+
+/**
+ * Copies the endpoints of the controller's own Service to those of the Gateways. Every replica does this, so that a
+ * rollout need not wait for a new leader. It depends on the snapshot alone, so they agree.
+ *
+ * @param controllerService - `namespace/name`
+ */
+export function planGatewaySlices(
+  snapshot: ClusterSnapshot,
+  options: GatewayOptions,
+  controllerService: string,
+): readonly InfrastructureWrite[] {
+  const [namespace = '', name = ''] = controllerService.split('/')
+  const sources = indexSlices(snapshot)(namespace, name)
+  const recorded = recordedPorts(portsConfigMapOf(snapshot, options))
+  const services = [...snapshot.services].filter(
+    (service) => isGatewayService(service, options, snapshot) && !service.metadata?.deletionTimestamp,
+  )
+  return services.flatMap((service) =>
+    (service.spec?.ipFamilies ?? ['IPv4']).flatMap((family): readonly InfrastructureWrite[] => {
+      const object = sliceOf(service, family, sources, recorded)
+      const found = snapshot.endpointSlices.get(object.metadata?.name ?? '', object.metadata?.namespace)
+      return found !== undefined &&
+        deepEqual([found.endpoints ?? [], found.ports ?? []], [object.endpoints, object.ports])
+        ? []
+        : [{ verb: 'apply', object }]
+    }),
+  )
+}
+
+function sliceOf(
+  service: Service,
+  addressType: string,
+  sources: readonly EndpointSlice[],
+  recorded: ReadonlyMap<string, number>,
+): EndpointSlice {
+  const { metadata, spec } = service
+  const { name = '', namespace = '', uid = '' } = metadata ?? {}
+  return {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: {
+      namespace,
+      name: `${name}-${addressType.toLowerCase()}`,
+      labels: { [serviceNameLabel]: name, ...managedBy },
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name, uid, controller: true }],
+    },
+    addressType,
+    endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
+    // From the record, not from targetPort: an edited Service must not expose another port of the controller.
+    ports: (spec?.ports ?? []).flatMap((one) => {
+      const socket = socketOf(service, one)
+      // The Service names the port of a passthrough only once nginx has opened it.
+      const front = recorded.get(passthroughSocket(socket))
+      const port = front !== undefined && front === one.targetPort ? front : recorded.get(socket)
+      return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }
+    }),
+  }
+}

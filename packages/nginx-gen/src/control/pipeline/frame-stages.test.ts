@@ -1,0 +1,96 @@
+import { expect, it } from 'vitest'
+import { raw } from '../../language/syntax/node.ts'
+import { configMap } from '../../testing/objects.ts'
+import { problemsOf, wantedBy } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, backend, httpRoute, settings, site, tea, withDefault } from '../../testing/sync-objects.ts'
+
+const ewma = { 'load-balance': 'ewma' }
+const at = (name, minute, annotations = {}) => site(name, annotations, { minute })
+const endpoints = backend('shop/tea', '10.9.9.1')[1]
+
+it('the newest Ingress that has a Service as its default backend decides its balancing, or else the oldest', () => {
+  const cluster = new Cluster([...tea, at('a', 2), at('b', 1, ewma), at('c', 3)])
+  const afterPut = (...objects) =>
+    JSON.parse(
+      cluster
+        .put(...objects)
+        .updated()
+        .outputs.data.backends.get('shop-tea-80'),
+    ).algorithm === 'ewma'
+  expect([
+    afterPut(),
+    afterPut(withDefault(at('d', 2))),
+    afterPut(withDefault(at('e', 4, ewma)), withDefault(at('f', 3)), at('g', 5)),
+    afterPut(at('oldest', 0)),
+  ]).toEqual([true, false, true, true])
+})
+
+it('a backend goes with its last user', () => {
+  const cluster = new Cluster([...tea, site('a'), site('b')])
+  const names = () => Object.keys(wantedBy(cluster).nginx.data.backends).sort()
+  expect(names()).toEqual(['shop-tea-80', 'upstream-default-backend'])
+  cluster.remove(site('a'), site('b'))
+  expect(names()).toEqual(['upstream-default-backend'])
+})
+
+it('the Services of flags are served, and their faults reported', () => {
+  const flags = { defaultBackendService: 'shop/tea', tcpServices: 'shop/tcp' }
+  const cluster = new Cluster([...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })], flags)
+  const { text, data } = wantedBy(cluster).nginx
+  expect([text.includes('listen 9000;'), data.backends['upstream-default-backend'].includes('10.20.3.4')]).toEqual([
+    true,
+    true,
+  ])
+  expect(problemsOf(cluster)).toEqual([expect.stringMatching(/ tcp$/)])
+})
+
+it('the endpoints of the default backend are not in nginx.conf', () => {
+  const cluster = new Cluster(tea, { defaultBackendService: 'shop/tea' })
+  const { frame } = cluster.updated()
+  expect(cluster.put(endpoints).updated().frame).toBe(frame)
+})
+
+it('without Lua, the endpoints are in nginx.conf', () => {
+  const cluster = new Cluster([...tea, site('a')], { balancing: 'static' }, { routes: 'static' })
+  cluster.updated()
+  expect(wantedBy(cluster.put(endpoints)).nginx.text).toContain('server 10.9.9.1:8080;')
+})
+
+it('nginx.conf names the files in their directory, and the default certificate is among them', () => {
+  const cluster = new Cluster([...tea, site('a')])
+  const [file] = cluster.updated().outputs.files.values()
+  expect([file.content, wantedBy(cluster).nginx.text.includes(`ssl_certificate /files/${file.name};`)]).toEqual([
+    'PEM',
+    true,
+  ])
+})
+
+it.each([
+  [
+    'with a router',
+    [site('a', { 'ssl-ciphers': 'HIGH' }), site('p', { 'ssl-passthrough': 'true' })],
+    ['_', 'p.example.org'],
+    true,
+  ],
+  ['without one', [settings({ 'location-snippet': 'location /a {}' })], [], false],
+])('%s, the frame knows its routed hosts and its classes', (_, objects, routed, hasClasses) => {
+  const { frame } = new Cluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
+  expect([[...frame.routed], frame.classes.length > 0]).toEqual([routed, hasClasses])
+})
+
+it('an extension that changes the tree gets every host, backend and route', () => {
+  const cluster = new Cluster([...around, site('a'), httpRoute('r')])
+  const transform = (tree, { servers, backends, gateway }) => {
+    const names = [servers.at(-1).host, backends[0].name, gateway.ports[0].listeners[0].routes[0].ref.name]
+    return [...tree, raw(`# ${names.join(' ')}`)]
+  }
+  cluster.pipeline.configure({}, { extension: { file: 'a.mjs', transform } })
+  expect(wantedBy(cluster).nginx.text).toMatch(/server_name a\.example\.org;[\s\S]*# a\.example\.org shop-tea-80 r\n/)
+})
+
+it('one that does not leaves hosts in the routing table', () => {
+  const cluster = new Cluster([...tea, site('a')])
+  cluster.pipeline.configure({}, { extension: { file: 'a.mjs', families: [] } })
+  expect(wantedBy(cluster).nginx.data.routes).toHaveProperty(['a.example.org'])
+})

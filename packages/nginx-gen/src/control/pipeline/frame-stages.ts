@@ -1,0 +1,154 @@
+// The last stages: each backend with its endpoints, and nginx.conf without its settings classes.
+
+import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
+import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
+import { createRenderer } from '../../generate/nginx-conf/render.ts'
+import type { StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
+import { renderFrame, withClasses } from '../../generate/routing/frame.ts'
+import { routingOf } from '../../generate/routing/routing.ts'
+import type { SettingsClass } from '../../generate/routing/settings-class.ts'
+import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
+import type { DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
+import type { ConfigTree } from '../../language/syntax/node.ts'
+import { printConfig } from '../../language/syntax/print.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import type { Model } from '../../read/model/model.ts'
+import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
+import { type Hosts, modelOf } from '../../read/translate/model-parts.ts'
+import { compareAges } from '../../read/translate/select.ts'
+import { streamServices } from '../../read/translate/stream.ts'
+import type { Stage, Table } from '../graph/graph.ts'
+import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
+import type { GatewayStages } from './gateway-stages.ts'
+import type { IngressStages } from './ingress-stages.ts'
+import type { BackendClaim } from './outputs.ts'
+import type { StageParts } from './stage-parts.ts'
+import { addStreamStage, type WantedStreams } from './stream-stage.ts'
+
+/** The frame, and what it was rendered from. */
+export interface WantedFrame {
+  /** A hash, or the whole text where there is no router. */
+  readonly id: string
+  readonly textWith: (classes: readonly SettingsClass[]) => string
+  /** It has only the hosts that nginx.conf depends on. */
+  readonly model: Model
+  /** Those of its hosts that are in the routing table. */
+  readonly routed: ReadonlySet<string>
+  readonly classes: readonly string[]
+}
+
+/** What the pipeline uses. */
+export interface FrameStages {
+  readonly singles: readonly Stage[]
+  readonly frameStage: Stage
+  readonly frames: Table<WantedFrame>
+  readonly wantedStreams: Table<WantedStreams>
+  /** The model of the whole cluster. */
+  model(): Model
+}
+
+/** Adds the stages to the graph. */
+export function addFrameStages(
+  parts: StageParts,
+  { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
+  options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
+    readonly sharedDicts: () => DictionarySizes
+    readonly streamNginx?: StreamNginxOptions | undefined
+  },
+): FrameStages {
+  const { graph, outputs, settings } = parts
+  const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
+  const frames = graph.table<WantedFrame>({ hasJournal: true })
+  const staticRenderer = createRenderer()
+
+  const flagStage = graph.stage('flag-services', () => {
+    const { context, slicesOf } = settings()
+    const problems: Problem[] = []
+    const backend = defaultBackend(context, slicesOf, problems)
+    outputs.claims.put(backend.name, { backend, hasEndpoints: true })
+    streams.put('', streamServices(context, slicesOf, problems))
+    outputs.putProblems(problems)
+  })
+  const backendStage = graph.stage('backends', (name) => {
+    const claims = outputs.claims.peek(name)
+    if (claims.length === 0) return
+    const { context, slicesOf, resolve, model } = settings()
+    const claim = claims.reduce((best, one) => (wins(one, best) ? one : best))
+    const backend = claim.hasEndpoints ? claim.backend : withEndpoints(claim.backend, context, slicesOf)
+    outputs.backends.put(name, backend)
+    for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
+      outputs.data.backends.put(key, text)
+    outputs.putProblems(
+      forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
+    )
+    for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
+  })
+  outputs.onClaim = (name) => backendStage.dirty.add(name)
+
+  const join = (hosts: Hosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
+    ...modelOf(settings(), hosts),
+    backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
+    ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
+  })
+  const withStreams = (model: Model, isIncluded: boolean): Model => ({
+    ...model,
+    stream: isIncluded ? (streams.get('') ?? []) : [],
+    ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
+  })
+  // An extension that changes the whole tree expects the streams in it.
+  const areStreamsApart = (): boolean =>
+    options.streamNginx !== undefined && settings().extension?.transform === undefined
+  const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
+    gateways && gateway.complete(gateways, gateway.routes.values(), true)
+  const frameStage = graph.stage('frame', () => {
+    const { isRouted, extension, model: base } = settings()
+    const gateways = gateway.gateways.get('')
+    const hasBackends = base.options.balancing === 'static' || extension?.transform !== undefined
+    const joined = join(
+      ingress.hosts('frame'),
+      ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
+      hasBackends,
+    )
+    const model = { ...withStreams(joined, !areStreamsApart()), tableNames: outputs.tableNames.values() }
+    const certificate = defaultCertificateFile(model, options.fallbackCertificate)
+    const { filesDir } = options
+    const own = { filesDir, sharedDicts: options.sharedDicts(), defaultCertificate: `${filesDir}/${certificate.name}` }
+    const paths = { ...defaultConfigPaths, ...options.paths, ...own }
+    outputs.putResources(model)
+    outputs.files.put(certificate.name, certificate)
+    const frame = isRouted ? renderFrame(routingOf(model, paths, settings().routingOf(base))) : undefined
+    if (frame !== undefined && frame.used.size > 0) {
+      outputs.putRoutes(frame.table, frame.used.values())
+      const routed = new Set(frame.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
+      const textWith: WantedFrame['textWith'] = (classes) => printConfig(withClasses(frame, classes))
+      return frames.put('', { id: frame.hash, textWith, model, routed, classes: [...frame.used.keys()] })
+    }
+    const tree: ConfigTree = frame?.treeWith([]) ?? staticRenderer.render(model, paths)
+    const text = printConfig(extension?.transform?.(tree, model) ?? tree)
+    frames.put('', { id: text, textWith: () => text, model, routed: new Set(), classes: [] })
+  })
+  const apart = addStreamStage(
+    parts,
+    () => withStreams((frames.get('') as WantedFrame).model, areStreamsApart()),
+    options,
+  )
+  return {
+    singles: [flagStage, frameStage, apart.stage],
+    wantedStreams: apart.wanted,
+    frameStage,
+    frames,
+    model: () => {
+      const model = withStreams(join(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true), true)
+      const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
+      return { ...model, tls: { ...model.tls, certificates } }
+    },
+  }
+}
+
+/** The newest Ingress that has a backend as `spec.defaultBackend` decides its balancing; without one, the oldest. */
+function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
+  if (one === undefined || other === undefined) return false
+  if (one.isClaim !== other.isClaim) return one.isClaim
+  const isOlder = compareAges(one, other) < 0
+  return one.isClaim ? !isOlder : isOlder
+}

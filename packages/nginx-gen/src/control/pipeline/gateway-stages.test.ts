@@ -1,0 +1,231 @@
+import { describe, expect, it } from 'vitest'
+import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { accept, problemsOf, wantedBy } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, backend, gateway, httpRoute, settings, site, tlsPolicy } from '../../testing/sync-objects.ts'
+import { pendingChange, wholeData } from '../sync/pending.ts'
+
+const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
+const clusterOf = (objects, flags = {}, more = {}) => new Cluster([...around, ...objects], flags, more)
+const ofKind = (kind, ...args) => ({ ...httpRoute(...args), kind })
+const sending = (more, name = 'tea') => ({ rules: [{ backendRefs: [{ name, port: 80 }], ...more }] })
+const onX = { hostnames: ['x.example'] }
+const tls = { protocol: 'TLS', port: 443, hostname: 'r.routes.example', tls: { mode: 'Passthrough' } }
+const routesOf = (cluster) => wholeData(cluster.updated().outputs).routes
+const ruleKeys = (cluster) =>
+  Object.keys(routesOf(cluster))
+    .filter((key) => key.startsWith('R'))
+    .sort()
+const sourcesOf = (cluster) =>
+  parseRulesEntry('Rhttp * x.example', routesOf(cluster)).routes.map(({ source }) => source[2])
+
+describe('the entries of a route', () => {
+  it('are those of its hostnames that the listener has, and go with the route or its Gateway', () => {
+    const route = httpRoute('r', { hostnames: ['a.tea.example', 'b.example'] })
+    const cluster = clusterOf([gateway('shop/edge', [{ hostname: '*.tea.example' }]), route])
+    const found = () => [
+      ruleKeys(cluster),
+      JSON.stringify(cluster.pipeline.outputs.data.backends.values()).includes('10.20.3.4'),
+    ]
+    expect(found()).toEqual([['Rhttp *.tea.example a.tea.example'], true])
+    cluster.remove(route)
+    expect(found()).toEqual([[], false])
+    cluster.put(httpRoute('r', { parentRefs: [{ name: 'none' }] }))
+    expect([...found(), problemsOf(cluster)]).toEqual([[], false, []])
+  })
+
+  it('list equal matches by age, then by name, and a route without an age last', () => {
+    const ageless = { ...httpRoute('a', onX), metadata: { namespace: 'shop', name: 'a' } }
+    const others = [
+      httpRoute('c', onX, 1),
+      httpRoute('b', onX, 1),
+      httpRoute('d', onX, 0),
+      httpRoute('bar/unwatched', onX),
+    ]
+    expect(sourcesOf(clusterOf([ageless, ...others], { watchNamespace: 'shop' }))).toEqual(['d', 'b', 'c', 'a'])
+  })
+
+  it('are in parts for a hostname with many routes, and a change rewrites few', () => {
+    const routeAt = (name, value) =>
+      httpRoute(name, { ...onX, ...sending({ matches: [{ path: { type: 'PathPrefix', value } }] }) })
+    const cluster = clusterOf(Array.from({ length: 130 }, (_, at) => routeAt(`r${at}`, `/p${at}`)))
+    accept(cluster)
+    const written = Object.values(
+      pendingChange(cluster.put(routeAt('r7', '/moved'), routeAt('new', '/new')).updated().outputs).routes,
+    ).join()
+    expect([written.includes('/moved'), written.includes('/new'), written.match(/"prefix":"/g).length < 40]).toEqual([
+      true,
+      true,
+      true,
+    ])
+    expect(new Set(sourcesOf(cluster)).size).toBe(131)
+    accept(cluster)
+    const narrowed = sending({ matches: [{ path: { type: 'PathPrefix', value: '/p8' }, method: 'GET' }] })
+    const rewritten = pendingChange(cluster.put(httpRoute('r8', { ...onX, ...narrowed })).updated().outputs).routes
+    expect(Object.keys(rewritten).filter((key) => /^[PR]/.test(key))).toEqual([expect.stringMatching(/^P/)])
+  })
+
+  it('have the client certificate of each Gateway', () => {
+    const second = gateway('shop/second', [{ hostname: '*.example' }])
+    second.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
+    const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
+    const route = httpRoute('r', { ...onX, parentRefs: [{ name: 'edge' }, { name: 'second' }] })
+    const { text, data } = wantedBy(
+      clusterOf([second, pair, route, tlsPolicy(), configMap('shop/ca', { 'ca.crt': pem.certificate })]),
+    ).nginx
+    const sendsCertificate = (key) =>
+      text
+        .split(`location ${parseRulesEntry(key, data.routes).routes[0].targets[0].class} {`)[1]
+        .split('location @')[0]
+        .includes('proxy_ssl_certificate')
+    expect(['Rhttp * x.example', 'Rhttp *.example x.example'].map(sendsCertificate)).toEqual([false, true])
+  })
+})
+
+describe('beside Ingresses', () => {
+  const objects = [gateway('shop/edge', [{}, tls]), httpRoute('web'), ofKind('TLSRoute', 'r')]
+  const hosts = ['r.routes.example', 'web.routes.example']
+  const wildcard = site('w', { 'ssl-ciphers': 'HIGH', 'server-alias': '*.example' })
+  const passed = ({ frame }) =>
+    frame.model.gateway.passthrough.flatMap(({ hosts }) => hosts.map(({ hostname }) => hostname))
+  const listed = ({ frame }) => frame.model.tableNames.map(({ name }) => name)
+
+  it('routes on the shared address are listed under a wildcard, and give way to a host', () => {
+    const cluster = clusterOf([...objects, wildcard])
+    expect([problemsOf(cluster), passed(cluster.pipeline), listed(cluster.pipeline)]).toEqual([
+      [],
+      [hosts[0]],
+      [hosts[1]],
+    ])
+    cluster.put(site('a', {}, { host: hosts }))
+    expect([problemsOf(cluster), passed(cluster.pipeline)]).toEqual([['NGX_GATEWAY r', 'NGX_GATEWAY web'], []])
+  })
+
+  it('a passthrough has a status once nginx has accepted it', () => {
+    const cluster = clusterOf(objects)
+    accept(cluster)
+    expect(passed({ frame: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
+  })
+
+  const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
+
+  it('with --host-ownership, they keep their hosts from a later Ingress of another namespace', () => {
+    const cluster = clusterOf([...objects, ...later], { hostOwnership: true })
+    expect(problemsOf(cluster)).toEqual(['NGX_HOST_OWNED a', 'NGX_HOST_OWNED a'])
+  })
+
+  it('routes on another address neither claim a host nor lose one, and are not listed', () => {
+    const cluster = clusterOf([...objects, ...later], { ...ownAddress, hostOwnership: true })
+    expect(problemsOf(cluster)).toEqual([])
+    expect(listed(clusterOf([...objects, wildcard], ownAddress).updated())).toEqual([])
+  })
+
+  it('routes are served also while every host has a server block', () => {
+    const cluster = clusterOf([settings({ 'ssl-reject-handshake': 'true' }), httpRoute('b', onX), httpRoute('a', onX)])
+    expect([sourcesOf(cluster), cluster.pipeline.outputs.data.routes.all('Rhttp * x.example').length]).toEqual([
+      ['a', 'b'],
+      1,
+    ])
+  })
+})
+
+it('without --enable-gateway-api, Gateways and routes have no effect', () => {
+  const cluster = clusterOf([httpRoute('r'), tlsPolicy()], { gateway: undefined })
+  expect([ruleKeys(cluster), problemsOf(cluster), cluster.pipeline.model().gateway]).toEqual([[], [], undefined])
+})
+
+it('another route leaves the Gateways and nginx.conf as they are', () => {
+  const cluster = clusterOf([httpRoute('r')])
+  accept(cluster)
+  const { frame } = cluster.pipeline
+  expect(accept(cluster.put(httpRoute('s'))).haveGatewaysChanged).toBe(false)
+  expect(cluster.pipeline.frame).toBe(frame)
+})
+
+describe('a TCP listener', () => {
+  const objects = [
+    gateway('shop/edge', [{ protocol: 'TCP', port: 5432 }]),
+    ofKind('TCPRoute', 'new', { hostnames: undefined }, 1),
+    ofKind('TCPRoute', 'old', { hostnames: undefined }),
+  ]
+  const streamNginx = { directory: '/run/streams', script: 'source' }
+  const routeNames = ({ gateway }) => gateway.streams.flatMap(({ hosts }) => hosts.map(({ route }) => route.name))
+
+  it('is enough to start the nginx for streams', () => {
+    expect(clusterOf(objects, ownAddress, { streamNginx }).updated().streams.hasStreams).toBe(true)
+  })
+
+  it('belongs to its oldest route, is in the nginx for streams, and has a status only once that has confirmed it', () => {
+    const cluster = clusterOf(
+      [...objects, configMap('shop/tcp', { 9000: 'shop/tea:80' })],
+      { ...ownAddress, tcpServices: 'shop/tcp' },
+      { streamNginx },
+    )
+    const { pipeline } = cluster
+    accept(cluster)
+    expect([routeNames(pipeline.frame.model), pipeline.streams.hasStreams, pipeline.acceptedState()]).toEqual([
+      [],
+      true,
+      undefined,
+    ])
+    pipeline.acceptedStreams = pipeline.streams
+    const { model } = pipeline.acceptedState()
+    expect([routeNames(model), model.stream.map(({ port }) => port), model.gateway.passthrough]).toEqual([
+      ['old'],
+      [9000],
+      [],
+    ])
+  })
+})
+
+describe('a BackendTLSPolicy', () => {
+  const ancestorsOf = (cluster) =>
+    cluster
+      .updated()
+      .model()
+      .gateway.resolution.policies.map(({ ancestors }) => ancestors.map(({ name }) => name))
+
+  it('has the Gateways as ancestors whose routes use its Service, and is a problem without its CA', () => {
+    const cluster = clusterOf([
+      tlsPolicy(),
+      gateway('shop/idle', [{ hostname: 'idle.example' }]),
+      httpRoute('r'),
+      httpRoute('s', sending({}, 'milk')),
+    ])
+    expect([ancestorsOf(cluster), problemsOf(cluster).includes('NGX_GATEWAY tea')]).toEqual([[['edge']], true])
+    expect(accept(cluster).routes).toHaveLength(2)
+    expect(accept(cluster.put(httpRoute('r', sending({}, 'milk'))))).toMatchObject({
+      routes: ['HTTPRoute shop/r'],
+      haveGatewaysChanged: true,
+    })
+    expect(ancestorsOf(cluster)).toEqual([[]])
+  })
+})
+
+it('a filter brings its password file, and its settings into the model', () => {
+  const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'auth' } }]
+  const auth = [
+    configMap('shop/auth', { 'auth-type': 'basic', 'auth-secret': 'users' }),
+    secret('shop/users', { auth: 'ann:hash' }),
+  ]
+  const pipeline = clusterOf([...auth, httpRoute('r', sending({ filters }))]).updated()
+  expect(pipeline.outputs.files.values().map(({ content }) => content)).toContainEqual(
+    expect.stringContaining('ann:hash'),
+  )
+  expect(Object.keys(pipeline.model().gateway.features)).toEqual(['', expect.stringContaining('auth')])
+})
+
+it('a protection of the ConfigMap that cannot be applied denies routes', () => {
+  const cluster = clusterOf([settings({ 'global-auth-url': 'no URL' }), httpRoute('r', onX)])
+  expect(parseRulesEntry('Rhttp * x.example', routesOf(cluster)).routes[0].targets[0].action.status).toBe(503)
+  expect(problemsOf(cluster)).toContain('NGX_GATEWAY edge')
+})
+
+it('the status of a Gateway has its own status checked, and that of no route', () => {
+  const other = gateway('bar/other', [{ hostname: 'other.example' }])
+  const cluster = clusterOf([other, httpRoute('r')])
+  accept(cluster)
+  expect(accept(cluster.put({ ...other, status: {} }))).toMatchObject({ routes: [], haveGatewaysChanged: true })
+})

@@ -1,0 +1,311 @@
+// The stages of Gateway API: the listeners, each route, the ports, and each entry of the routing table.
+
+import { compareText, creationTimeMs, deepEqual, groupBy, keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
+import {
+  type GatewayResolution,
+  type GatewayRoute,
+  gatewayKinds,
+  hostnamesIntersect,
+  type ResolvedListener,
+  type ResolvedRoute,
+  resolutionFaults,
+  routeServices,
+  wellFormed,
+} from '@kubewire/kube-model/gateway'
+import {
+  type AttachedRoute,
+  listenerId,
+  listenersByParent,
+  type ParentListener,
+  type RouteScope,
+  resolveParents,
+  resolveRoute,
+  routeKinds,
+  routeScope,
+  type TakenListener,
+  takenListeners,
+  withAncestors,
+  withLostHosts,
+  withRoutes,
+} from '@kubewire/kube-model/internal/gateway'
+import { rulesKey } from '../../generate/routing/gateway-entry.ts'
+import {
+  gatewayFaults,
+  gatewayProblem,
+  ownerOf,
+  withConflicts,
+  withShadowedHost,
+} from '../../generate/routing/gateway-problems.ts'
+import { renderRoute } from '../../generate/routing/gateway-rules.ts'
+import { type EntrySource, entryOf, type RouteMatches, splitEntry } from '../../generate/routing/gateway-table.ts'
+import { namesOfRoute } from '../../generate/routing/listed-names.ts'
+import { routeClaimant } from '../../read/claims/claims.ts'
+import { routeWithout } from '../../read/claims/without-claims.ts'
+import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
+import {
+  type GatewayModel,
+  type GatewayPassthrough,
+  type GatewayPolicy,
+  type GatewayStream,
+  regexesOf,
+  socketName,
+} from '../../read/model/gateway.ts'
+import type { FeatureValues } from '../../read/model/location.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import {
+  type Extensions,
+  Resources,
+  resolveOptions,
+  servesGateways,
+  withGatewayParts,
+} from '../../read/translate/gateway.ts'
+import { gatewayPorts } from '../../read/translate/gateway-ports.ts'
+import { gatewayPassthrough, gatewayStreams } from '../../read/translate/gateway-streams.ts'
+import type { Stage, Table } from '../graph/graph.ts'
+import { objectOf } from '../graph/inputs.ts'
+import { type Layout, listingOf } from './ingress-stages.ts'
+import type { StageParts } from './stage-parts.ts'
+
+/** What later stages and the status writer use. */
+export interface GatewayStages {
+  /** They have one cell each. */
+  readonly singles: readonly Stage[]
+  /** Its keys are `KIND namespace/name`. */
+  readonly routeStage: Stage
+  /** The Gateways and ports, without routes. */
+  readonly gateways: Table<GatewayModel>
+  readonly streams: Table<readonly GatewayStream[]>
+  readonly passthrough: Table<readonly GatewayPassthrough[]>
+  readonly policies: Table<GatewayResolution['policies']>
+  /** With all their conditions. */
+  readonly routes: Table<ResolvedRoute>
+  /** The hostnames of listeners and routes. */
+  readonly hostnames: Table<true>
+  /** `gateway` with the routes of its listeners, and with `routes` in its resolution. A status only counts the former, and needs no order. */
+  complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
+}
+
+/** A listener that carries traffic. */
+interface Serving extends ParentListener {
+  readonly socket: string
+  readonly isShared: boolean
+  readonly clientPairFile: string | undefined
+  readonly policy: GatewayPolicy | undefined
+}
+
+type Member = RouteMatches & { readonly rank: Rank }
+
+const nothing: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
+
+/** Adds the stages to the graph. */
+export function addGatewayStages({ graph, view, outputs, settings }: StageParts, layout: Table<Layout>): GatewayStages {
+  const scopes = graph.table<RouteScope>()
+  const parents = graph.table<readonly ParentListener[]>({ isEqual: deepEqual })
+  const shared = graph.table<true>()
+  const resolved = graph.table<AttachedRoute & { readonly extensions: Extensions }>({
+    onChange: (key) => serve.dirty.add(key),
+  })
+  const taken = graph.table<TakenListener>({ isEqual: deepEqual })
+  const gateways = graph.table<GatewayModel>({ hasJournal: true })
+  const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
+  const passthrough = graph.table<readonly GatewayPassthrough[]>({ isEqual: deepEqual })
+  const serving = graph.table<Serving>({ isEqual: deepEqual })
+  const routes = graph.table<ResolvedRoute>({ hasJournal: true })
+  const attached = graph.table<ResolvedRoute>()
+  const features = graph.table<FeatureValues>()
+  const hostnames = graph.table<true>()
+  const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
+  const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
+  const members = graph.table<Member>({ onChange: (key) => entries.dirty.add(key) })
+  const parts = graph.table<EntrySource<Member>>({
+    isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
+    onChange: (key) => partStage.dirty.add(key),
+  })
+  const report = (faults: ReturnType<typeof resolutionFaults>): void =>
+    outputs.putProblems(faults.map((fault) => gatewayProblem(fault, settings().model.options.gateway)))
+
+  const scopeStage = graph.stage('gateway-scope', () => {
+    const { context, reader, snapshot } = settings()
+    if (servesGateways(context)) scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
+  })
+  const parentStage = graph.stage('gateway-parents', () => {
+    const scope = scopes.get('')
+    const all = scope ? resolveParents(scope).gateways : []
+    for (const [key, listeners] of listenersByParent(all)) parents.put(key, listeners)
+    for (const { ref, object } of all)
+      if (sharesAddress(settings().model.options.gateway as GatewayOptions, object)) shared.put(printRef(ref), true)
+  })
+  const routeStage = graph.stage('routes', (key) => {
+    const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
+    const [object] = wellFormed<GatewayRoute>(kind, [objectOf(view.snapshot()[gatewayKinds[kind]], name) ?? []].flat())
+    const scope = object && scopes.get('')
+    if (!object || !scope || scope.options.watches?.(object.metadata?.namespace ?? '') === false) return
+    const extensions: Extensions = new Map()
+    const options = resolveOptions(settings().context, settings().reader, extensions)
+    const result = resolveRoute({ ...scope, options }, kind, object, (parent) => parents.get(parent))
+    resolved.put(key, { ...result, extensions })
+    const onShared = result.listeners.filter(({ gateway }) => shared.get(printRef(gateway)))
+    if (onShared.length > 0) outputs.routeClaimants.put(key, routeClaimant(result.route, onShared))
+    for (const one of takenListeners(result)) taken.put(one.id, one)
+    for (const pattern of regexesOf(result.route.rules)) outputs.patterns.put(pattern, {})
+    for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
+      for (const { gateway } of result.listeners) policyUsers.put(`${namespace}/${name}`, gateway)
+  })
+  const portStage = graph.stage('gateway-ports', () => {
+    const { context, model, reader } = settings()
+    const scope = scopes.get('')
+    if (scope === undefined || model.options.gateway === undefined) return
+    const resolution = { ...nothing, ...resolveParents({ ...scope, taken: (id) => taken.all(id) }) }
+    const resources = new Resources(context, reader, model)
+    const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
+    const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
+    const whole = withGatewayParts(model, gateway, { ...resources, backends: [] })
+    gateways.put('', gateway)
+    outputs.putResources(whole)
+    report(gatewayFaults(whole))
+    const byId = new Map([...listenersByParent(resolution.gateways).values()].flat().map((one) => [one.id, one]))
+    for (const port of ports)
+      for (const listener of port.listeners) {
+        const place = {
+          socket: socketName(port),
+          isShared: port.localPort === undefined,
+          clientPairFile: port.clientPairFile,
+          policy: port.policy,
+        }
+        serving.put(listenerId(listener), { ...(byId.get(listenerId(listener)) as ParentListener), ...place })
+        hostnames.put(listener.hostname, true)
+      }
+  })
+  const policyStage = graph.stage('backend-policies', () => {
+    const [scope, gateway] = [scopes.get(''), gateways.get('')]
+    if (scope === undefined || gateway === undefined) return
+    const refs = gateway.resolution.gateways.map(({ ref }) => ref)
+    const found = withAncestors(scope.policies, refs, (service) => policyUsers.all(service))
+    policies.put('', found)
+    report(resolutionFaults({ ...nothing, policies: found }))
+  })
+  const serve = graph.stage('served-routes', (key) => {
+    const [found] = resolved.peek(key)
+    if (found === undefined) return
+    const { listeners, extensions } = found
+    const rejected = outputs.rejectedClaims.get(printRef(found.route.ref)) ?? []
+    const route = routeWithout(found.route, rejected)
+    const places = listeners.flatMap(({ id }) => serving.get(id) ?? [])
+    const { context, model, reader } = settings()
+    const resources = new Resources(context, reader, model)
+    if (places.length > 0) resources.addRoute(route, extensions)
+    const passing = listeners.filter(
+      ({ object, gateway }) => object.protocol === 'TLS' && shared.get(printRef(gateway)),
+    )
+    const shadowed = withShadowedHost(
+      routeWithout(withLostHosts(found.route, places), rejected),
+      [...places.filter(({ isShared }) => isShared), ...passing],
+      outputs.hosts,
+    )
+    const marked = withConflicts(shadowed, places, resources.features, model.settings)
+    routes.put(key, marked)
+    report(resolutionFaults({ ...nothing, routes: [marked] }))
+    for (const { id } of listeners) attached.put(id, route)
+    if (places.length === 0) return
+    for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
+    for (const file of resources.files) outputs.files.put(file.name, file)
+    for (const [name, values] of Object.entries(resources.features)) if (name !== '') features.put(name, values)
+    for (const name of route.hostnames) hostnames.put(name, true)
+    const current = layout.get('')
+    if (current?.isWhole !== false) return
+    putEntries(route, places, resources.features)
+    for (const { hostname, isShared } of places)
+      if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(current))
+  })
+  const deniedOf = oncePerObject(({ reader }: ReturnType<typeof settings>) => reader({}).denied)
+  const putEntries = (route: ResolvedRoute, places: readonly Serving[], own: GatewayModel['features']): void => {
+    const { render, splitTarget: split } = settings().routingOf(settings().model)
+    const gateway = { features: own, denied: deniedOf(settings()) }
+    const common = { gateway, settings: render.model.settings, headers: render.headers, split }
+    for (const alike of groupBy(
+      places,
+      ({ clientPairFile, policy }) => `${clientPairFile} ${policy?.source}`,
+    ).values()) {
+      const { clientPairFile, policy } = alike[0] as Serving
+      const rendered = renderRoute(route, { ...common, clientPairFile, policy })
+      const keys = alike.flatMap(({ socket, hostname }) =>
+        route.hostnames
+          .filter((name) => hostnamesIntersect(name, hostname))
+          .map((name) => rulesKey(socket, hostname, name)),
+      )
+      if (keys.length === 0) continue
+      const member = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
+      outputs.putRoutes(rendered.shared, rendered.classes)
+      for (const key of keys) members.put(key, member)
+    }
+  }
+  const putEntry = (one: EntrySource<Member>): void =>
+    outputs.data.routes.put(one.key, entryOf({ ...one, routes: one.routes.toSorted((a, b) => byRank(a.rank, b.rank)) }))
+  const entries = graph.stage('route-entries', (key) => {
+    if (members.peek(key).length === 0) return
+    for (const one of splitEntry(key, members.peek(key)))
+      if (one.part === undefined) putEntry(one)
+      else parts.put(one.key, one)
+  })
+  const partStage = graph.stage('route-parts', (key) => parts.peek(key).forEach(putEntry))
+  const streamStage = graph.stage('stream-routes', () => {
+    const { slicesOf } = settings()
+    const parents = gateways.get('')?.resolution.gateways
+    if (parents === undefined) return
+    const routesOf = (one: ResolvedListener): readonly ResolvedRoute[] =>
+      attached.all(listenerId(one)).toSorted(byPrecedence)
+    const isTaken = (name: string): boolean => ownerOf(outputs.hosts, name) !== undefined
+    streams.put('', gatewayStreams(parents, settings(), slicesOf, routesOf))
+    passthrough.put('', gatewayPassthrough(parents, settings(), slicesOf, routesOf, isTaken))
+  })
+
+  const complete = (gateway: GatewayModel, listed: readonly ResolvedRoute[], isSorted: boolean): GatewayModel => {
+    const routesOf = (id: string): readonly ResolvedRoute[] =>
+      isSorted ? attached.all(id).toSorted(byPrecedence) : attached.all(id)
+    return {
+      ...gateway,
+      features: { ...gateway.features, ...Object.fromEntries(features.entries()) },
+      resolution: {
+        ...gateway.resolution,
+        gateways: withRoutes(gateway.resolution.gateways, routesOf),
+        routes: listed.toSorted(byPrecedence),
+        policies: policies.get('') ?? [],
+      },
+      ports: gateway.ports.map((port) => ({
+        ...port,
+        listeners: port.listeners.map((listener) => ({ ...listener, routes: routesOf(listenerId(listener)) })),
+      })),
+    }
+  }
+  return {
+    singles: [scopeStage, parentStage, portStage, policyStage, streamStage],
+    routeStage,
+    gateways,
+    streams,
+    passthrough,
+    policies,
+    routes,
+    hostnames,
+    complete,
+  }
+}
+
+const rankOf = oncePerObject(({ ref, object }: ResolvedRoute) => ({
+  kind: (routeKinds as readonly string[]).indexOf(ref.kind),
+  createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,
+  key: keyOf(object),
+}))
+
+function byPrecedence(one: ResolvedRoute, other: ResolvedRoute): number {
+  return byRank(rankOf(one), rankOf(other))
+}
+
+type Rank = ReturnType<typeof rankOf>
+
+function byRank(a: Rank, b: Rank): number {
+  return a.kind - b.kind || a.createdMs - b.createdMs || compareText(a.key, b.key)
+}
+
+function hasSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((item, at) => item === b[at])
+}

@@ -1,0 +1,154 @@
+// Splits Ingresses into groups that cannot affect each other, so that each group can be translated alone.
+//
+// Ingresses with a host name in common are in one group. A shared Service links them only if its name is ambiguous, or if
+// a group changes its backends: with a canary, cookie affinity or the default-backend annotation.
+
+import { keyOf } from '@kubewire/kube-model'
+import { errorHandling, substitutePrefix } from '../../read/annotations/default-backend.ts'
+import { builtInFamilies } from '../../read/annotations/registry.ts'
+import { claimsOf } from '../../read/claims/claims.ts'
+import { featureOf } from '../../read/model/annotation.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import type { ReadIngress } from '../../read/translate/drafts.ts'
+
+/** The groups, each named after one of its members. */
+export class IngressGroups {
+  readonly #readings = new Map<string, ReadIngress>()
+  readonly #groupOf = new Map<string, string>()
+  readonly #members = new Map<string, readonly string[]>()
+  /** Host name → Ingresses. */
+  readonly #hosts = new Map<string, string[]>()
+  /** Backend name → Service → Ingresses. */
+  readonly #backends = new Map<string, Map<string, string[]>>()
+  /** Backend name → the group that changes it. */
+  readonly #changedBy = new Map<string, string>()
+  /** The names that link an Ingress to others. A TLS entry alone has no effect. */
+  readonly hostsOf: (one: ReadIngress) => readonly string[]
+
+  constructor(annotationsPrefix: () => string) {
+    this.hostsOf = oncePerObject(({ ingress }: ReadIngress) =>
+      claimsOf(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
+    )
+  }
+
+  /** The other Ingresses with one of the hosts of this one. */
+  neighboursOf(one: ReadIngress): readonly string[] {
+    const keys = new Set([...new Set(this.hostsOf(one))].flatMap((host) => this.#hosts.get(host) ?? []))
+    return [...keys].filter((key) => key !== keyOf(one.ingress))
+  }
+
+  members(group: string): readonly ReadIngress[] {
+    return (this.#members.get(group) ?? []).map((key) => this.#readings.get(key) as ReadIngress)
+  }
+
+  /** The Ingresses in the groups of these hosts. */
+  onHosts(hosts: readonly string[]): readonly string[] {
+    const groups = new Set(
+      hosts.flatMap((host) => this.#hosts.get(host)?.slice(0, 1) ?? []).map((key) => this.#groupOf.get(key)),
+    )
+    return [...groups].flatMap((group) => this.#members.get(group ?? '') ?? [])
+  }
+
+  /** Replaces or removes Ingresses, and returns the groups that changed or are gone. */
+  update(changes: ReadonlyMap<string, ReadIngress | undefined>): ReadonlySet<string> {
+    const changed = new Set<string>()
+    const loose = new Set(changes.keys())
+    const dissolve = (key: string): void => {
+      const group = this.#groupOf.get(key)
+      if (group === undefined) return
+      for (const one of this.members(group))
+        for (const [name] of backendsOf(one)) if (this.#changedBy.get(name) === group) this.#changedBy.delete(name)
+      for (const member of this.#members.get(group) ?? []) {
+        this.#groupOf.delete(member)
+        loose.add(member)
+      }
+      this.#members.delete(group)
+      changed.add(group)
+    }
+    for (const key of changes.keys()) dissolve(key)
+    for (const [key, reading] of changes) this.#replace(key, reading)
+    for (const key of loose) {
+      loose.delete(key)
+      if (!this.#readings.has(key) || this.#groupOf.has(key)) continue
+      this.#collect(key, dissolve)
+      changed.add(key)
+    }
+    return changed
+  }
+
+  #collect(group: string, dissolve: (key: string) => void): void {
+    const members = new Set([group])
+    const hosts = new Set<string>()
+    const unlinked = new Set<string>()
+    const linked = new Set<string>()
+    let changesBackends = false
+    const take = (keys: readonly string[] = []): void => {
+      for (const key of keys) {
+        dissolve(key)
+        members.add(key)
+      }
+    }
+    for (const key of members) {
+      const one = this.#readings.get(key) as ReadIngress
+      for (const host of this.hostsOf(one)) if (!hosts.has(host) && hosts.add(host)) take(this.#hosts.get(host))
+      const own = backendsOf(one).flatMap(([name]) => (linked.has(name) ? [] : name))
+      for (const name of own) unlinked.add(name)
+      changesBackends ||= changesItsBackends(one)
+      for (const name of changesBackends ? unlinked : own) {
+        const byService = this.#backends.get(name) ?? new Map<string, string[]>()
+        if (!changesBackends && byService.size < 2 && !this.#changedBy.has(name)) continue
+        unlinked.delete(name)
+        linked.add(name)
+        for (const keys of byService.values()) take(keys)
+      }
+    }
+    for (const key of members) this.#groupOf.set(key, group)
+    for (const name of changesBackends ? linked : []) this.#changedBy.set(name, group)
+    this.#members.set(group, [...members])
+  }
+
+  #replace(key: string, reading: ReadIngress | undefined): void {
+    const before = this.#readings.get(key)
+    if (before !== undefined) this.#index(before, (lists, name) => removeKey(lists, name, key))
+    this.#readings.delete(key)
+    if (reading === undefined) return
+    this.#readings.set(key, reading)
+    this.#index(reading, (lists, name) => lists.get(name)?.push(key) ?? lists.set(name, [key]))
+  }
+
+  #index(one: ReadIngress, change: (lists: Map<string, string[]>, name: string) => unknown): void {
+    for (const host of this.hostsOf(one)) change(this.#hosts, host)
+    for (const [name, service] of backendsOf(one)) {
+      const byService = this.#backends.get(name) ?? new Map<string, string[]>()
+      change(byService, service)
+      if (byService.size === 0) this.#backends.delete(name)
+      else this.#backends.set(name, byService)
+    }
+  }
+}
+
+function removeKey(lists: Map<string, string[]>, name: string, key: string): void {
+  const keys = lists.get(name) ?? []
+  keys.splice(keys.indexOf(key), 1)
+  if (keys.length === 0) lists.delete(name)
+}
+
+function backendsOf({
+  mentions,
+  namespace,
+  features,
+}: ReadIngress): readonly (readonly [name: string, service: string])[] {
+  const { service } = featureOf(features, errorHandling)
+  return [
+    ...mentions.flatMap(({ name, backend }) =>
+      name === undefined ? [] : [[name, `${namespace}/${backend.service?.name}`] as const],
+    ),
+    ...(service === undefined
+      ? []
+      : [[`${substitutePrefix}${namespace}-${service}`, `${namespace}/${service}`] as const]),
+  ]
+}
+
+function changesItsBackends({ features }: ReadIngress): boolean {
+  return builtInFamilies.some((family) => family.changesBackends(featureOf(features, family)))
+}

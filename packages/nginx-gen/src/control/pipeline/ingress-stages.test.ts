@@ -1,0 +1,112 @@
+import { expect, it } from 'vitest'
+import { hostsIn, wantedBy } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+
+const named = (host, annotations = {}, more = {}) =>
+  site(host.replace('*', 'any') || 'all', annotations, { host, ...more })
+const moved = (host, path) => named(host, {}, { path })
+const block = { 'ssl-ciphers': 'HIGH' }
+const www = { 'from-to-www-redirect': 'true' }
+const passing = { 'ssl-passthrough': 'true' }
+const a = named('a.test')
+
+function started(objects, flags = {}, more = {}) {
+  const cluster = new Cluster([...tea, ...objects], flags, more)
+  cluster.updated()
+  return cluster
+}
+
+/** Whether nginx.conf is rendered again for a change. */
+function rendersFor(cluster, ...objects) {
+  const { frame } = cluster.updated()
+  return cluster.put(...objects).updated().frame !== frame
+}
+
+/** The hosts of the routing table, and those that nginx.conf names. */
+function placesOf(cluster) {
+  const wanted = wantedBy(cluster)
+  const names = wanted.nginx.text.match(/(?<=server_name )[\w.]+\.(?:test|example)(?=;)/g) ?? []
+  return { routed: hostsIn(wanted).join(' '), inText: names.sort().join(' ') }
+}
+
+it('a host is in the routing table, and nginx.conf lists it only if a server block could take it', () => {
+  const cluster = started([a, named('own.test', block)])
+  expect(rendersFor(cluster, named('b.test', www), named('*.other'))).toBe(false)
+  cluster.put(named('*.test', { ...block, 'server-alias': '*.b.test' }))
+  expect(placesOf(cluster)).toEqual({
+    routed: '*.other a.test b.test www.b.test',
+    inText: 'a.test b.test own.test www.b.test',
+  })
+  expect(rendersFor(cluster, moved('a.test', '/new'), named('c.example'), backend('shop/tea', '10.9.9.1')[1])).toBe(
+    false,
+  )
+  expect(cluster.pipeline.frame.model.servers.map(({ host }) => host)).toEqual(['*.test', '_', 'own.test'])
+})
+
+it('an Ingress without a host takes the place of the default server', () => {
+  const cluster = started([a, named('b.test', {}, { minute: 1 })])
+  expect(rendersFor(cluster, site('all', {}, { host: ['', 'a.test'], path: '/all' }))).toBe(true)
+  const { servers } = cluster.pipeline.model()
+  expect(servers.map(({ host, locations }) => [host, locations.some(({ route }) => route.path === '/all')])).toEqual([
+    ['_', true],
+    ['a.test', true],
+    ['b.test', false],
+  ])
+})
+
+it('passthrough is in nginx.conf, and so is every host once a wildcard has it', () => {
+  const beside = (host) =>
+    site(`beside-${host.replace('*', 'any')}`, {}, { host: [host, `other.${host.slice(2)}`], path: '/b', minute: 1 })
+  const cluster = started([a, named('*.example', block)])
+  expect(rendersFor(cluster, named('p.test', passing), beside('p.test'))).toBe(true)
+  cluster.put(named('p.example', { ...passing, ...block }))
+  expect(rendersFor(cluster, moved('a.test', '/1'))).toBe(false)
+  cluster.put(named('*.wild', passing), beside('*.wild'))
+  expect(rendersFor(cluster, moved('a.test', '/2'))).toBe(true)
+})
+
+it('a server snippet of the ConfigMap gives redirects server blocks, and stream snippets are in the order of age', () => {
+  const streaming = (host, minute) => named(host, { 'stream-snippet': `server { listen ${minute}; }` }, { minute })
+  const snippet = settings({ ...withSnippets, 'server-snippet': 'gzip off;' })
+  const cluster = started([
+    snippet,
+    named('c.test', www),
+    named('b.test', www),
+    streaming('s.test', 2),
+    streaming('t.test', 1),
+  ])
+  const { wwwRedirects, streamSnippets } = cluster.pipeline.frame.model
+  expect([wwwRedirects.map(({ from }) => from), streamSnippets.join().match(/\d/g)]).toEqual([
+    ['www.b.test', 'www.c.test'],
+    ['1', '2'],
+  ])
+  expect(rendersFor(cluster, a)).toBe(false)
+})
+
+it.each([
+  ['a setting that needs every name', [settings({ 'ssl-reject-handshake': 'true' })], {}],
+  ['--routes=static', [], { routes: 'static' }],
+])('every host has a server block with %s', (_, objects, more) => {
+  expect(placesOf(started([a, ...objects], {}, more))).toEqual({ routed: '', inText: 'a.test' })
+})
+
+it('a default backend takes over while the Service has no endpoints, under any prefix of annotations', () => {
+  const annotations = { 'own.example/default-backend': 'milk', 'own.example/server-alias': 'b.test' }
+  const cluster = started([...backend('shop/milk', '10.20.3.6'), named('a.test', annotations), named('b.test')], {
+    annotationsPrefix: 'own.example',
+  })
+  const { data } = cluster.pipeline.outputs
+  expect([data.routes.all('b.test').length, data.routes.get('a.test').includes('milk')]).toEqual([1, false])
+  cluster.put(backend('shop/tea')[1]).updated()
+  expect(data.routes.get('a.test')).toContain('milk')
+})
+
+it('the regexes of paths are left for nginx to compile, each with its field', () => {
+  const regex = named('b.test', { 'use-regex': 'true' }, { path: '/t.a' })
+  const { patterns } = started([moved('a.test', '/plain'), regex]).pipeline.outputs
+  expect(['^/t.a', '^/plain'].map((pattern) => patterns.all(pattern))).toEqual([
+    [{ ingress: { key: 'shop/b.test', field: 'spec.rules[0].http.paths[0]' } }],
+    [],
+  ])
+})

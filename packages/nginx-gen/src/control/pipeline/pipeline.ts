@@ -1,0 +1,272 @@
+// From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
+// A start or a new ConfigMap is the same with every cell marked.
+
+import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
+import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
+import { routeKinds } from '@kubewire/kube-model/internal/gateway'
+import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
+import type { StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
+import { type Routing, routingOf } from '../../generate/routing/routing.ts'
+import type { NginxState } from '../../generate/shared-memory/changes.ts'
+import { type DictionarySizes, grownDictionaries } from '../../generate/shared-memory/dictionary-sizes.ts'
+import { type Claimant, claimsOf } from '../../read/claims/claims.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
+import type { Model } from '../../read/model/model.ts'
+import { translateBase } from '../../read/translate/model-parts.ts'
+import { createSelector } from '../../read/translate/select.ts'
+import { Graph, type Stage, type Table } from '../graph/graph.ts'
+import { type Change, type ClusterView, inputName, objectOf, recordedInputs } from '../graph/inputs.ts'
+import { collectionOf } from '../quarantine/collection-of.ts'
+import { withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
+import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quarantine/left-out-settings.ts'
+import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
+import { isSameIngress } from '../quarantine/same-ingress.ts'
+import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
+import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
+import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
+import { addIngressStages, type IngressStages } from './ingress-stages.ts'
+import { Outputs } from './outputs.ts'
+import type { Settings } from './stage-parts.ts'
+import type { WantedStreams } from './stream-stage.ts'
+import { addVersionStages, type VersionStages } from './version-stages.ts'
+
+/** What the pipeline renders with. */
+export interface PipelineOptions extends Omit<StateRendererOptions, 'resolve'> {
+  /** Without it, the streams are in the frame. */
+  readonly streamNginx?: StreamNginxOptions | undefined
+}
+
+/** The pipeline. */
+export class Pipeline {
+  readonly outputs: Outputs
+  readonly quarantine: Quarantine
+  readonly gateway: GatewayStages
+  readonly view: ClusterView
+  options: PipelineOptions
+  extension: NamedExtension | undefined
+  /** What the nginx for streams has confirmed; its caller sets it. */
+  acceptedStreams: WantedStreams | undefined
+  readonly #graph = new Graph()
+  readonly #settingStage: Stage
+  readonly #versions: VersionStages
+  readonly #ingress: IngressStages
+  readonly #frame: FrameStages
+  #settings: Settings | undefined
+  /** What the settings were made of, apart from the identity of objects. */
+  #signature: unknown
+  #sharedDicts: DictionarySizes = {}
+  #model: Model | undefined
+
+  constructor(view: ClusterView, options: PipelineOptions) {
+    const graph = this.#graph
+    this.view = view
+    this.options = options
+    this.outputs = new Outputs(graph)
+    this.quarantine = new Quarantine(graph, ({ kind, key }) =>
+      kind === 'ingress' ? this.#versions.ingresses.dirty.add(key) : this.#settingStage.dirty.add(''),
+    )
+    const parts = { graph, view, outputs: this.outputs, quarantine: this.quarantine, settings: () => this.settings }
+    this.#settingStage = graph.stage('settings', () => this.#readSettings())
+    this.#versions = addVersionStages(parts)
+    this.#ingress = addIngressStages(parts)
+    this.gateway = addGatewayStages(parts, this.#ingress.layout)
+    const stages = { ingress: this.#ingress, gateway: this.gateway }
+    this.#frame = addFrameStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
+    this.configure()
+  }
+
+  /** These and `frame` exist after the first `update`. */
+  get settings(): Settings {
+    return this.#settings as Settings
+  }
+
+  get frame(): WantedFrame {
+    return this.#frame.frames.get('') as WantedFrame
+  }
+
+  get streams(): WantedStreams | undefined {
+    return this.#frame.wantedStreams.get('')
+  }
+
+  /** Marks what a change affects; false if that is nothing. */
+  note(change: Change): boolean {
+    const { kind, key } = change
+    if (kind === 'kinds') this.configure()
+    const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
+    if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
+    if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
+    const isRead = [this.#graph.invalidate(inputName(change)), this.#graph.invalidate(kind)].includes(true)
+    return isRead || kind === 'kinds' || kind === 'ingresses' || routeKind !== undefined
+  }
+
+  /** Changes flags or the extension, and marks everything. */
+  configure(options: Partial<ControllerOptions> = {}, { extension }: Pick<Pipeline, 'extension'> = this): void {
+    this.options = { ...this.options, options: { ...this.options.options, ...options } }
+    this.extension = extension
+    this.#signature = undefined
+    this.#settingStage.dirty.add('')
+  }
+
+  /** Recomputes what is marked. It throws only what an extension throws. */
+  update(): void {
+    this.#model = undefined
+    this.#graph.run()
+    const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
+    if (!deepEqual(sizes, this.#sharedDicts)) {
+      this.#sharedDicts = sizes
+      this.#frame.frameStage.dirty.add('')
+      this.#graph.run()
+    }
+    this.quarantine.forgetUnused()
+  }
+
+  /** Why `--host-ownership` rejects an object that is about to be written. */
+  whyNotAdmitted(claimant: Claimant): string | undefined {
+    return this.#versions.whyNotAdmitted(claimant)
+  }
+
+  /** Creates the function that gives the entry which quarantines the version of an Ingress that is translated now. */
+  quarantiner(): (key: string, reason: string) => readonly Quarantined[] {
+    const { quarantine } = this
+    const translated = new Map(this.outputs.translated.entries())
+    return (key, reason) => {
+      const chosen = translated.get(key)
+      if (chosen === undefined) return []
+      const { wanted, version, reading } = chosen
+      const before = quarantine
+        .list('ingress')
+        .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
+      const rejected = [...(before?.rejected ?? []), { version, reading }]
+      const good = version === 'wanted' ? quarantine.lastGoodOf(wanted, this.settings.context) : undefined
+      const isSame = good !== undefined && isSameIngress(good, wanted)
+      // What nginx has accepted before may have been broken by a change elsewhere.
+      if (isSame) rejected.push({ version: 'last-good', reading })
+      const neighbours = this.#ingress.groups
+        .neighboursOf(reading)
+        .flatMap((other) => translated.get(other)?.wanted ?? [])
+      const servesLastGood = good !== undefined && !isSame
+      return [
+        {
+          kind: 'ingress',
+          key,
+          reason: before?.reason ?? reason,
+          ingress: wanted,
+          rejected,
+          neighbours,
+          servesLastGood,
+        },
+      ]
+    }
+  }
+
+  /** Whether anything depends on an object. */
+  references(object: Change): boolean {
+    return this.#graph.isRead(inputName(object))
+  }
+
+  /** The model of the whole cluster. Joining it takes time in proportion to the cluster, so no change may need it. */
+  model(): Model {
+    this.#model ??= this.#frame.model()
+    return this.#model
+  }
+
+  /** The snapshot with only the Ingresses that decide whether this one may be admitted, and without endpoints. */
+  snapshotAround(ingress: Ingress): GatewaySnapshot {
+    const snapshot = this.view.snapshot()
+    if (this.#settings === undefined) return snapshot
+    const names = claimsOf(ingress, this.options.options.annotationsPrefix).map(({ name }) => name)
+    const onHosts = this.#ingress.groups.onHosts(names)
+    const ingresses = [...onHosts, ...this.#versions.ingresses.dirty].flatMap(
+      (key) => objectOf(snapshot.ingresses, key) ?? [],
+    )
+    return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
+  }
+
+  hasNewFrame(): boolean {
+    return this.frame.id !== this.#frame.frames.committed('')?.id
+  }
+
+  /** The tables whose committed values `acceptedState` describes. */
+  statusTables(): readonly Table<unknown>[] {
+    return [this.#frame.frames, this.gateway.gateways, this.gateway.routes, this.gateway.policies] as Table<unknown>[]
+  }
+
+  /** What nginx has accepted, for the statuses of the Gateways and of these routes (default: all). */
+  acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
+    const { gateways, routes, complete } = this.gateway
+    const [frame, gateway] = [this.#frame.frames.committed(''), gateways.committed('')]
+    const isApart = this.options.streamNginx !== undefined
+    const apart = this.acceptedStreams?.model
+    if (frame === undefined || gateway === undefined || (isApart && apart === undefined)) return undefined
+    const listed = [...(routeKeys ?? routes.entries().map(([key]) => key))].flatMap(
+      (key) => routes.committed(key) ?? [],
+    )
+    const stream = [...frame.model.stream, ...(apart?.stream ?? [])]
+    const streams = [frame.model, apart].flatMap((model) => model?.gateway?.streams ?? [])
+    const passthrough = frame.model.gateway?.passthrough ?? []
+    return {
+      ...frame,
+      model: { ...frame.model, stream, gateway: { ...complete(gateway, listed, false), streams, passthrough } },
+    }
+  }
+
+  #readSettings(): void {
+    const { quarantine, extension } = this
+    const options = { ...defaultExtendedOptions, ...this.options.options, extraFamilies: extension?.families ?? [] }
+    const recorded = recordedInputs(this.view, this.#graph)
+    const report = (problem: Problem): void => this.outputs.putProblems([problem])
+    const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)
+    const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
+    const reference = options.configMap as Parameters<typeof mainConfigMap>[1]
+    quarantine.noteSettings(mainConfigMap(inputs.snapshot, reference)?.data)
+    const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
+    const good = quarantine.lastGood.settings
+    const usable = withLastGoodSettings(withoutLeftOut(inputs.snapshot, reference, rejected, good), reference, good)
+    const texts = mainConfigMap(usable.value, reference)?.data ?? {}
+    const base = translateBase(inputs.snapshot, options, texts)
+    const { model } = base
+    const classes = [...inputs.snapshot.ingressClasses].map((one) => [keyOf(one), (one as { spec?: unknown }).spec])
+    this.outputs.putProblems([...usable.problems, ...base.settingProblems, ...base.referenceProblems])
+    const signature = [texts, model.global, model.tls, classes]
+    if (deepEqual(signature, this.#signature)) return
+    const { filesDir } = this.options
+    const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
+    const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
+    let routing: Routing | undefined
+    this.#signature = signature
+    this.#settings = {
+      ...base,
+      ...inputs,
+      context: {
+        ...base.context,
+        rejectionOf: (content) => quarantine.reasonOf(content),
+      },
+      texts,
+      extension,
+      isSelected: createSelector(inputs.snapshot, options),
+      // An extension that changes the whole tree expects a server for each host in it.
+      isRouted: this.options.routes === 'data' && extension?.transform === undefined,
+      routingOf: (one) => {
+        routing = routingOf(one, paths, routing)
+        return routing
+      },
+    }
+    this.#markEverything()
+  }
+
+  #markEverything(): void {
+    const snapshot = this.view.snapshot()
+    this.#graph.invalidateAll()
+    for (const { dirty } of [
+      this.#versions.ownership,
+      this.#ingress.layoutStage,
+      ...this.gateway.singles,
+      ...this.#frame.singles,
+    ])
+      dirty.add('')
+    for (const one of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(one) })
+    for (const kind of routeKinds)
+      for (const one of snapshot[gatewayKinds[kind]] ?? []) this.note({ kind: gatewayKinds[kind], key: keyOf(one) })
+  }
+}

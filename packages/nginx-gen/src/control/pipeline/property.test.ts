@@ -1,0 +1,239 @@
+// Random changes of objects with few names, so that they affect each other in every way.
+
+import { keyOf } from '@kubewire/kube-model'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { withFullTranslation } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, backend, gateway, gatewayObject, httpRoute, settings, site, tea } from '../../testing/sync-objects.ts'
+import { faults, Simulation } from '../../testing/sync-simulation.ts'
+import { planGatewayStatuses } from '../status/gateway-status.ts'
+import { wholeData } from '../sync/pending.ts'
+
+const runs = { numRuns: process.env.KUBEWIRE_THOROUGH ? 30 : 12, endOnFailure: true }
+const hosts = ['tea.example', 'www.tea.example', 'b.example.org', 'c.example.org', '*.tea.example']
+const minutes = fc.integer({ min: 0, max: 3 })
+
+const validAnnotations = [
+  {},
+  {},
+  { 'proxy-read-timeout': '70' },
+  { 'rewrite-target': '/$1' },
+  { canary: 'true', 'canary-weight': '30' },
+  { affinity: 'cookie' },
+  { 'load-balance': 'ewma' },
+  { 'server-alias': 'x.tea.example,b.example.org' },
+  { 'server-alias': '.tea.example,~^c\\..+$' },
+  { 'from-to-www-redirect': 'true' },
+  { 'ssl-passthrough': 'true' },
+  { 'ssl-ciphers': 'HIGH' },
+  { 'default-backend': 'milk' },
+  { 'auth-type': 'basic', 'auth-secret': 'users' },
+  { 'auth-tls-secret': 'shop/authority' },
+  { 'auth-url': 'http://auth.example.org/' },
+  { 'service-upstream': 'true' },
+  { 'custom-headers': 'headers' },
+  { 'proxy-read-timeout': 'never' },
+  { 'limit-rps': '5' },
+  { 'auth-type': 'none' },
+  { 'kubewire/share-hosts-with': 'bar' },
+]
+
+function anIngress(mayBeRejected) {
+  const rejected = mayBeRejected ? [{ 'proxy-read-timeout': '13' }, { 'upstream-vhost': '$tier' }] : []
+  return fc
+    .record({
+      key: fc.constantFrom('shop/one', 'shop/two', 'shop/three', 'shop/four', 'bar/one'),
+      host: fc.constantFrom(...hosts, ''),
+      path: fc.constantFrom('/', '/tea', '/tea/', '/a(b)', ...(mayBeRejected ? ['/(REJECTED)'] : [])),
+      pathType: fc.constantFrom('Exact', 'Prefix', 'ImplementationSpecific'),
+      to: fc.constantFrom('tea', 'milk', 'none'),
+      tls: fc.constantFrom(undefined, 'cert', 'missing'),
+      fallback: fc.constantFrom(false, false, true, 'only'),
+      minute: minutes,
+      annotations: fc.constantFrom(...validAnnotations, ...rejected, ...rejected),
+    })
+    .map(({ key, annotations, pathType, fallback, ...options }) => {
+      const one = site(key, annotations, options)
+      const [path] = one.spec.rules[0].http.paths
+      path.pathType = pathType
+      if (fallback) one.spec.defaultBackend = path.backend
+      if (fallback === 'only') one.spec.rules = []
+      return one
+    })
+}
+
+/** A canary changes the backend of its main Ingress, also for the other hosts of that Service. */
+const aCanaryAndItsMain = fc
+  .tuple(fc.constantFrom(...hosts), fc.constantFrom(...hosts), minutes)
+  .map(([host, other, minute]) => [
+    site('one', {}, { host: other }),
+    site('two', {}, { host, minute }),
+    site('three', { canary: 'true', 'canary-weight': '30' }, { host, to: 'milk', minute }),
+  ])
+
+function aRoute(mayBeRejected) {
+  return fc
+    .record({
+      key: fc.constantFrom('shop/one', 'shop/two', 'shop/three', 'bar/one', 'bar/two'),
+      parent: fc.constantFrom({ namespace: 'shop', name: 'edge' }, { namespace: 'bar', name: 'edge' }),
+      hostnames: fc.subarray(hosts, { maxLength: 2 }),
+      match: fc.constantFrom(
+        { path: { type: 'PathPrefix', value: '/' } },
+        { path: { type: 'Exact', value: '/tea' }, headers: [{ name: 'x-one', value: '1' }] },
+        { path: { type: 'RegularExpression', value: mayBeRejected ? '/(REJECTED)' : '/t.a' } },
+      ),
+      more: fc.constantFrom(
+        {},
+        { timeouts: { request: '5s' } },
+        { filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'a', value: 'b' }] } }] },
+      ),
+      to: fc.constantFrom({ name: 'tea' }, { name: 'milk' }, { name: 'tea', namespace: 'shop' }),
+      minute: minutes,
+    })
+    .map(({ key, parent, hostnames, match, more, to, minute }) => {
+      const rules = [{ matches: [match], backendRefs: [{ ...to, port: 80 }], ...more }]
+      return httpRoute(key, { parentRefs: [parent], hostnames, rules }, minute)
+    })
+}
+
+const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
+const others = [
+  ...around,
+  gateway('shop/edge', [{ hostname: '*.tea.example' }, https]),
+  gateway('bar/edge', [{ hostname: 'b.example.org' }], 1),
+  gateway('bar/edge', [{}], 1),
+  gatewayObject('ReferenceGrant', 'shop/bar', {
+    from: [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'bar' }],
+    to: [{ group: '', kind: 'Service' }],
+  }),
+  gatewayObject('BackendTLSPolicy', 'shop/tea', {
+    targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
+    validation: { hostname: 'tea.example', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
+  }),
+  service('shop/tea', { clusterIP: 'None', ports: [{ port: 80, protocol: 'TCP' }] }),
+  service('shop/milk', { type: 'ExternalName', externalName: 'milk.example', ports: [{ port: 80 }] }),
+  ...backend('shop/milk', '10.20.3.6'),
+  backend('bar/tea')[0],
+  endpointSlice('shop/tea', []),
+  secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
+  secret('shop/cert', { 'tls.crt': pem.certificate }),
+  secret('shop/authority', { 'ca.crt': pem.certificate }),
+  secret('shop/users', { auth: 'alice:hash' }),
+  secret('shop/users', { auth: 'bob:hash' }),
+  configMap('shop/ca', { 'ca.crt': pem.certificate }),
+  configMap('shop/headers', { 'x-one': '1' }),
+  configMap('shop/headers', { 'x-one': '2' }),
+  settings({ 'proxy-read-timeout': '61' }),
+  settings({ 'http-snippet': 'map $host $tier {}', hsts: 'false' }),
+  settings({ 'global-auth-url': 'http://auth.example.org/', 'custom-http-errors': '404' }),
+  settings({ 'global-allowed-response-headers': 'x-one' }),
+  settings({ 'ssl-reject-handshake': 'true' }),
+  settings({ 'server-snippet': 'add_header a b;' }),
+]
+
+function aChange(mayBeRejected) {
+  const rejected = mayBeRejected ? [settings({ 'client-body-timeout': '666', 'keep-alive': '70' })] : []
+  const objects = fc.oneof(
+    { weight: 3, arbitrary: anIngress(mayBeRejected) },
+    { weight: 2, arbitrary: aRoute(mayBeRejected) },
+    { weight: 3, arbitrary: fc.constantFrom(...others, ...rejected) },
+  )
+  return fc.oneof(
+    { weight: 20, arbitrary: objects.map((one) => ({ put: [one] })) },
+    { weight: 4, arbitrary: objects.map((one) => ({ remove: one })) },
+    { weight: 1, arbitrary: aCanaryAndItsMain.map((put) => ({ put })) },
+  )
+}
+
+const apply = (world, { put, remove }) => (put ? world.put(...put) : world.remove(remove))
+
+it('after any changes, the pipeline has what a translation of the whole cluster gives', () => {
+  const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
+  const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
+  const property = fc.property(flags, changes, (options, all) => {
+    const world = new Cluster(around, options)
+    for (const one of all) {
+      const [found, wanted] = withFullTranslation(apply(world, one))
+      expect(found).toEqual(wanted)
+    }
+    // Owners depend on the order of changes, which a translation does not know.
+    const [found, wanted] = withFullTranslation(new Cluster(world.objects(), { ...options, hostOwnership: true }))
+    expect(found).toEqual(wanted)
+  })
+  fc.assert(property, runs)
+})
+
+it("both report the same for a route whose hostname another namespace owns and another Gateway's listener takes", () => {
+  const parentRefs = [{ namespace: 'bar', name: 'edge' }]
+  const objects = [
+    ...around,
+    gateway('shop/edge', [{ hostname: '*.tea.example' }]),
+    gateway('bar/edge', [{}], 1),
+    site('one', {}, { host: '*.tea.example' }),
+    httpRoute('bar/two', { parentRefs, hostnames: ['b.example.org', '*.tea.example'], rules: [{}] }, 3),
+  ]
+  const [found, wanted] = withFullTranslation(new Cluster(objects, { hostOwnership: true }))
+  expect(found.problems.join()).toMatch(/HostnameOwned.*HostnameConflict/)
+  expect(found).toEqual(wanted)
+})
+
+const step = fc.oneof(
+  { weight: 6, arbitrary: aChange(true) },
+  { weight: 6, arbitrary: fc.integer({ min: 1, max: 6 }).map((calls) => ({ calls })) },
+  { weight: 2, arbitrary: fc.constant({ pushes: true }) },
+  { weight: 1, arbitrary: fc.constantFrom(...faults).map((fault) => ({ fault })) },
+)
+
+it('after any changes, rejections and crashes, nginx has what a fresh start gives it', async () => {
+  const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
+    const world = await new Simulation(around).settled()
+    for (const one of steps) {
+      if (one.calls) await world.run(one.calls)
+      else if (one.pushes) await world.runPushes()
+      else if (one.fault) await world.suffer(one.fault)
+      else apply(world, one)
+    }
+    await world.settled()
+    expect(world.violations).toEqual([])
+    const { outputs, settings: used } = world.pipeline
+    const served = new Map(outputs.served.entries())
+    const fresh = await new Simulation(world.objects()).settled()
+    const isFaulty = (one) => /"13"|\$tier|REJECTED/.test(JSON.stringify(one))
+    for (const [key, { ingress }] of fresh.pipeline.outputs.served.entries())
+      if (!isFaulty(ingress)) expect(served.get(key)?.ingress, key).toBe(ingress)
+    const lastGood = world.objects().flatMap((one) => {
+      if (one.kind === 'Ingress') return outputs.translated.get(keyOf(one))?.reading.ingress ?? []
+      return keyOf(one) === 'shop/settings' ? settings(used.texts) : one
+    })
+    const wanted = await new Simulation(lastGood).settled()
+    expect(world.nginx.data).toEqual(wholeData(outputs))
+    expect(world.nginx.data).toEqual(wanted.nginx.data)
+    expect(world.synchronizer.state.loaded.frame).toBe(wanted.pipeline.frame.id)
+    const statuses = (one) => [
+      ...planGatewayStatuses(one.pipeline.acceptedState(), one.snapshot(), [{ ip: '192.0.2.1' }], 'now'),
+    ]
+    expect(statuses(world)).toEqual(statuses(wanted))
+  })
+  await fc.assert(property, runs)
+})
+
+it.each(faults)('a crash of the %s at any step loses no update', async (fault) => {
+  const before = [site('a'), site('b', { 'use-regex': 'true' })]
+  const after = [
+    site('a', { 'auth-url': 'http://auth.example.org/' }),
+    site('b', { 'use-regex': 'true' }, { path: '/x' }),
+    site('c', { 'proxy-read-timeout': '13' }),
+  ]
+  const wanted = await new Simulation([...tea, ...after]).settled()
+  for (let calls = 1, isBusy = true; isBusy; calls++) {
+    const world = await new Simulation([...tea, ...before]).settled()
+    isBusy = await world.put(...after).run(calls)
+    await world.suffer(fault)
+    await world.settled()
+    expect([world.nginx.data, world.violations], `after ${calls} calls`).toEqual([wanted.nginx.data, []])
+  }
+})

@@ -1,0 +1,32 @@
+// What every stage of the pipeline works with.
+
+import type { Ingress, Problem } from '@kubewire/kube-model'
+import type { Routing } from '../../generate/routing/routing.ts'
+import type { Model } from '../../read/model/model.ts'
+import type { Base } from '../../read/translate/model-parts.ts'
+import type { Graph } from '../graph/graph.ts'
+import type { ClusterView, Inputs } from '../graph/inputs.ts'
+import type { SettingTexts } from '../quarantine/left-out-settings.ts'
+import type { Quarantine } from '../quarantine/quarantine.ts'
+import type { NamedExtension } from '../quarantine/state-options.ts'
+import type { Outputs } from './outputs.ts'
+
+/** What follows from flags, the main ConfigMap, IngressClasses and the extension. When it changes, every cell is recomputed. */
+export interface Settings extends Base, Inputs {
+  readonly texts: SettingTexts
+  readonly extension: NamedExtension | undefined
+  readonly isSelected: (ingress: Ingress, problems: Problem[]) => boolean
+  /** Whether hosts may be entries of the routing table. */
+  readonly isRouted: boolean
+  /** The routing of a model that has these settings. */
+  readonly routingOf: (model: Model) => Routing
+}
+
+/** The parts. */
+export interface StageParts {
+  readonly graph: Graph
+  readonly view: ClusterView
+  readonly outputs: Outputs
+  readonly quarantine: Quarantine
+  readonly settings: () => Settings
+}

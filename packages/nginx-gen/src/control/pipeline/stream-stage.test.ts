@@ -1,0 +1,103 @@
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { expect, it } from 'vitest'
+import { configMap } from '../../testing/objects.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+
+const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
+const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })
+const settings = (data) => configMap('shop/settings', data)
+
+function start(objects, hasNjs = true) {
+  const streamNginx = { directory: '/run/streams', script: hasNjs ? 'source' : undefined }
+  const world = new Cluster([service('shop/tea'), endpointSlice('shop/tea', ['10.244.1.5']), ...objects], options, {
+    streamNginx,
+  })
+  const { pipeline } = world
+  const stateOf = (one) => {
+    one.update()
+    return { http: one.frame.textWith([]), text: one.streams?.text, tables: one.streams?.tables }
+  }
+  return { world, pipeline, now: () => stateOf(pipeline), fresh: () => stateOf(world.newPipeline()) }
+}
+
+const targetsOf = ({ tables }) => tables.get(tables.get('tcp-9000').trim().split(' ')[2])?.trim().split(/\s+/) ?? []
+
+it('a stream is in the model and in the second configuration, and changes nothing in the first', () => {
+  const { world, pipeline, now } = start([])
+  const before = now()
+  expect(pipeline.streams?.hasStreams).toBe(false)
+  world.put(exposed)
+  expect(now().http).toBe(before.http)
+  expect(now().text).toContain('listen 9000;')
+  expect([pipeline.model().stream.length, pipeline.streams?.hasStreams]).toEqual([1, true])
+})
+
+it('endpoints change only the tables, which end like those of a fresh start', () => {
+  const { world, now, fresh } = start([exposed])
+  const { text } = now()
+  for (const [endpoints, targets] of [
+    [[], []],
+    [['10.244.1.6'], ['10.244.1.6:8080']],
+    [['127.0.0.1'], []],
+    [
+      ['10.0.0.1', '10.0.0.2'],
+      ['0a000001.0a000002.addresses.invalid:8080', '0a000002.0a000001.addresses.invalid:8080'],
+    ],
+  ]) {
+    world.put(endpointSlice('shop/tea', endpoints))
+    expect([now().text, targetsOf(now())]).toEqual([text, targets])
+    expect(now()).toEqual(fresh())
+  }
+  world.remove(exposed)
+  expect([...now().tables.keys()]).toEqual([expect.stringMatching(/\.js$/)])
+})
+
+it.each([2, 6, 7, 13, 100])(
+  'each of %i endpoints gets an equal share and has a spare, in a valid DNS name',
+  (count) => {
+    const addresses = Array.from({ length: count }, (_, at) => `2001:db8::${at + 1}`)
+    const targets = targetsOf(start([exposed, endpointSlice('shop/tea', addresses)]).now())
+    const shares = new Map()
+    for (const group of targets.map((target) => target.split('.').slice(0, -2))) {
+      expect(group.length).toBeGreaterThan(1)
+      for (const address of group) shares.set(address, (shares.get(address) ?? 0) + 1 / group.length)
+    }
+    expect([...shares.values()]).toEqual(Array(count).fill(expect.closeTo(1)))
+    expect(Math.max(...targets.map(({ length }) => length))).toBeLessThan(253)
+  },
+)
+
+it('an ExternalName is followed, and does not lead to loopback', () => {
+  const { world, pipeline, now } = start([
+    exposed,
+    service('shop/tea', { type: 'ExternalName', externalName: 'db.test' }),
+  ])
+  expect(targetsOf(now())).toEqual([])
+  expect(pipeline.outputs.externalNames.get('db.test')).toBe(true)
+  world.addresses.set('db.test', ['127.0.0.1', '192.0.2.7'])
+  pipeline.note({ kind: 'names', key: 'db.test' })
+  expect(targetsOf(now())).toEqual([expect.stringMatching(/^192\.0\.2\.7:/)])
+})
+
+it('without njs the endpoints are in the text', () => {
+  const { text, tables } = start([exposed], false).now()
+  expect([tables.size, text.includes('js_')]).toEqual([0, false])
+  expect(text).toContain('server 10.244.1.5:8080;')
+})
+
+it('the second nginx takes the stream modules and directives of snippets, but not their servers', () => {
+  const main = ['stream_geoip2', 'stream_js', 'http_perl'].map((name) => `load_module /m/ngx_${name}_module.so;`)
+  const stream =
+    '# both\nupstream u { server 192.0.2.1:1; } deny 192.0.2.0/24;\n  server { listen 9010; }\ntcp_nodelay off;'
+  const { text, http } = start([exposed, settings({ 'main-snippet': main.join('\n'), 'stream-snippet': stream })]).now()
+  expect(text.match(/\/m\/\w+/g)).toEqual(['/m/ngx_stream_geoip2_module'])
+  expect(text).toMatch(/deny 192\.0\.2\.0\/24;\s+tcp_nodelay off;/)
+  expect([text, http].map((one) => /listen 9010|upstream u/.test(one))).toEqual([false, true])
+})
+
+it('an extension that transforms the tree gets the streams in it', () => {
+  const { pipeline, now } = start([exposed])
+  pipeline.configure({}, { extension: { file: 'x.mjs', transform: (tree) => tree } })
+  expect(now().http).toContain('listen 9000;')
+  expect(pipeline.streams?.hasStreams).toBe(false)
+})

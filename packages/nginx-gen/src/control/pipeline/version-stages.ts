@@ -1,0 +1,124 @@
+// The stages that decide what of each Ingress is translated: which version, and which of its names.
+
+import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refOf } from '@kubewire/kube-model'
+import { keepsLastGood } from '../../generate/translate-ingresses.ts'
+import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
+import {
+  decideAliases,
+  decideOwnership,
+  isAliasRival,
+  type Ownership,
+  whyNotAdmitted,
+} from '../../read/claims/ownership.ts'
+import { allowedPart } from '../../read/translate/allowed-part.ts'
+import { blockLimit, overBlockBudget, wantsBlocks } from '../../read/translate/block-budget.ts'
+import { denialOf } from '../../read/translate/denial.ts'
+import type { ReadIngress } from '../../read/translate/drafts.ts'
+import type { Stage, Table } from '../graph/graph.ts'
+import { objectOf } from '../graph/inputs.ts'
+import type { IngressVersion, QuarantinedIngress } from '../quarantine/quarantine.ts'
+import { isSameIngress } from '../quarantine/same-ingress.ts'
+import type { ChosenIngress } from './outputs.ts'
+import type { Settings, StageParts } from './stage-parts.ts'
+
+/** What the pipeline uses. */
+export interface VersionStages {
+  /** Its keys are `namespace/name`. */
+  readonly ingresses: Stage
+  readonly ownership: Stage
+  /** Why `--host-ownership` rejects an object that is about to be written. */
+  whyNotAdmitted(claimant: Claimant): string | undefined
+}
+
+/** Adds the stages to the graph. */
+export function addVersionStages(parts: StageParts): VersionStages {
+  const { graph, outputs, settings } = parts
+  const versions = graph.table<ChosenIngress>({ onChange: (key) => allowed.dirty.add(key) })
+  const claimants = graph.table<Claimant>({ isEqual: deepEqual })
+  const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budget.dirty.add(namespace) })
+  const overBudget: Table<true> = graph.table()
+  let seniority: Ownership['seniority'] = new Map()
+  const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.routeClaimants.values()]
+
+  const ingresses = graph.stage('ingresses', (key) => {
+    const { wanted, chosen } = chooseVersion(key, parts)
+    if (wanted === undefined) return
+    const { annotationsPrefix, hostOwnership } = settings().context.options
+    const served = chosen?.version === 'last-good' ? chosen.reading.ingress : wanted
+    const claimant = ingressClaimant(wanted, annotationsPrefix, served)
+    if (hostOwnership || claimant.claims.some(isAliasRival)) claimants.put(key, claimant)
+    if (chosen === undefined) return
+    versions.put(key, chosen)
+    if (wantsBlocks(chosen.reading, annotationsPrefix)) wantingBlocks.put(chosen.reading.namespace, chosen.reading)
+  })
+  const ownership = graph.stage('ownership', () => {
+    let rejected: Ownership['rejected'] = new Map()
+    if (settings().context.options.hostOwnership) ({ rejected, seniority } = decideOwnership(allClaimants(), seniority))
+    else if (claimants.values().length > 0) rejected = decideAliases(allClaimants())
+    for (const [object, claims] of rejected) outputs.rejectedClaims.put(object, claims)
+  })
+  const budget = graph.stage('block-budget', (namespace) => {
+    for (const { ingress } of overBlockBudget(wantingBlocks.peek(namespace), blockLimit(settings().context.options)))
+      overBudget.put(keyOf(ingress), true)
+  })
+  const allowed = graph.stage('allowed-ingresses', (key) => {
+    const [chosen] = versions.peek(key)
+    if (chosen === undefined) return
+    const { wanted, version } = chosen
+    const rejected = outputs.rejectedClaims.get(printRef(refOf(wanted, 'Ingress'))) ?? []
+    const isOverBudget = overBudget.get(key) !== undefined
+    const problems: Problem[] = []
+    const reading = allowedPart(chosen.reading, { rejected, isOverBudget }, settings(), problems)
+    outputs.putProblems(problems)
+    if (reading === undefined) return
+    outputs.translated.put(key, { wanted, version, reading })
+    if ((version === 'wanted' || version === 'last-good') && !isOverBudget)
+      outputs.served.put(key, { ingress: chosen.reading.ingress, wanted })
+  })
+  return { ingresses, ownership, whyNotAdmitted: (claimant) => whyNotAdmitted(claimant, allClaimants(), seniority) }
+}
+
+/** An Ingress of this controller, and the first usable of its own version, its last good one and a denial. */
+function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chosen?: ChosenIngress } {
+  const { view, quarantine, outputs } = parts
+  const settings = parts.settings()
+  const { context, reader, isSelected } = settings
+  const wanted = objectOf(view.snapshot().ingresses, key)
+  const quarantined = quarantine.ofIngress(key, wanted, (entry) => hasSameInputs(entry, settings))
+  const problems: Problem[] = []
+  if (wanted === undefined) return {}
+  const own = isSelected(wanted, problems) ? reader(wanted) : undefined
+  if (own === undefined && problems.length === 0) return {}
+  outputs.putProblems([...problems, ...(own?.problems ?? [])])
+  const isWaiting = own?.isRefused === false && awaitsCertificate(wanted, parts)
+  const read = (ingress: Ingress | undefined): ReadIngress | undefined => ingress && reader(ingress, true)
+  const readings: { readonly [V in IngressVersion]: () => ReadIngress | undefined } = {
+    wanted: () => (isWaiting ? undefined : own),
+    'last-good': () => {
+      const good = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
+      return good && isSelected(good, []) ? read(good) : undefined
+    },
+    denial: () => (isWaiting ? undefined : read(denialOf(wanted, context))),
+    'prefix-denial': () => (isWaiting ? undefined : read(denialOf(wanted, context, 'prefixes'))),
+  }
+  for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {
+    const reading = quarantined?.rejected.some((one) => one.version === version) ? undefined : readings[version]()
+    if (reading?.isRefused === false) return { wanted, chosen: { wanted, version, reading } }
+  }
+  return { wanted }
+}
+
+/** Looking a Secret up has it read, so all of them are looked up. */
+function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: StageParts): boolean {
+  const names = (spec?.tls ?? []).map(({ secretName = '' }) => secretName)
+  for (const name of names) settings().snapshot.secrets.get(name, metadata?.namespace)
+  return names.some((name) => view.unreadSecrets().has(objectKey(metadata?.namespace, name)))
+}
+
+/** Reads what the rejected versions read, and the other Ingresses of their hosts. The cell then depends on all of that. */
+function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: Settings): boolean {
+  return (
+    rejected.every(({ reading }) => deepEqual(reader(reading.ingress, true).features, reading.features)) &&
+    neighbours.every((one) => isSameIngress(one, objectOf(snapshot.ingresses, keyOf(one)) ?? {}))
+  )
+}

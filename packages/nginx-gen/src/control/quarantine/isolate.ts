@@ -1,0 +1,126 @@
+// Finds the Ingresses that nginx rejects by testing small configurations, guided by nginx's error message. The cost grows
+// with the number of invalid Ingresses, not with the size of the cluster.
+
+import type { Ingress } from '@kubewire/kube-model'
+import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { snippetVariables } from '../../read/annotations/variables.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+
+/** What `nginx -t` said. */
+export interface Rejection {
+  readonly message: string
+  /** The line of the configuration that the message names. */
+  readonly statement?: string | undefined
+}
+
+/** Tests a configuration of only these Ingresses; `undefined` when nginx accepts it. */
+export type IngressTest<R extends Rejection> = (ingresses: readonly Ingress[]) => Promise<R | undefined>
+
+const batchSize = 16
+
+/** The Ingresses that are invalid by themselves. Conflicts between two valid ones are left to `findGuilty`. */
+export async function isolateInvalid<R extends Rejection>(
+  suspects: readonly Ingress[],
+  test: IngressTest<R>,
+  parallel = 1,
+): Promise<ReadonlyMap<Ingress, R>> {
+  const invalid = new Map<Ingress, R>()
+  let validCount = 0
+  let failedCount = 0
+  const risky = suspects.filter((one) => snippetsOf(one).length > 0)
+  const batches = [suspects.filter((one) => snippetsOf(one).length === 0)]
+  for (let at = 0; at < risky.length; at += batchSize) batches.push(risky.slice(at, at + batchSize))
+  const examine = async (next: readonly Ingress[]): Promise<void> => {
+    const batch = next.filter((one) => !invalid.has(one))
+    const rejection = batch.length === 0 ? undefined : await test(batch)
+    if (rejection === undefined) {
+      validCount += batch.length
+      return
+    }
+    const named = batch.length === 1 ? batch : batch.filter((one) => isNamed(one, rejection))
+    const certain = risky.filter((one) => hasSameFault(one, rejection))
+    // Of a duplicate nginx names the second occurrence, which may be the innocent one.
+    if (
+      batch.length === 1 ||
+      (named.length === 1 && holdsStatement(named[0] ?? {}, rejection) && !/duplicate|already/.test(rejection.message))
+    )
+      certain.push(...named)
+    for (const one of certain) invalid.set(one, rejection)
+    // Where most are invalid, one test each is the cheapest.
+    if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
+      batches.push(...batch.map((one) => [one]))
+    else if (batch.some((one) => invalid.has(one))) batches.push(batch)
+    else if (named.length > 0)
+      batches.push(
+        batch.filter((one) => !named.includes(one)),
+        ...named.map((one) => [one]),
+      )
+    else batches.push(batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1))
+  }
+  const running = new Set<Promise<void>>()
+  while (batches.length + running.size > 0) {
+    const next = running.size < parallel ? batches.pop() : undefined
+    if (next === undefined) await Promise.race(running)
+    else {
+      const run: Promise<void> = examine(next).finally(() => running.delete(run))
+      running.add(run)
+    }
+  }
+  return invalid
+}
+
+/** A test that adds the Ingresses which define a missing variable: variables are global in nginx. */
+export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], test: IngressTest<R>): IngressTest<R> {
+  return async (ingresses) => {
+    const rejection = await test(ingresses)
+    const name = rejection && unknownVariableOf(rejection)
+    const providers =
+      name === undefined ? [] : all.filter((one) => !ingresses.includes(one) && snippetVariables(one).has(name))
+    const others = providers.length === 0 ? all : all.filter((one) => !providers.includes(one))
+    for (const provider of providers)
+      if ((await withVariablesOf(others, test)([...ingresses, provider])) === undefined) return undefined
+    return rejection
+  }
+}
+
+const snippetsOf = oncePerObject(({ metadata }: Ingress) =>
+  Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
+    /\/(?:configuration|server|auth|stream)-snippet$/.test(key) ? [text] : [],
+  ),
+)
+
+const directivesOf = oncePerObject(
+  (ingress: Ingress) =>
+    new Set(nestedDirectives(snippetsOf(ingress).flatMap(snippetDirectives)).map(({ name }) => name)),
+)
+
+function unknownVariableOf({ message }: Rejection): string | undefined {
+  return /unknown "(\w+)" variable/.exec(message)?.[1]
+}
+
+function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
+  return (
+    /[;{]/.test(statement) &&
+    snippetsOf(ingress).some((text) => text.split('\n').some((line) => line.trim() === statement))
+  )
+}
+
+function isNamed(ingress: Ingress, rejection: Rejection): boolean {
+  if (holdsStatement(ingress, rejection)) return true
+  const variable = unknownVariableOf(rejection)
+  if (variable !== undefined)
+    return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
+  const word = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
+  return (
+    !rejection.statement?.includes(';') &&
+    word !== undefined &&
+    Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(word))
+  )
+}
+
+/** Faults that do not depend on where the directive appears need no test of their own. */
+function hasSameFault(ingress: Ingress, rejection: Rejection): boolean {
+  const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
+  if (unknown !== undefined) return directivesOf(ingress).has(unknown)
+  return /invalid (?:number of arguments|value)/.test(rejection.message) && holdsStatement(ingress, rejection)
+}

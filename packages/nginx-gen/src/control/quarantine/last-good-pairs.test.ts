@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest'
+import { defaultControllerOptions } from '../../read/flags/controller-options.ts'
+import { secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { collectionOf } from './collection-of.ts'
+import { withLastGoodPairs } from './last-good-pairs.ts'
+
+const pair = (key, more = {}, uid = 'one') => ({
+  ...secret('shop/cert', { 'tls.crt': pem.certificate, ...(key && { 'tls.key': key }), ...more }),
+  metadata: { namespace: 'shop', name: 'cert', uid },
+})
+const [good, halfRotated, withoutKey] = [pair(pem.key), pair(pem.otherKey), pair(undefined)]
+
+/** Reads the Secret in each of these versions, and returns the last reading. */
+function readAfter(...versions) {
+  const kept = new Map()
+  const problems = []
+  const readings = versions.map((version) => {
+    const secrets = collectionOf(version === undefined ? [] : [version])
+    return withLastGoodPairs(secrets, kept, defaultControllerOptions, (one) => problems.push(one)).get('cert', 'shop')
+  })
+  return { read: readings.at(-1), problems, kept: [...kept.values()] }
+}
+
+it('a half-rotated Secret keeps its last good pair beside its new CA, with a warning', () => {
+  const ca = { 'ca.crt': pem.certificate }
+  expect(readAfter(good, halfRotated, pair(pem.otherKey, ca))).toMatchObject({
+    read: pair(pem.key, ca),
+    problems: Array(2).fill({
+      code: 'NGX_CERTIFICATE',
+      severity: 'warning',
+      object: { kind: 'Secret', name: 'cert' },
+      path: 'data',
+    }),
+  })
+})
+
+it.each([
+  ['it is good', [good, pair(pem.key, { more: 'a' })]],
+  ['it was never good', [halfRotated, halfRotated]],
+  ['it is created again', [good, pair(pem.otherKey, {}, 'two')]],
+  ['it has no key', [good, withoutKey]],
+  ['it had no key meanwhile', [good, withoutKey, halfRotated]],
+  ['it is deleted', [good, undefined]],
+  ['it was deleted meanwhile', [good, undefined, halfRotated]],
+])('a Secret is read as it is if %s', (_, versions) => {
+  const { read, problems } = readAfter(...versions)
+  expect([read, problems]).toEqual([versions.at(-1), []])
+})
+
+it('the key of a Secret is forgotten when another one takes its name', () => {
+  expect(readAfter(good, pair(pem.otherKey, {}, 'two')).kept).toEqual([])
+})
+
+it('a list has the Secrets as they are', () => {
+  const secrets = withLastGoodPairs(collectionOf([good]), new Map(), defaultControllerOptions, () => {})
+  expect([secrets.size, ...secrets]).toEqual([1, good])
+})

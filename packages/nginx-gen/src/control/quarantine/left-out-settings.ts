@@ -1,0 +1,130 @@
+// Keys of the main ConfigMap that cannot be applied. A protective key keeps its last good value or denies; others get
+// their default.
+
+import {
+  type ClusterSnapshot,
+  type ConfigMap,
+  compareText,
+  deepEqual,
+  type Ingress,
+  type ObjectKey,
+  objectKey,
+  type Problem,
+  refOf,
+  type WithProblems,
+} from '@kubewire/kube-model'
+import { parseSetting, parseSettings, rejectedValue, settingOf } from '../../read/config-map/parse.ts'
+import { restrictsAccess } from '../../read/config-map/security.ts'
+
+/** The `data` of a ConfigMap. */
+export interface SettingTexts {
+  readonly [key: string]: string
+}
+
+/** The main ConfigMap of a snapshot, `undefined` without one. */
+export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | undefined): ConfigMap | undefined {
+  const [namespace = '', name = ''] = (reference ?? '').split('/')
+  return name === '' ? undefined : snapshot.configMaps.get(name, namespace)
+}
+
+/**
+ * The snapshot without the values that nginx rejected.
+ *
+ * @param good - the settings that nginx accepted last
+ */
+export function withoutLeftOut(
+  snapshot: ClusterSnapshot,
+  reference: ObjectKey | undefined,
+  leftOut: ReadonlyMap<string, string>,
+  good: SettingTexts = {},
+): ClusterSnapshot {
+  return mapSettings(snapshot, reference, (key, value) => {
+    if (leftOut.get(key) !== value) return value
+    if (!settingOf(key)?.protective) return undefined
+    if (good[key] && good[key] !== value && good[key] !== rejectedValue) return good[key]
+    return /^(?:http|server|location)-snippet$/.test(key) && !restrictsAccess.test(value) ? undefined : rejectedValue
+  })
+}
+
+/** The snapshot with the last good value in place of each protective value that does not parse, and a problem for each. */
+export function withLastGoodSettings(
+  snapshot: ClusterSnapshot,
+  reference: ObjectKey | undefined,
+  good: SettingTexts,
+): WithProblems<ClusterSnapshot> {
+  const problems: Problem[] = []
+  const value = mapSettings(snapshot, reference, (key, text) => {
+    const setting = settingOf(key)
+    const last = good[key]
+    if (!setting?.protective || !last || text === rejectedValue) return text
+    if (parseSetting(setting, text) !== undefined || parseSetting(setting, last) === undefined) return text
+    const found = parseSettings({ [key]: text }, refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap')).problems
+    problems.push(
+      ...found.map((problem): Problem => ({ ...problem, severity: 'error', fallback: 'the last good value is used' })),
+    )
+    return last
+  })
+  return { value, problems }
+}
+
+/** The snapshot with some keys of the main ConfigMap missing; the same one when none of them is there. */
+export function withoutSettings(
+  snapshot: ClusterSnapshot,
+  reference: ObjectKey | undefined,
+  isLeftOut: (key: string, value: string) => boolean,
+): ClusterSnapshot {
+  return mapSettings(snapshot, reference, (key, value) => (isLeftOut(key, value) ? undefined : value))
+}
+
+/** The keys in an order in which each comes after those it may depend on. */
+export function keysByDependency(data: SettingTexts): readonly string[] {
+  const definers = [
+    'annotations-risk-level',
+    'main-snippet',
+    'http-snippet',
+    'server-snippet',
+    'location-snippet',
+    'global-auth-url',
+  ]
+  const rank = (key: string): number =>
+    data[key] === 'true' ? -1 : definers.includes(key) ? definers.indexOf(key) : definers.length
+  return Object.keys(data).sort((a, b) => rank(a) - rank(b) || compareText(a, b))
+}
+
+function mapSettings(
+  snapshot: ClusterSnapshot,
+  reference: ObjectKey | undefined,
+  replace: (key: string, value: string) => string | undefined,
+): ClusterSnapshot {
+  const found = mainConfigMap(snapshot, reference)
+  const data: Record<string, string> = {}
+  for (const [key, value] of Object.entries(found?.data ?? {})) {
+    const next = replace(key, value)
+    if (next !== undefined) data[key] = next
+  }
+  if (found === undefined || deepEqual(data, found.data ?? {})) return snapshot
+  const changed: ConfigMap = { ...found, data }
+  const { configMaps } = snapshot
+  return {
+    ...snapshot,
+    configMaps: {
+      size: configMaps.size,
+      get: (name, namespace) => (objectKey(namespace, name) === reference ? changed : configMaps.get(name, namespace)),
+      *[Symbol.iterator]() {
+        for (const one of configMaps) yield one === found ? changed : one
+      },
+    },
+  }
+}
+
+/** An Ingress of the same class and namespace that cannot be invalid. */
+export function plainIngress({ metadata, spec }: Ingress): Ingress {
+  const annotations = Object.entries(metadata?.annotations ?? {}).filter(
+    ([key]) => key === 'kubernetes.io/ingress.class',
+  )
+  const { defaultBackend: _, ...rest } = spec ?? {}
+  return {
+    metadata: { ...metadata, name: 'settings_test', annotations: Object.fromEntries(annotations) },
+    spec: { ...rest, tls: [], rules: [{ host: 'settings.invalid' }] },
+  }
+}

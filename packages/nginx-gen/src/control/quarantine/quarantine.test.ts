@@ -1,0 +1,386 @@
+import { describe, expect, it } from 'vitest'
+import { raw } from '../../language/syntax/node.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { answerOf, hostsIn } from '../../testing/sync-checks.ts'
+import { gateway, httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '../../testing/sync-objects.ts'
+import { Simulation } from '../../testing/sync-simulation.ts'
+import { Graph } from '../graph/graph.ts'
+import { Quarantine } from './quarantine.ts'
+
+const started = (...objects) => new Simulation(withBasics(objects)).settled()
+const timeout = (name, seconds, more = {}, options = {}) =>
+  site(name, { 'proxy-read-timeout': String(seconds), ...more }, options)
+const sites = ['b', 'c', 'd'].map((name) => timeout(name, 60))
+const quarantined = (world, kind = 'ingress') =>
+  world.pipeline.quarantine
+    .list(kind)
+    .map(({ key, reason }) => `${key}: ${reason}`)
+    .sort()
+const entries = (world) => world.reports.flatMap(({ entry }) => entry ?? [])
+const guarded = { 'allowlist-source-range': '192.0.2.0/24' }
+/** Whole as PEM, but the simulated nginx rejects it. */
+const badCa = { 'ca.crt': `REJECTED\n${pem.certificate}` }
+
+describe('an Ingress that nginx rejects', () => {
+  it('is quarantined, each with its reason, and the rest is served', async () => {
+    const world = await started(...sites, timeout('a', 13), timeout('z', 666))
+    expect(quarantined(world)).toEqual([
+      'shop/a: proxy_read_timeout 13s is rejected',
+      'shop/z: proxy_read_timeout 666s is rejected',
+    ])
+    expect(hostsIn(world)).toEqual(['b.example.org', 'c.example.org', 'd.example.org'])
+    expect(entries(world).map(({ servesLastGood }) => servesLastGood)).toEqual([false, false])
+    expect(world.reports.filter(({ kind }) => kind === 'rejected')).toEqual([
+      { kind: 'rejected', message: expect.any(String) },
+    ])
+  })
+
+  it('is served in its last good version until it changes', async () => {
+    const world = await started(timeout('a', 61))
+    await world.put(timeout('a', 13)).settled()
+    expect([answerOf(world, 'a.example.org'), entries(world)[0].servesLastGood]).toEqual(['shop/a', true])
+    expect(world.nginx.text).toContain('proxy_read_timeout 61s')
+    await world.put(timeout('a', 62)).settled()
+    expect([quarantined(world), world.nginx.text.includes('proxy_read_timeout 62s')]).toEqual([[], true])
+  })
+
+  it('is forgotten when it is deleted, with its last good version', async () => {
+    const world = await started(timeout('a', 61))
+    await world.put(timeout('a', 13)).settled()
+    await world.remove(timeout('a', 13)).settled()
+    expect([quarantined(world), hostsIn(world), world.pipeline.quarantine.lastGood.ingresses.size]).toEqual([[], [], 0])
+  })
+
+  it('is not tested again for a change of another host', async () => {
+    const world = await started(timeout('a', 13), ...sites)
+    world.calls.length = 0
+    await world.put(timeout('b', 60, {}, { path: '/new' }), timeout('a', 13)).settled()
+    expect(world.calls).toEqual(['push routes:1'])
+  })
+
+  it.each([1, 2, 3, 4, 5, 6])('is served if it is repaired after %i calls', async (calls) => {
+    const world = await started(...sites)
+    await world.put(timeout('a', 13)).run(calls)
+    await world.put(timeout('a', 62), timeout('late', 13)).settled()
+    expect([quarantined(world), hostsIn(world).length]).toEqual([['shop/late: proxy_read_timeout 13s is rejected'], 4])
+  })
+
+  it('is released when its Secret is repaired', async () => {
+    const tls = { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/ca' }
+    const world = await started(site('a', tls), ...sites, secret('shop/ca', { 'ca.crt': pem.certificate }))
+    await world.put(secret('shop/ca', badCa)).settled()
+    expect([quarantined(world), answerOf(world, 'a.example.org')]).toEqual([['shop/a: a file is rejected'], '404'])
+    expect(entries(world).map(({ servesLastGood }) => servesLastGood)).toEqual([false])
+    await world.put(secret('shop/ca', { 'ca.crt': pem.certificate })).settled()
+    expect([quarantined(world), answerOf(world, 'a.example.org')]).toEqual([[], 'shop/a'])
+  })
+
+  it('is released when the ConfigMap defines its variable', async () => {
+    const world = await started(settings(withSnippets), site('a', { 'upstream-vhost': '$tier' }))
+    expect(hostsIn(world)).toEqual([])
+    await world.put(settings({ ...withSnippets, 'http-snippet': 'map $host $tier {}' })).settled()
+    expect([quarantined(world), hostsIn(world)]).toEqual([[], ['a.example.org']])
+  })
+
+  it('is the newer of two that conflict, and is released when the other one goes', async () => {
+    const [first, second] = ['server', 'configuration'].map((kind) =>
+      site(
+        kind,
+        { [`${kind}-snippet`]: 'location /twice {}' },
+        { host: 'a.example.org', path: kind === 'server' ? '/server' : '/' },
+      ),
+    )
+    const world = await started(
+      settings(withSnippets),
+      first,
+      ...sites,
+      site('other', {}, { host: 'a.example.org', path: '/other' }),
+    )
+    await world.put(second).settled()
+    expect(quarantined(world)).toEqual(['shop/configuration: location /twice is rejected'])
+    await world.remove(first).settled()
+    expect([quarantined(world), world.nginx.text.includes('location /twice')]).toEqual([[], true])
+  })
+
+  it('for a regex of a routed host names the path', async () => {
+    const world = await started(site('b'))
+    await world
+      .put(site('a', { 'use-regex': 'true' }, { path: '/(REJECTED)' }), site('c', { 'use-regex': 'true' }))
+      .settled()
+    expect(quarantined(world)).toEqual(['shop/a: spec.rules[0].http.paths[0]: the path is not a valid regex: no'])
+    expect(hostsIn(world)).toEqual(['b.example.org', 'c.example.org'])
+  })
+})
+
+describe('the paths of an Ingress with access rules do not fall through', () => {
+  const open = site('open', {}, { host: 'a.example.org' })
+  const admin = (annotations, path = '/admin') => site('admin', annotations, { host: 'a.example.org', path })
+
+  it.each([
+    ['nginx rejects it', admin({ ...guarded, 'proxy-read-timeout': '13' })],
+    ['an annotation is invalid', admin({ ...guarded, 'limit-rps': 'many' })],
+    ['a Service name is invalid', site('admin', guarded, { host: 'a.example.org', path: '/admin', to: 'a b' })],
+    ['nginx cannot compile its regex', admin({ ...guarded, 'use-regex': 'true' }, '/admin/(REJECTED)')],
+  ])('when %s', async (_, rejected) => {
+    const world = await started(open, rejected)
+    expect(['/admin/x', '/shop'].map((uri) => answerOf(world, 'a.example.org', uri))).toEqual(['503', 'shop/open'])
+    expect([...world.pipeline.quarantine.lastGood.ingresses.keys()]).toEqual(['shop/open'])
+    await world.put(admin(guarded)).settled()
+    expect(answerOf(world, 'a.example.org', '/admin/x')).toBe('shop/admin')
+  })
+
+  it('and a CA that nginx rejects closes the host', async () => {
+    const world = await started(
+      open,
+      admin({ 'auth-tls-secret': 'shop/ca' }),
+      secret('shop/ca', { 'ca.crt': pem.certificate }),
+    )
+    await world.put(secret('shop/ca', badCa)).settled()
+    expect(world.nginx.text).toMatch(/server_name a\.example\.org;[^}]*return 403;/)
+  })
+
+  it('while those of one without access rules do', async () => {
+    expect(answerOf(await started(open, admin({ 'proxy-read-timeout': '13' })), 'a.example.org', '/admin')).toBe(
+      'shop/open',
+    )
+  })
+})
+
+describe('when the ConfigMap stops allowing a snippet', () => {
+  const blocked = { ...withSnippets, 'annotation-value-word-blocklist': 'other,secret' }
+
+  it('one that restricts access takes its Ingress with it, and a harmless one is removed', async () => {
+    const snippet = (text) => ({ 'configuration-snippet': text })
+    const world = await started(
+      settings(withSnippets),
+      site('a', { ...snippet('deny all;'), 'server-snippet': 'gzip off;' }),
+      timeout('b', 61, snippet('add_header secret 1;')),
+    )
+    await world.put(settings({})).settled()
+    expect([answerOf(world, 'a.example.org'), answerOf(world, 'b.example.org')]).toEqual(['503', 'shop/b'])
+    expect(['add_header secret', 'proxy_read_timeout 61s'].map((text) => world.nginx.text.includes(text))).toEqual([
+      false,
+      true,
+    ])
+  })
+
+  it.each([
+    ['configuration-snippet', 'deny all;', 'High', 'no version'],
+    ['configuration-snippet', 'deny all; # secret', 'Critical', 'no version'],
+    ['auth-snippet', 'proxy_set_header a b;', 'High', 'no version'],
+    ['modsecurity-snippet', 'SecRuleEngine On', 'High', 'no version'],
+    ['configuration-snippet', 'add_header a 1;', 'High', 'a version without it'],
+    ['server-snippet', 'add_header secret 1;', 'Critical', 'a version without it'],
+    ['configuration-snippet', 'deny all;', 'Critical', 'its version'],
+    ['example.org/my-snippet', 'deny secret', 'High', 'its version'],
+    ['upstream-vhost', 'secret', 'High', 'its version'],
+  ])('with the %s "%s" and the risk level %s, an Ingress keeps %s', (name, text, level, kept) => {
+    const quarantine = new Quarantine(new Graph(), () => {})
+    const good = timeout('a', 61, { [name]: text })
+    const settings = { 'annotations-risk-level': level, 'annotation-value-word-blocklist': ['other', 'secret'] }
+    quarantine.lastGood.ingresses.set('shop/a', good)
+    expect(
+      quarantine.lastGoodOf(site('a'), { settings, options: { annotationsPrefix: 'nginx.ingress.kubernetes.io' } }),
+    ).toEqual({ 'its version': good, 'a version without it': timeout('a', 61) }[kept])
+  })
+
+  it('and not before: the last good version keeps its snippet', async () => {
+    const world = await started(settings(blocked), site('a', { 'configuration-snippet': 'deny all;' }))
+    await world.put(timeout('a', 13)).settled()
+    expect([answerOf(world, 'a.example.org'), world.nginx.text.includes('proxy_read_timeout 13s')]).toEqual([
+      'shop/a',
+      false,
+    ])
+  })
+})
+
+describe('a setting that nginx rejects', () => {
+  it('is found among several, and released with the ConfigMap', async () => {
+    const world = await started(...sites)
+    await world.put(settings({ 'client-body-timeout': '666', 'keep-alive': '70' })).settled()
+    expect(quarantined(world, 'setting')).toEqual(['client-body-timeout: client_body_timeout 666s is rejected'])
+    expect([world.nginx.text.includes('keepalive_timeout 70s'), hostsIn(world).length]).toEqual([true, 3])
+    await world.put(settings({ 'client-body-timeout': '67' })).settled()
+    expect([quarantined(world, 'setting'), world.nginx.text.includes('client_body_timeout 67s')]).toEqual([[], true])
+  })
+
+  it('is found although only the location of an Ingress has it', async () => {
+    const world = await started(site('a'), settings({ 'global-auth-url': 'http://auth.example.org/$tier' }))
+    expect([quarantined(world, 'setting'), quarantined(world)]).toEqual([['global-auth-url: $tier is rejected'], []])
+  })
+
+  it('keeps its last good value if it protects, and denies once nginx rejects that too', async () => {
+    const map = { 'http-snippet': 'map $host $tier {}' }
+    const world = await started(site('a'), settings({ ...map, 'global-auth-url': 'http://auth.example.org/$tier' }))
+    await world.put(settings({ 'global-auth-url': 'http://other.example.org/$tier' })).settled()
+    expect([answerOf(world, 'a.example.org'), world.violations]).toEqual(['503', []])
+  })
+
+  it('does not include a variable that only an unused class reads', async () => {
+    const reader = site('a', { 'upstream-vhost': '$tier' })
+    const definer = site('z', { 'server-snippet': '# map $host $tier' })
+    const world = await started(...sites, settings(withSnippets), definer, reader)
+    await world.remove(reader).settled()
+    expect(world.nginx.text).toContain('$tier;')
+    await world.remove(definer).settled()
+    expect([world.nginx.text.includes('$tier'), entries(world), world.violations]).toEqual([false, [], []])
+  })
+})
+
+describe('of Gateway API, nginx rejects', () => {
+  const accepted = (world, name) =>
+    world.pipeline.gateway.routes.get(`HTTPRoute shop/${name}`).parents[0].conditions[0].status
+  const rules = (value) => [
+    { matches: [{ path: { type: 'RegularExpression', value } }], backendRefs: [{ name: 'tea', port: 80 }] },
+  ]
+
+  it('a regex, which is forgotten with its route', async () => {
+    const bad = httpRoute('bad', { rules: rules('/(REJECTED)') })
+    const world = await started(bad, httpRoute('good', { rules: rules('/t.a') }))
+    expect([accepted(world, 'bad'), accepted(world, 'good')]).toEqual(['False', 'True'])
+    await world.put(settings({ 'keep-alive': '70' })).settled()
+    expect(entries(world).length).toBe(1)
+    await world.remove(bad).settled()
+    expect(quarantined(world, 'content')).toEqual([])
+  })
+
+  it('one version of a CA bundle', async () => {
+    const bundle = (name, data, resourceVersion) => ({
+      ...configMap(`shop/${name}`, data),
+      metadata: { namespace: 'shop', name, resourceVersion },
+    })
+    const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
+    const good = { 'ca.crt': pem.certificate }
+    const world = await started(
+      site('a'),
+      httpRoute('r'),
+      tlsPolicy(),
+      bundle('ca', badCa, '1'),
+      secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
+      gateway('shop/edge', [{}, https]),
+    )
+    expect([quarantined(world, 'content'), hostsIn(world)]).toEqual([
+      ['shop/ca@1: nginx rejects it: a file is rejected'],
+      ['a.example.org'],
+    ])
+    await world.put(timeout('b', 13)).settled()
+    expect([quarantined(world, 'content').length, quarantined(world).length]).toEqual([1, 1])
+    await world.put(bundle('ca', good, '2')).settled()
+    expect([quarantined(world, 'content'), world.nginx.text.includes('proxy_ssl_verify on')]).toEqual([[], true])
+  })
+})
+
+describe('an extension', () => {
+  const adding = (text) => ({ file: text, families: [], transform: (tree) => [...tree, raw(text)] })
+  const use = (world, extension) => {
+    world.pipeline.configure({}, { extension })
+    world.synchronizer.dispatch({ kind: 'changed' })
+    return world.settled()
+  }
+  const throwing = {
+    file: 'throws',
+    families: [],
+    transform: () => {
+      throw new Error('broken')
+    },
+  }
+
+  it.each([
+    [adding('client_body_timeout 13s;'), 'client_body_timeout 13s is rejected'],
+    [throwing, 'broken'],
+  ])('gives way to the last good one', async (extension, message) => {
+    const world = await use(await use(await started(site('a')), adding('# good')), extension)
+    expect(world.reports).toContainEqual({ kind: 'extension-rejected', file: extension.file, message })
+    expect(world.nginx.text).toMatch(/server_name a\.example\.org;[\s\S]*# good/)
+  })
+
+  it('is not blamed for an Ingress', async () => {
+    const world = await use(await started(site('a')), adding('# good'))
+    await world.put(timeout('b', 13)).settled()
+    expect([quarantined(world).length, world.nginx.text.includes('# good')]).toEqual([1, true])
+  })
+})
+
+describe('a TLS Secret', () => {
+  const pair = (key) => secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': key })
+  const user = site('a', {}, { host: 'tea.example', tls: 'cert' })
+  const servedKey = ({ nginx: { data } }) =>
+    data.certificates[data.servers['tea.example']]?.includes(pem.key.trim()) ?? false
+
+  it('keeps its last good pair while it is half rotated, and says so', async () => {
+    const world = await started(user, pair(pem.key))
+    await world.put(pair(pem.otherKey)).settled()
+    expect(world.reports.at(-1).problems).toMatchObject([
+      { code: 'NGX_CERTIFICATE', severity: 'warning', object: { kind: 'Secret' } },
+    ])
+    await world.put(settings({ 'keep-alive': '70' }), timeout('b', 13)).settled()
+    expect(servedKey(world)).toBe(true)
+  })
+
+  it('has none once nothing has used it', async () => {
+    const world = await started(user, pair(pem.key))
+    await world.remove(user).settled()
+    expect(servedKey(await world.put(pair(pem.otherKey), user).settled())).toBe(false)
+  })
+})
+
+it('an Ingress that is created again does not get the last good version of its predecessor', () => {
+  const quarantine = new Quarantine(new Graph(), () => {})
+  const context = { settings: {}, options: {} }
+  quarantine.lastGood.ingresses.set('shop/a', site('a', {}, { uid: 'one' }))
+  expect(['one', 'two'].map((uid) => quarantine.lastGoodOf(site('a', {}, { uid }), context)?.metadata.uid)).toEqual([
+    'one',
+    undefined,
+  ])
+})
+
+it('only a ConfigMap with other data releases settings and Ingresses', () => {
+  const quarantine = new Quarantine(new Graph(), () => {})
+  quarantine.noteSettings({ hsts: 'false' })
+  quarantine.add({ kind: 'ingress', key: 'shop/a', ingress: site('a') })
+  const isKeptAfter = (data) => {
+    quarantine.noteSettings(data)
+    return quarantine.ofIngress('shop/a', site('a'), () => true) !== undefined
+  }
+  expect([{ hsts: 'false' }, {}].map(isKeptAfter)).toEqual([true, false])
+})
+
+describe('a content', () => {
+  /** A stage reads the reason of each content that is in `used`. */
+  function reading(...keys) {
+    const graph = new Graph()
+    const quarantine = new Quarantine(graph, () => {})
+    const used = new Set(keys)
+    const reasons = {}
+    const stage = graph.stage('routes', (key) => {
+      if (used.has(key)) reasons[key] = quarantine.reasonOf(key)
+    })
+    const update = (...changed) => {
+      for (const key of changed) stage.dirty.add(key)
+      graph.run()
+      quarantine.forgetUnused()
+      return { ...reasons }
+    }
+    update(...keys)
+    quarantine.add({ kind: 'content', key: 'a', reason: 'no' })
+    return { quarantine, used, update }
+  }
+
+  it('is no suspect while it is quarantined, which outlasts a new ConfigMap', () => {
+    const { quarantine, update } = reading('a', 'b')
+    quarantine.add({ kind: 'setting', key: 'b', value: '', reason: 'no' })
+    expect([quarantine.list('content').length, quarantine.list('setting').length]).toEqual([1, 1])
+    quarantine.noteSettings({ hsts: 'false' })
+    expect([update(), quarantine.usedContents(), quarantine.list('setting')]).toEqual([{ a: 'no' }, ['b'], []])
+    quarantine.releaseContent('a')
+    expect([update(), quarantine.usedContents()]).toEqual([{}, ['a', 'b']])
+  })
+
+  it('is forgotten with its last user', () => {
+    const { quarantine, used, update } = reading('a', 'b')
+    used.clear()
+    update('a', 'b')
+    expect([quarantine.list('content'), quarantine.usedContents()]).toEqual([[], []])
+  })
+})

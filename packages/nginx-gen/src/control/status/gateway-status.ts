@@ -1,0 +1,189 @@
+// The statuses of Gateway API objects for a running nginx: addresses, whether a Gateway is programmed, and features.
+
+import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
+import {
+  type Condition,
+  type Fault,
+  type Gateway,
+  type GatewayProgress,
+  type GatewaySnapshot,
+  gatewayStatusUpdates,
+  isTrue,
+  type ResolvedGateway,
+  type StatusUpdate,
+} from '@kubewire/kube-model/gateway'
+import { withShadowedHosts } from '../../generate/routing/gateway-problems.ts'
+import { hasCatchAllIngress } from '../../generate/routing/gateway-servers.ts'
+import { whyNoGateways } from '../../generate/routing/gateway-snippets.ts'
+import type { NginxState } from '../../generate/shared-memory/changes.ts'
+import { budgets } from '../../read/flags/budgets.ts'
+import { hasHttp2Directive } from '../../read/flags/controller-options.ts'
+import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import type { Model } from '../../read/model/model.ts'
+import { catchAllHost } from '../../read/model/server.ts'
+import { listenersBySocket } from '../../read/translate/gateway-ports.ts'
+import { exposedPorts, gatewayServiceName, isGatewayService } from '../gateway/services.ts'
+
+const sharedNotice: Condition = {
+  type: 'kubewire/SharedAddress',
+  status: 'True',
+  reason: 'NoServiceType',
+  message:
+    'the Gateway is as public as the Ingresses, whose address it shares; --gateway-service-type gives it its own',
+}
+
+/**
+ * The status writes that are due.
+ *
+ * @param running - what nginx has accepted
+ * @param sharedAddresses - those of the Ingresses; `undefined` while they are not known
+ * @param now - RFC 3339
+ */
+export function planGatewayStatuses(
+  running: Pick<NginxState, 'model' | 'classes' | 'routed'>,
+  snapshot: GatewaySnapshot,
+  sharedAddresses: readonly LoadBalancerIngress[] | undefined,
+  now: string,
+): Iterable<StatusUpdate> {
+  const { model } = running
+  const {
+    gateway,
+    options: { gateway: options },
+  } = model
+  if (gateway === undefined || options === undefined) return []
+  const obstacle = whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
+  const denied = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
+  const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
+    const isShared = sharesAddress(options, resolved.object)
+    const found = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
+    if (found === undefined) return undefined
+    if (typeof found === 'string') return { addresses: [], fault: { reason: 'AddressNotAssigned', message: found } }
+    const addresses = found.flatMap(({ ip, hostname }) =>
+      ip ? { type: 'IPAddress', value: ip } : hostname ? { type: 'Hostname', value: hostname } : [],
+    )
+    if (running.classes.length === 0 && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
+      return {
+        addresses,
+        fault: { reason: 'Invalid', message: `no Gateway is served: ${obstacle}` },
+      }
+    return {
+      addresses,
+      fault: denied ?? addressFault(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
+    }
+  }
+  // In a server block, an Ingress without a host keeps every path of the hosts that nothing names.
+  const isCaught = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
+  const resolution = isCaught ? withShadowedHosts(gateway.resolution, gateway.ports, model, true) : gateway.resolution
+  return gatewayStatusUpdates(resolution, snapshot, {
+    controllerName: options.controllerName,
+    now,
+    supportedFeatures: supportedGatewayFeatures(model),
+    progressOf,
+  })
+}
+
+function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }: GatewayModel): readonly Condition[] {
+  const name = object.spec?.gatewayClassName
+  const [accepted] = resolution.classes.find(({ ref }) => ref.name === name)?.conditions ?? []
+  if (accepted?.status !== 'False' || !isTrue(conditions, 'Accepted')) return []
+  const message = `GatewayClass ${name} is not accepted, so its last good parameters apply: ${accepted.message}`
+  return [{ type: 'kubewire/LastGoodParameters', status: 'True', reason: 'InvalidParameters', message }]
+}
+
+function serviceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
+  return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)
+}
+
+/** The addresses of a Gateway's Service, or why there is no such Service. */
+function ownAddresses(
+  resolved: ResolvedGateway,
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+): readonly LoadBalancerIngress[] | string {
+  if (options.serviceType === undefined)
+    return 'the Gateway is not listed in --shared-gateways, and without --gateway-service-type it gets no Service'
+  const service = serviceOf(resolved, snapshot)
+  if (service === undefined) return "the Gateway's Service has not been created yet"
+  if (!isGatewayService(service, options, snapshot))
+    return `Service ${keyOf(service)} exists and does not belong to this Gateway`
+  return service.spec?.type === 'LoadBalancer'
+    ? (service.status?.loadBalancer?.ingress ?? [])
+    : (service.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
+}
+
+function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
+  const unusable = spec?.addresses?.find(({ value }) => value && !addresses.some((one) => one.value === value))
+  if (unusable !== undefined)
+    return { reason: 'AddressNotUsable', message: `the load balancer has not assigned ${unusable.value}` }
+  return addresses.length > 0 ? undefined : { reason: 'AddressNotAssigned', message: 'the Service has no address yet' }
+}
+
+function pendingPorts(
+  resolved: ResolvedGateway,
+  model: GatewayModel,
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+): Fault | undefined {
+  if (sharesAddress(options, resolved.object)) return undefined
+  const exposed = serviceOf(resolved, snapshot)?.spec?.ports ?? []
+  const open = exposedPorts(model).filter(
+    ({ gateway, localPort }) =>
+      printRef(gateway) === printRef(resolved.ref) && exposed.some(({ targetPort }) => targetPort === localPort),
+  )
+  const name = gatewayServiceName(resolved.ref.name)
+  const hasEndpoints = ['ipv4', 'ipv6'].some(
+    (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
+  )
+  const noEndpoints = {
+    reason: 'Pending',
+    message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
+  }
+  // One port of the Service stands for both the passthrough and the HTTPS port behind it.
+  const fronts = (model.passthrough ?? []).filter(({ own }) =>
+    open.some(({ localPort }) => localPort === own?.localPort),
+  )
+  return open.length + fronts.length === listenersBySocket(resolved).size
+    ? hasEndpoints
+      ? undefined
+      : noEndpoints
+    : {
+        reason: 'Pending',
+        message: `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`,
+      }
+}
+
+/** The features of the conformance suite that this nginx has. */
+function supportedGatewayFeatures({ options, settings }: Model): readonly string[] {
+  const named = (prefix: string, names: string): readonly string[] => names.split(/\s+/).map((name) => prefix + name)
+  const serviceType = options.gateway?.serviceType
+  return [
+    ...named('', 'Gateway HTTPRoute ReferenceGrant ListenerSet BackendTLSPolicy'),
+    ...named(
+      'Gateway',
+      `AddressEmpty HTTPListenerIsolation HTTPSListenerDetectMisdirectedRequests
+      RouteHostnameIntersectionPrecedence BackendClientCertificate`,
+    ),
+    ...named(
+      'HTTPRoute',
+      `MethodMatching QueryParamMatching ResponseHeaderModification BackendRequestHeaderModification
+      PortRedirect SchemeRedirect PathRedirect 303RedirectStatusCode 307RedirectStatusCode 308RedirectStatusCode
+      HostRewrite PathRewrite BackendURLRewrite RequestMirror RequestMultipleMirrors RequestPercentageMirror
+      RequestTimeout BackendTimeout RetryCodes RetryConnectionError CORS BackendProtocolWebSocket NamedRouteRule
+      ParentRefPort DestinationPortMatching`,
+    ),
+    // These need HTTP/1.1 and HTTP/2 on one cleartext port.
+    ...(settings['use-http2'] && hasHttp2Directive(options)
+      ? named('', 'GRPCRoute GRPCRouteNamedRouteRule GRPCRouteRequestHeaderModifier HTTPRouteBackendProtocolH2C')
+      : []),
+    ...(serviceType === undefined
+      ? []
+      : named(
+          'Gateway',
+          'Port8080 Infrastructure FrontendClientCertificateValidation FrontendClientCertificateValidationInsecureFallback',
+        )),
+    ...(serviceType === undefined ? [] : ['TLSRoute', 'TCPRoute', 'UDPRoute']),
+    ...(serviceType === 'LoadBalancer' ? ['GatewayStaticAddresses'] : []),
+  ]
+}

@@ -1,0 +1,115 @@
+import { expect, it } from 'vitest'
+import { rejectedValue } from '../../read/config-map/parse.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { accept } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '../../testing/sync-objects.ts'
+import { rejectionOf } from '../../testing/sync-simulation.ts'
+import { findRejected } from './find-rejected.ts'
+
+const slow = (name) => site(name, { 'proxy-read-timeout': '13' })
+const twice = (name, kind, path) =>
+  site(name, { [`${kind}-snippet`]: 'location /twice {}' }, { host: 'a.example.org', path })
+const ca = (text) => ({ 'ca.crt': text + pem.certificate })
+const verifying = site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/ca' })
+
+/** A cluster that nginx has accepted, after some changes. */
+function changed(objects, changes) {
+  const cluster = new Cluster(withBasics(objects))
+  if (objects.length > 0) accept(cluster)
+  return cluster.put(...changes)
+}
+
+/** Quarantines what the search finds, and returns it. */
+async function search(cluster, test = rejectionOf) {
+  const found = await findRejected(cluster.updated(), async (candidate) => test(candidate), 1)
+  for (const entry of found) cluster.pipeline.quarantine.add(entry)
+  return found.map(({ kind, key }) => `${kind} ${key}`)
+}
+
+it.each([
+  ['nothing in a valid cluster', [], [site('a')], []],
+  ['a new Ingress', [], [slow('a')], ['ingress shop/a']],
+  [
+    'an accepted Ingress whose Secret has changed',
+    [verifying, secret('shop/ca', ca(''))],
+    [secret('shop/ca', ca('REJECTED\n'))],
+    ['ingress shop/a'],
+  ],
+  [
+    'of two that conflict, the one that was not accepted',
+    [settings(withSnippets), twice('z', 'server', '/z')],
+    [twice('a', 'configuration', '/')],
+    ['ingress shop/a'],
+  ],
+  [
+    'a setting before any Ingress',
+    [],
+    [slow('a'), settings({ 'client-body-timeout': '666', hsts: 'false' })],
+    ['setting client-body-timeout'],
+  ],
+  ['a CA of a route', [httpRoute('r')], [tlsPolicy(), configMap('shop/ca', ca('REJECTED\n'))], ['content shop/ca@']],
+  [
+    'a setting, and not the CA beside it',
+    [httpRoute('r')],
+    [tlsPolicy(), configMap('shop/ca', ca('')), settings({ 'client-body-timeout': '666' })],
+    ['setting client-body-timeout'],
+  ],
+])('finds %s', async (_, objects, changes, wanted) => {
+  expect(await search(changed(objects, changes))).toEqual(wanted)
+})
+
+it('does not blame a CA for a setting that fails only beside an Ingress', async () => {
+  const cluster = changed(
+    [httpRoute('r'), site('a')],
+    [tlsPolicy(), configMap('shop/ca', ca('')), settings({ 'ssl-reject-handshake': 'true' })],
+  )
+  const withoutServerBlocks = ({ text }) =>
+    text.includes('server_name settings.invalid') ? { message: 'no' } : undefined
+  expect(await search(cluster, withoutServerBlocks)).toEqual(['setting ssl-reject-handshake'])
+})
+
+it('needs two tests for a new Ingress among accepted ones', async () => {
+  const texts = []
+  const cluster = changed(
+    ['b', 'c', 'd'].map((name) => site(name, { 'upstream-vhost': name, 'ssl-ciphers': 'HIGH' })),
+    [slow('a')],
+  )
+  await search(cluster, (candidate) => texts.push(candidate.text) && rejectionOf(candidate))
+  expect(texts.map((text) => text.includes('b.example.org'))).toEqual([false, false])
+})
+
+it('fails if nginx rejects even a configuration without settings', async () => {
+  await expect(search(changed([], [settings({ hsts: 'false' })]), () => ({ message: 'no disk' }))).rejects.toThrow(
+    'no disk',
+  )
+})
+
+it('a protective setting falls back to its last good value, and denies once nginx rejects that too', async () => {
+  const auth = (path) => ({ 'global-auth-url': `http://auth.example.org/${path}` })
+  const cluster = changed([site('a'), settings({ ...auth('$tier'), hsts: 'false' })], [settings(auth('new/$tier'))])
+  const used = () => cluster.updated().settings.texts['global-auth-url']
+  expect([await search(cluster), used()]).toEqual([['setting global-auth-url'], 'http://auth.example.org/$tier'])
+  expect([await search(cluster), used()]).toEqual([['setting global-auth-url'], rejectedValue])
+  expect(cluster.pipeline.quarantine.lastGood.settings.hsts).toBe('false')
+})
+
+it('finds one setting after the other', async () => {
+  const cluster = changed([], [site('a'), settings({ 'client-body-timeout': '666', 'proxy-read-timeout': '13' })])
+  expect([await search(cluster), await search(cluster)]).toEqual([
+    ['setting client-body-timeout'],
+    ['setting proxy-read-timeout'],
+  ])
+})
+
+it('fails if leaving a setting out has not helped', async () => {
+  const cluster = changed([], [settings({ 'global-auth-url': 'http://auth.example.org/' })])
+  const answers = () => {
+    let count = 0
+    // Only the second test of a search, which has no settings, passes.
+    return () => (++count === 2 ? undefined : { message: 'no' })
+  }
+  expect(await search(cluster, answers())).toEqual(['setting global-auth-url'])
+  await expect(search(cluster, answers())).rejects.toThrow('no')
+})

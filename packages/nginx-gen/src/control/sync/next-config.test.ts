@@ -1,0 +1,63 @@
+import { expect, it } from 'vitest'
+import { secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { settings, site, tea, withBasics } from '../../testing/sync-objects.ts'
+import { NextConfig } from './next-config.ts'
+
+const timeout = (seconds, name = 'a') => site(name, { 'proxy-read-timeout': String(seconds) })
+const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
+
+/** The configuration after a change, beside an nginx that runs the one before. */
+function nextAfter(objects, change) {
+  const cluster = new Cluster(withBasics(objects))
+  const running = new NextConfig(cluster.updated(), undefined)
+  return new NextConfig(change(cluster).updated(), running)
+}
+
+it.each([
+  ['is kept', [timeout(61)], [timeout(62)], 'proxy_read_timeout 61s', 1],
+  [
+    'is dropped under other settings',
+    [timeout(61)],
+    [timeout(62), settings({ hsts: 'false' })],
+    'proxy_read_timeout 61s',
+    0,
+  ],
+  [
+    'is dropped if it names a file',
+    [pair, site('a', { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })],
+    [site('a')],
+    'proxy_ssl_certificate',
+    0,
+  ],
+])('an unused class %s', (_, objects, changes, directive, count) => {
+  const { text, classes, used } = nextAfter(objects, (cluster) => cluster.put(...changes))
+  expect([text.includes(directive), classes.length - used.length]).toEqual([count > 0, count])
+})
+
+it('keeps at most 64 unused classes', () => {
+  const pipeline = new Cluster(tea).updated()
+  const { settings, frame, used } = new NextConfig(pipeline, undefined)
+  const unused = Array.from({ length: 65 }, (_, at) => ({ ...used[0], name: `@class-${at}` }))
+  expect(new NextConfig(pipeline, { settings, frame, classes: unused }).classes).toHaveLength(used.length + 64)
+})
+
+it('gets the data and files that are pushed while it loads', () => {
+  const next = new NextConfig(new Cluster([...tea, site('a')]).updated(), undefined)
+  const routes = { 'a.example.org': null, 'b.example.org': 'new' }
+  next.amend({ backends: { b: 'new' }, servers: { s: 'new' }, certificates: { c: 'new' }, routes }, [
+    { name: 'passwd' },
+  ])
+  expect(next).toMatchObject({
+    data: {
+      backends: { 'shop-tea-80': expect.any(String), b: 'new' },
+      servers: { s: 'new' },
+      certificates: { c: 'new' },
+      routes: { 'b.example.org': 'new' },
+    },
+    files: [{ content: 'PEM' }, { name: 'passwd' }],
+    laterRoutes: routes,
+  })
+  expect(next.data.routes).not.toHaveProperty(['a.example.org'])
+})

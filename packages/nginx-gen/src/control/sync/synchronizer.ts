@@ -1,0 +1,304 @@
+// Carries out the commands of the sync machine, on the pipeline and through the port.
+
+import { readFrame } from '../../generate/routing/render-routed.ts'
+import type { DynamicData } from '../../generate/shared-memory/backends.ts'
+import { type DataChange, isEmptyChange } from '../../generate/shared-memory/changes.ts'
+import type { NamedFile } from '../../read/model/tls.ts'
+import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { Quarantined } from '../quarantine/quarantine.ts'
+import { findRejected } from './find-rejected.ts'
+import { NextConfig, type RenderedConfig } from './next-config.ts'
+import {
+  added,
+  checkpoint,
+  earlyChange,
+  newCertificates,
+  pendingChange,
+  reasonsToReload,
+  wholeData,
+} from './pending.ts'
+import {
+  initialSyncState,
+  type Loaded,
+  type PushScope,
+  type SyncCommand,
+  type SyncEvent,
+  type SyncState,
+  syncStep,
+} from './sync-machine.ts'
+import type { Accepted, SyncPort } from './sync-port.ts'
+
+/** The limits, and an nginx that already runs. */
+export interface SynchronizerOptions {
+  readonly reloadsPerSecond: number
+  readonly parallelTests: number
+  /** `config` is the text that its workers have read, if that is known. */
+  readonly found?: { readonly config: string | undefined } | undefined
+}
+
+/** Keeps nginx at what the pipeline wants. */
+export class Synchronizer {
+  /** The configuration that nginx runs. */
+  text: string
+  #state: SyncState
+  readonly #pipeline: Pipeline
+  readonly #port: SyncPort
+  readonly #options: SynchronizerOptions
+  /** The frame and the classes of `text`, as far as they were rendered here. */
+  #running: RenderedConfig | undefined
+  /** From its test until the next rendering. */
+  #next: NextConfig | undefined
+  #reasons: readonly string[] = []
+  #accept: ReturnType<typeof checkpoint> | undefined
+  #certificates: Accepted['certificates'] = []
+  readonly #work = new Set<Promise<void>>()
+  #isClosed = false
+
+  constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
+    const text = options.found?.config
+    const { frame, classes } = readFrame(text ?? '') ?? { frame: text, classes: [] }
+    this.text = text ?? ''
+    this.#state = initialSyncState(
+      options.found && { loaded: frame === undefined ? undefined : { frame, classes: new Set(classes) } },
+    )
+    this.#pipeline = pipeline
+    this.#port = port
+    this.#options = options
+  }
+
+  get state(): SyncState {
+    return this.#state
+  }
+
+  dispatch(event: SyncEvent): void {
+    if (this.#isClosed) return
+    const { state, commands } = syncStep(this.#state, event, { ...this.#options, nowMs: this.#port.nowMs() })
+    this.#state = state
+    for (const command of commands) {
+      const work: Promise<void> | undefined = this.#execute(command)
+        ?.catch((error): SyncEvent => ({ kind: 'failed', error }))
+        .then((next) => {
+          if (work !== undefined) this.#work.delete(work)
+          this.dispatch(next)
+        })
+      if (work !== undefined) this.#work.add(work)
+    }
+  }
+
+  /** Lets the running commands finish. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.#work)
+  }
+
+  #execute(command: SyncCommand): Promise<SyncEvent> | undefined {
+    const port = this.#port
+    switch (command.kind) {
+      case 'render':
+        return this.#render()
+      case 'adopt':
+        return this.#adopt()
+      case 'audit':
+        return this.#audit()
+      case 'push':
+        return this.#push(command.scope)
+      case 'push-early':
+        return this.#pushEarly(command.loaded.classes)
+      case 'push-meanwhile':
+        return this.#pushMeanwhile(command.loaded)
+      case 'test':
+        return this.#test()
+      case 'isolate':
+        return this.#isolate(command.message)
+      case 'reload':
+        return this.#reload()
+      case 'accept':
+        if (this.#accept) port.report({ kind: 'accepted', ...this.#accept(), certificates: this.#certificates })
+        this.#certificates = []
+        break
+      case 'report-unread':
+        port.report({ kind: 'unread-secrets', count: this.#state.wanted?.unreadSecrets ?? 0 })
+        break
+      case 'report-failure':
+        port.report({ ...command, kind: 'failed' })
+        break
+      case 'wake':
+        port.wakeAt(command.atMs)
+    }
+    return undefined
+  }
+
+  async #render(): Promise<SyncEvent> {
+    const pipeline = this.#pipeline
+    this.#next = undefined
+    const hasNewPatterns = await this.#refresh(() => this.#port.beforeUpdate())
+    this.#accept = checkpoint(pipeline)
+    const wanted = {
+      frame: pipeline.frame.id,
+      classes: pipeline.outputs.classes.entries().map(([name]) => name),
+      hasNewPatterns,
+      unreadSecrets: pipeline.view.unreadSecrets().size,
+      mustDelayReload: pipeline.settings.model.settings['enable-serial-reloads'] && this.#port.hasOldWorkers(),
+    }
+    return { kind: 'rendered', wanted }
+  }
+
+  /** Updates the pipeline; true if it has regexes that nginx has not compiled. */
+  async #refresh(beforeUpdate?: () => void): Promise<boolean> {
+    const { externalNames, patterns } = this.#pipeline.outputs
+    // The changes of one turn of the event loop are one update.
+    await undefined
+    // Looking up a Secret has it read, and its content may name another.
+    for (let rounds = 0, isDue = true; isDue; rounds++) {
+      beforeUpdate?.()
+      this.#update()
+      const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
+      externalNames.commit()
+      isDue = (await this.#port.settle(names, this.#state.hasStarted)) && rounds < 3
+    }
+    if (added(patterns).length > 0) return true
+    patterns.commit()
+    return false
+  }
+
+  #update(): void {
+    try {
+      this.#pipeline.update()
+    } catch (error) {
+      if (!this.#giveUpExtension(error instanceof Error ? error.message : String(error))) throw error
+      this.#pipeline.update()
+    }
+  }
+
+  #giveUpExtension(message: string): boolean {
+    const { extension, quarantine } = this.#pipeline
+    if (extension === undefined || extension === quarantine.lastGood.extension) return false
+    this.#pipeline.configure({}, quarantine.lastGood)
+    this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
+    return true
+  }
+
+  async #adopt(): Promise<SyncEvent> {
+    const { frame, outputs, settings } = this.#pipeline
+    await this.#port.takeOver()
+    this.#running = { frame, classes: outputs.classes.values(), settings }
+    this.#port.report({ kind: 'adopted', text: this.text })
+    return { kind: 'adopted' }
+  }
+
+  /** A regex in the routing table does not pass `nginx -t`, so the running nginx compiles each new one first. */
+  async #audit(): Promise<SyncEvent> {
+    const pipeline = this.#pipeline
+    const { patterns } = pipeline.outputs
+    const refused = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
+    patterns.commit(patterns.changes().flatMap(([pattern]) => (refused.has(pattern) ? [] : pattern)))
+    if (refused.size === 0) return { kind: 'audited' }
+    const entryOf = pipeline.quarantiner()
+    const entries = [...refused].flatMap(([pattern, message]) =>
+      patterns
+        .all(pattern)
+        .flatMap(({ ingress }): readonly Quarantined[] =>
+          ingress === undefined
+            ? [{ kind: 'content', key: pattern, reason: `nginx rejects the regular expression: ${message}` }]
+            : entryOf(ingress.key, `${ingress.field}: the path is not a valid regex: ${message}`),
+        ),
+    )
+    return this.#quarantine(entries) ?? { kind: 'audited' }
+  }
+
+  #quarantine(entries: readonly Quarantined[]): SyncEvent | undefined {
+    for (const entry of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
+      this.#pipeline.quarantine.add(entry)
+      this.#port.report({ kind: 'quarantined', entry })
+    }
+    return entries.length > 0 ? { kind: 'quarantined' } : undefined
+  }
+
+  async #push(scope: PushScope): Promise<SyncEvent> {
+    const { outputs } = this.#pipeline
+    const next = this.#next
+    if (scope === 'changes') return this.#pushChange(pendingChange(outputs))
+    const certificates = newCertificates(this.#pipeline)
+    const data = next?.data ?? wholeData(outputs)
+    const { routes: _, ...rest } = data
+    await this.#writeNewFiles()
+    await this.#port.pushAll(scope === 'all' ? data : rest)
+    const routes = scope === 'all' ? {} : (next?.laterRoutes ?? pendingChange(outputs).routes)
+    if (Object.keys(routes).length > 0)
+      await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
+    for (const [kind, table] of Object.entries(outputs.data)) table.commitAll(data[kind as keyof DynamicData])
+    this.#certificates = [...this.#certificates, ...certificates]
+    return { kind: 'pushed' }
+  }
+
+  #pushEarly(classes: ReadonlySet<string>): Promise<SyncEvent> {
+    return this.#pushChange(earlyChange(this.#pipeline, classes))
+  }
+
+  async #pushChange(change: DataChange): Promise<SyncEvent> {
+    const certificates = newCertificates(this.#pipeline)
+    const files = await this.#writeNewFiles()
+    this.#next?.amend(change, files)
+    this.#port.amendReload(change.routes, files)
+    if (!isEmptyChange(change)) await this.#port.pushChange(change)
+    for (const [kind, table] of Object.entries(this.#pipeline.outputs.data))
+      table.commit(Object.keys(change[kind as keyof DynamicData]))
+    this.#certificates = [...this.#certificates, ...certificates]
+    return { kind: 'pushed' }
+  }
+
+  /** A route may name a password file. */
+  async #writeNewFiles(): Promise<readonly NamedFile[]> {
+    const { files } = this.#pipeline.outputs
+    const fresh = added(files).map(([, file]) => file)
+    await this.#port.writeFiles(fresh)
+    files.commit()
+    return fresh
+  }
+
+  /** Pushes what both the running and the next configuration can serve. */
+  async #pushMeanwhile(loaded: Loaded): Promise<SyncEvent> {
+    try {
+      while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
+      const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
+      await this.#pushEarly(new Set(classes))
+    } catch {
+      // What nginx has is unknown, so the next sync sends everything and reports what fails.
+      this.dispatch({ kind: 'data-lost' })
+    }
+    return { kind: 'pushed-meanwhile' }
+  }
+
+  async #test(): Promise<SyncEvent> {
+    const { loaded } = this.#state
+    this.#next = new NextConfig(this.#pipeline, this.#running)
+    this.#reasons = loaded && this.#running ? reasonsToReload(this.#pipeline, loaded, this.#running.frame) : ['start']
+    const rejection = await this.#port.test(this.#next)
+    return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
+  }
+
+  async #isolate(message: string): Promise<SyncEvent> {
+    const { frame, used, classes, files } = this.#next as NextConfig
+    if (this.#giveUpExtension(message)) return { kind: 'quarantined' }
+    // An unused class may read a variable that a snippet no longer defines.
+    if (classes.length > used.length && (await this.#port.test({ text: frame.textWith(used), files })) === undefined) {
+      this.#running &&= { ...this.#running, classes: [] }
+      return { kind: 'quarantined' }
+    }
+    this.#port.report({ kind: 'rejected', message })
+    const found = this.#quarantine(await findRejected(this.#pipeline, this.#port.test, this.#options.parallelTests))
+    // The search reads the cluster as it is now.
+    if (found === undefined && !this.#state.isDirty) throw new Error(`nginx rejects the configuration: ${message}`)
+    return { kind: 'quarantined' }
+  }
+
+  async #reload(): Promise<SyncEvent> {
+    const { text, frame, classes, settings, files, data } = this.#next as NextConfig
+    await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
+    this.#pipeline.outputs.data.routes.commitAll(data.routes)
+    this.text = text
+    this.#running = { frame, classes, settings }
+    this.#port.report({ kind: 'reloaded', reasons: this.#reasons, text })
+    return { kind: 'reloaded', loaded: { frame: frame.id, classes: new Set(classes.map(({ name }) => name)) } }
+  }
+}

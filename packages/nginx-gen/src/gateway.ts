@@ -1,0 +1,20 @@
+// Gateway API on nginx: options, simulation, and what a controller writes to the cluster
+
+export { protectionsOf } from './control/gateway/protections.ts'
+export { type InfrastructureWrite, planGatewayServices, planGatewaySlices } from './control/gateway/services.ts'
+export { planGatewayStatuses } from './control/status/gateway-status.ts'
+export type { MatchEntry } from './generate/routing/gateway-entry.ts'
+export { gatewayFaults, gatewayProblem, hasIngressHost } from './generate/routing/gateway-problems.ts'
+export { whyNoGateways } from './generate/routing/gateway-snippets.ts'
+export { createRegexAudit, findRejectedObjects } from './legacy/gateway-rejected.ts'
+export { planRouteChange, type RouteIndex, snapshotOfHostnames } from './legacy/route-change.ts'
+export { toGatewayOptions } from './read/flags/from-flags.ts'
+export {
+  defaultGatewayController,
+  type GatewayOptions,
+  offlineGatewayOptions,
+  sharesAddress,
+} from './read/flags/gateway-options.ts'
+export type { Protections } from './read/model/built-in-family.ts'
+export type { GatewayModel, GatewayPort } from './read/model/gateway.ts'
+export { type GatewayBranch, type GatewayTrace, simulateGateway } from './simulate/gateway.ts'

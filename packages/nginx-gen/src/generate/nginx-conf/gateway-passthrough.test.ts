@@ -1,0 +1,128 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { expect, it } from 'vitest'
+import { exposedPorts } from '../../control/gateway/services.ts'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { simulateGateway } from '../../simulate/gateway.ts'
+import { sourceTree } from '../../simulate/source-tree.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { renderRouted } from '../routing/render-routed.ts'
+import { translateIngresses } from '../translate-ingresses.ts'
+
+const https = (hostname) => ({ protocol: 'HTTPS', port: 443, hostname, tls: { certificateRefs: [{ name: 'pair' }] } })
+const tls = (hostname) => ({ protocol: 'TLS', port: 443, hostname, tls: { mode: 'Passthrough' } })
+const own = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
+const shared = { sslPassthrough: true, watchWithoutClass: true, gateway: { controllerName: 'kubewire/ingress-ts' } }
+
+function serve(options, listeners, { parameters, more = [] } = {}) {
+  const edge = gateway('shop/edge', listeners)
+  const infrastructure = parameters && { parametersRef: { group: '', kind: 'ConfigMap', name: 'edge' } }
+  const rules = [{ backendRefs: [{ name: 'tea', port: 80 }] }]
+  const objects = [
+    ...around,
+    { ...edge, spec: { ...edge.spec, infrastructure } },
+    configMap('shop/edge', parameters ?? {}),
+    secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
+    httpRoute('web', { hostnames: ['*.test'] }),
+    gatewayObject('TLSRoute', 'db', { parentRefs: [{ name: 'edge' }], hostnames: ['db.test', 'www.test'], rules }),
+    ...more,
+  ]
+  const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
+  const { tree } = renderRouted(model)
+  expect(checkConfig(tree)).toEqual([])
+  const stream = sourceTree(tree).find(({ name }) => name === 'stream')?.children ?? []
+  const firstHop = stream.find(({ name, args }) => name === 'map' && /first_hop|passthrough/.test(args[1]))
+  return {
+    model,
+    stream,
+    problems: problems.map(({ message }) => message).join('\n'),
+    passed: (firstHop?.children ?? []).filter(({ args }) => args[0]?.startsWith('unix:')).map(({ name }) => name),
+    terminated: ['db.test', 'www.test'].filter(
+      (host) => simulateGateway(model, { scheme: 'https', host }) !== undefined,
+    ),
+  }
+}
+
+it.each([
+  ['a named TLS listener', own, [https(), tls('db.test')], ['db.test'], ['www.test']],
+  ['a named HTTPS listener', own, [https('www.test'), tls()], ['default', 'db.test'], ['www.test']],
+  [
+    'a wildcard HTTPS listener, which is the more specific one',
+    own,
+    [https('*.test'), tls()],
+    ['default'],
+    ['db.test', 'www.test'],
+  ],
+  ['the shared address', shared, [https(), tls('db.test')], ['db.test'], ['www.test']],
+])('passes names through on an HTTPS port, with %s', (_, options, listeners, passed, terminated) => {
+  expect(serve(options, listeners)).toMatchObject({
+    passed,
+    terminated,
+    problems: '',
+    model: { gateway: { streams: [] } },
+  })
+})
+
+it("leads the Gateway's Service to the first hop, and applies the Gateway's allow list in the second", () => {
+  const { model, stream } = serve(own, [https(), tls('db.test')], {
+    parameters: { 'allowlist-source-range': '10.0.0.0/8' },
+  })
+  const [first, second] = stream
+    .filter(({ name }) => name === 'server')
+    .map(({ children }) => children.map(({ name, args }) => `${name} ${args[0]}`))
+  expect(exposedPorts(model.gateway).map(({ localPort }) => `listen ${localPort}`)).toEqual([first[0]])
+  expect(second).toEqual(expect.arrayContaining(['allow 10.0.0.0/8', 'deny all']))
+})
+
+it.each([
+  ['the hostname of the HTTPS listener', own, [https('*.test'), tls('*.test')], {}, 'HostnameConflict'],
+  [
+    'authentication',
+    own,
+    [https(), tls('db.test')],
+    { parameters: { 'auth-url': 'http://sso.test/' } },
+    'cannot be applied',
+  ],
+  ['a wildcard on the shared address', shared, [https(), tls('*.test')], {}, 'without a wildcard'],
+  [
+    'no flag on the shared address',
+    { ...shared, sslPassthrough: false },
+    [https(), tls('db.test')],
+    {},
+    '--enable-ssl-passthrough',
+  ],
+  [
+    'the host of an Ingress',
+    shared,
+    [https(), tls('db.test')],
+    { more: [site('bar/db', {}, { host: 'db.test' })] },
+    'Ingress bar/db serves db.test',
+  ],
+])('passes nothing through with %s, and keeps HTTPS', (_, options, listeners, more, problem) => {
+  const { passed, terminated, problems } = serve(options, listeners, more)
+  expect([passed, terminated.includes('www.test')]).toEqual([[], true])
+  expect(problems).toContain(problem)
+})
+
+it('keeps X-Forwarded-For of trusted proxies, and not the TLS listener', () => {
+  const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
+  const named = { ...around[0], spec: { ...around[0].spec, parametersRef } }
+  const passedWith = (data) =>
+    serve(own, [https(), tls('db.test')], { more: [named, configMap('shop/class', data)] }).passed
+  expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual([])
+  expect(passedWith({ 'trusted-proxies': '10.0.0.0/8', 'use-proxy-protocol': 'true' })).toEqual(['db.test'])
+})
+
+it.each([
+  ["a Gateway's own port", own, []],
+  ['the shared address', shared, [site('vault', { 'ssl-passthrough': 'true' })]],
+])('every hop on %s passes a half-close on', (_, options, more) => {
+  const { stream } = serve(options, [https(), tls('db.test')], { more })
+  const hops = stream.filter(({ name }) => name === 'server')
+  expect(hops.map(({ children }) => children.find(({ name }) => name === 'proxy_half_close')?.args[0])).toEqual([
+    'on',
+    'on',
+    ...more.map(() => 'on'),
+  ])
+})

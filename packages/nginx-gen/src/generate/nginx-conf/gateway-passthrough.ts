@@ -1,0 +1,86 @@
+// TLSRoutes on an HTTPS port. As in passthrough.ts, a first hop reads the server name and adds a PROXY header, and a second
+// hop removes it for the backends. Each port of a Gateway has one second hop, which applies its source ranges.
+
+import { printRef } from '@kubewire/kube-model'
+import { hashText } from '../../language/encoding/hash.ts'
+import { type Argument, block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
+import { behindPassthrough, type GatewayPassthrough } from '../../read/model/gateway.ts'
+import type { Model } from '../../read/model/model.ts'
+import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
+import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import { renderChoice, renderPass } from './stream-target.ts'
+import { mapKey } from './variables.ts'
+
+/** A first hop keeps a half-closed connection for days, so the kernel must find the clients that are gone. */
+export const firstHopKeepalive = 'so_keepalive=10m:1m:5'
+
+/** The address of the second hop. */
+export function secondHop(one: GatewayPassthrough, streamDir: string): Argument {
+  return literal(`unix:${streamDir}/${idOf(one)}.sock`)
+}
+
+function idOf({ gateway, port }: GatewayPassthrough): string {
+  return hashText(`${printRef(gateway)} ${port}`).slice(0, 16)
+}
+
+/** The maps and servers, for the `stream` block. Some are repeated. On the shared address, the first hop is that of passthrough.ts. */
+export function renderGatewayPassthrough(model: Model, streamDir: string): readonly ConfigNode[] {
+  return (model.gateway?.passthrough ?? []).flatMap((one) => [
+    ...renderFirstHop(one, model, streamDir),
+    ...renderSecondHop(one, model, streamDir),
+  ])
+}
+
+function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string): readonly ConfigNode[] {
+  const { own, hosts, parameters } = one
+  if (own === undefined) return []
+  const { settings, options } = model
+  const terminate = literal(`${behindPassthrough}:${own.httpsPort}`)
+  const variable = `$first_hop_${idOf(one)}`
+  const targets = new Map([
+    ...['*', ...own.httpsHostnames].map((name): [string, Argument] => [name, terminate]),
+    ...hosts.map(({ hostname }): [string, Argument] => [hostname, secondHop(one, streamDir)]),
+  ])
+  const isProxied = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
+  const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
+  const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const server = [
+    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
+    ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
+    directive('access_log', 'off'),
+    directive('ssl_preread', 'on'),
+    directive('proxy_protocol', 'on'),
+    directive('proxy_half_close', 'on'),
+    // The second hop and the HTTPS server have the timeouts.
+    directive('proxy_timeout', '7d'),
+    directive('proxy_pass', variable),
+  ]
+  return [renderNameMap(variable, targets), block('server', [], server)]
+}
+
+function renderSecondHop(one: GatewayPassthrough, model: Model, streamDir: string): readonly ConfigNode[] {
+  const { settings, options, gateway } = model
+  const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? one.hosts : [])]
+  const choices = hosts.map(({ hostname, targets }) => ({ hostname, ...renderChoice(targets, options) }))
+  const variable = `$second_hop_${idOf(one)}`
+  const server = [
+    directive('listen', secondHop(one, streamDir), 'proxy_protocol'),
+    directive('set_real_ip_from', 'unix:'),
+    ...renderSourceRanges(one, model),
+    directive('ssl_preread', 'on'),
+    directive('proxy_half_close', 'on'),
+    connectTimeout,
+    directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
+    ...renderPass(interpolated(variable), options),
+  ]
+  return [
+    ...choices.flatMap(({ nodes }) => nodes),
+    renderNameMap(variable, new Map(choices.map(({ hostname, value }) => [hostname, value]))),
+    block('server', [], server),
+  ]
+}
+
+function renderNameMap(variable: string, values: ReadonlyMap<string, Argument>): ConfigNode {
+  const entries = [...values].map(([name, value]) => directive(name === '*' ? 'default' : mapKey(name), value))
+  return block('map', ['$ssl_preread_server_name', variable], [directive('hostnames'), ...entries])
+}

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest'
+import { shop } from '../../testing/shop.ts'
+
+it.each([
+  [undefined, false],
+  ['1.22.1', false],
+  ['1.25.3', false],
+  ['1.25.4', true],
+  ['1.26.3', true],
+])('nginx %s reads files in threads: %s', (nginxVersion, hasThreads) => {
+  expect(shop({ options: { nginxVersion } }).text.includes('aio threads;')).toBe(hasThreads)
+})

@@ -1,0 +1,101 @@
+// SSL passthrough by SNI. The first hop adds a PROXY header for every target, since nginx cannot decide that per name; a
+// second hop removes it for backends that must see plain TLS.
+
+import { joinHostPort, parseIp } from '@kubewire/kube-model'
+import { hashText } from '../../language/encoding/hash.ts'
+import { type Argument, block, type ConfigNode, directive, literal, word } from '../../language/syntax/node.ts'
+import type { Model } from '../../read/model/model.ts'
+import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
+import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import { renderNamedTarget } from './stream-target.ts'
+import { mapKey, wildcardPattern } from './variables.ts'
+
+/** The map and the servers, for the `stream` block. */
+export function renderPassthrough(model: Model, streamDir: string): readonly ConfigNode[] {
+  const { options, settings, servers } = model
+  const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
+  // Named by target: workers of the previous configuration must keep reaching the same backend.
+  const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
+  const hosts = servers.flatMap(({ host, passthrough, locations }) => {
+    if (passthrough === undefined) return []
+    const target = joinHostPort(passthrough.address, passthrough.port)
+    const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
+    const pass =
+      parseIp(passthrough.address) === undefined
+        ? renderNamedTarget(passthrough, namespace, options)
+        : [directive('proxy_pass', literal(target))]
+    return [{ host, target, pass }]
+  })
+  const entries = new Map(hosts.map(({ host, target }) => [host, socketOf(target)]))
+  for (const name of namesUnderWildcards(
+    model,
+    hosts.map(({ host }) => host),
+  ))
+    if (!entries.has(name)) entries.set(name, terminate)
+  for (const one of model.gateway?.passthrough ?? [])
+    if (one.own === undefined) for (const { hostname } of one.hosts) entries.set(hostname, secondHop(one, streamDir))
+  const isProxied = settings['use-proxy-protocol']
+  // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
+  const timeout = directive('proxy_timeout', '7d')
+  const halfClose = directive('proxy_half_close', 'on')
+  return [
+    block(
+      'map',
+      ['$ssl_preread_server_name', '$passthrough_target'],
+      [
+        directive('default', terminate),
+        ...[...entries].map(([host, target]) =>
+          directive(host.startsWith('*.') ? wildcardPattern(host).text.replace('~', '~*') : mapKey(host), target),
+        ),
+      ],
+    ),
+    block(
+      'server',
+      [],
+      [
+        ...listenAddresses(model).map((address) =>
+          directive(
+            'listen',
+            listenArgument(address, options.httpsPort),
+            ...(isProxied ? ['proxy_protocol'] : []),
+            ...backlogOf(options),
+            firstHopKeepalive,
+          ),
+        ),
+        ...(isProxied
+          ? settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
+          : []),
+        ...(isProxied ? [directive('proxy_protocol_timeout', literal(settings['proxy-protocol-header-timeout']))] : []),
+        directive('access_log', 'off'),
+        directive('ssl_preread', 'on'),
+        directive('proxy_protocol', 'on'),
+        halfClose,
+        timeout,
+        directive('proxy_pass', '$passthrough_target'),
+      ],
+    ),
+    ...[...new Map(hosts.map(({ target, pass }) => [target, pass]))]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([target, pass]) =>
+        block(
+          'server',
+          [],
+          [
+            directive('listen', socketOf(target), 'proxy_protocol'),
+            directive('set_real_ip_from', 'unix:'),
+            halfClose,
+            timeout,
+            ...pass,
+          ],
+        ),
+      ),
+  ]
+}
+
+/** Exact names that a wildcard among `hosts` would take from their own Ingress. */
+function namesUnderWildcards({ servers, wwwRedirects }: Model, hosts: readonly string[]): readonly string[] {
+  const wildcards = new Set(hosts.filter((host) => host.startsWith('*.')))
+  if (wildcards.size === 0) return []
+  const names = [...servers.flatMap(({ host, aliases }) => [host, ...aliases]), ...wwwRedirects.map(({ from }) => from)]
+  return names.map((name) => name.toLowerCase()).filter((name) => wildcards.has(name.replace(/^[\w-]+/, '*')))
+}

@@ -1,0 +1,12 @@
+// The name servers that nginx asks itself, in http and in stream.
+
+import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
+import type { Model } from '../../read/model/model.ts'
+import type { ConfigPaths } from './paths.ts'
+
+/** `resolver`, where name servers are known. */
+export function renderResolver({ settings, options }: Model, { resolvers }: ConfigPaths): readonly ConfigNode[] {
+  if (resolvers.length === 0) return []
+  const families = settings['disable-ipv6-dns'] || !options.ipv6 ? ['ipv6=off'] : []
+  return [directive('resolver', ...resolvers.map(literal), 'valid=30s', ...families)]
+}

@@ -1,0 +1,68 @@
+// What a location needs so that snippets behave as they do in the template of ingress-nginx.
+
+import { type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
+import { definedVariables, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { escapedRequestUri } from '../../read/annotations/external-auth-render.ts'
+import type { Model } from '../../read/model/model.ts'
+import type { Server } from '../../read/model/server.ts'
+
+/** ingress-nginx computes these after the snippets have run, so a `set` in a snippet does not last. */
+const computedVariables = ['best_http_host', 'pass_access_scheme', 'pass_port']
+
+/** Tuning directives that nginx accepts once per block. */
+const singleValued =
+  /^(?:client_\w+_size|(?:proxy|grpc)_\w+_timeout|proxy_(?:buffer\w*|busy_buffers_size|max_temp_file_size|request_buffering|http_version|next_upstream_tries)|port_in_redirect|absolute_redirect)$/
+
+/** The directives of a location, adjusted to the snippets among them. */
+export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
+  const texts = body.flatMap((node) => (node.kind === 'raw' ? [node.text] : []))
+  if (texts.length === 0) return body
+  const names = new Set(texts.flatMap(snippetDirectives).map(({ name }) => name))
+  const defined = texts.flatMap(definedVariables)
+  const restored = computedVariables.filter((name) => defined.includes(name))
+  return body.flatMap((node): ConfigNode[] => {
+    if (node.kind === 'directive' && names.has(node.name) && yieldsToSnippet(node)) return []
+    if (node.kind !== 'raw') return [node]
+    return [
+      ...restored.map((name) => directive('set', `$computed_${name}`, `$${name}`)),
+      node,
+      ...restored.map((name) => directive('set', `$${name}`, `$computed_${name}`)),
+    ]
+  })
+}
+
+function yieldsToSnippet({ name, args }: Directive): boolean {
+  return singleValued.test(name) || (/^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name) && args.length === 1)
+}
+
+/** Variables that ingress-nginx sets in every location and that cost time on each request: set only where they are read. */
+export function renderReadVariables(body: readonly ConfigNode[], server: Server, model: Model): readonly ConfigNode[] {
+  const text = `${JSON.stringify(body)} ${server.snippet} ${globalText(model)}`
+  return [
+    ...(/\$\{?proxy_host\b/.test(text) ? [directive('set', '$proxy_host', '$proxy_upstream_name')] : []),
+    ...(/\$\{?escaped_request_uri\b/.test(text) ? [escapedRequestUri(model)] : []),
+    ...(/\$\{?balancer_ewma_score\b/.test(text) ? [directive('set', '$balancer_ewma_score', -1)] : []),
+  ]
+}
+
+function globalText({ settings, global }: Model): string {
+  return [
+    settings['http-snippet'],
+    settings['server-snippet'],
+    settings['log-format-upstream'],
+    ...global.responseHeaders,
+  ].join(' ')
+}
+
+/** Whether an outer block sets or clears Strict-Transport-Security; in ingress-nginx that overrides the `hsts` setting. */
+export function overridesHsts(server: Server, { settings, global }: Model): boolean {
+  const isHsts = (text: string): boolean => /^strict-transport-security\b/i.test(text)
+  const outer = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(snippetDirectives)
+  return (
+    global.responseHeaders.some(([name]) => isHsts(name)) ||
+    outer.some(
+      ({ name, args }) =>
+        /^more_(?:set|clear)_headers$/.test(name) && args.some(isHsts) && !args.some((arg) => arg.startsWith('-')),
+    )
+  )
+}

@@ -1,0 +1,49 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { expect, it } from 'vitest'
+import { printConfig } from '../../language/syntax/print.ts'
+import { configMap } from '../../testing/objects.ts'
+import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
+import { translateIngresses } from '../translate-ingresses.ts'
+import { defaultConfigPaths } from './paths.ts'
+import { renderStreamNginx } from './stream-nginx.ts'
+
+function modelOf(tcpService, settings = {}) {
+  const spec = { parentRefs: [{ name: 'edge' }], rules: [{ backendRefs: [{ name: 'tea', port: 80 }] }] }
+  const objects = [
+    ...around,
+    gateway('shop/edge', [{ protocol: 'TCP', port: 5432 }]),
+    gatewayObject('TCPRoute', 'db', spec),
+    configMap('ingress/tcp', { '9000': tcpService }),
+    configMap('ingress/main', settings),
+  ]
+  return translateIngresses(snapshotOf(objects), {
+    tcpServices: 'ingress/tcp',
+    configMap: 'ingress/main',
+    gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] },
+  }).value
+}
+
+const textOf = (model) => printConfig(renderStreamNginx(model, defaultConfigPaths, { directory: '/run', script: '' }))
+
+function another(value) {
+  if (typeof value === 'boolean') return !value
+  if (typeof value === 'number') return value + 1
+  return Array.isArray(value) ? [...value, '192.0.2.1'] : typeof value === 'string' ? `${value}1` : value
+}
+
+it('is reloaded only for settings of streams, listeners, source ranges, logs and workers', () => {
+  const model = modelOf('shop/tea:80')
+  const text = textOf(model)
+  const reloading = Object.entries(model.settings)
+    .filter(([key, value]) => textOf({ ...model, settings: { ...model.settings, [key]: another(value) } }) !== text)
+    .map(([key]) => key)
+  expect(reloading).toContain('denylist-source-range')
+  const shared =
+    /stream|^bind-address|^disable-ipv6|^use-proxy-protocol$|source-range$|^block-cidrs$|(access|error)-log|syslog|worker|^enable-multi-accept$|^debug-connections$/
+  expect(reloading.filter((key) => !shared.test(key))).toEqual([])
+})
+
+it('trusts the senders of PROXY headers where a service takes those', () => {
+  const model = modelOf('shop/tea:80:PROXY', { 'enable-real-ip': 'true', 'proxy-real-ip-cidr': '192.0.2.0/24' })
+  expect(textOf(model)).toContain('set_real_ip_from 192.0.2.0/24;')
+})

@@ -1,0 +1,121 @@
+// The configuration of the daemon's second nginx, which serves only TCP and UDP. A reload ends every UDP session of an nginx,
+// so nothing in here depends on HTTP. SSL passthrough on the HTTPS port stays in the first one.
+
+import { hashText } from '../../language/encoding/hash.ts'
+import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
+import { parseConfig } from '../../language/syntax/parse.ts'
+import type { Model } from '../../read/model/model.ts'
+import type { ConfigPaths } from './paths.ts'
+import { renderProcess } from './render.ts'
+import {
+  renderMapSizes,
+  renderStreamRealIp,
+  renderStreamServers,
+  renderStreamSettings,
+  streamSnippetsOf,
+} from './stream.ts'
+import { closingUpstream } from './stream-target.ts'
+
+/** Where the nginx for streams runs. */
+export interface StreamNginxOptions {
+  /** Its run directory, with `control/` and `tables/` inside. */
+  readonly directory: string
+  /** The njs script. Without the module there is none: the endpoints are in the text, and each change of them needs a reload. */
+  readonly script: string | undefined
+}
+
+/** The script's file in `tables/`. It is named by its content, so another release needs a reload. */
+export const scriptName = (script: string): string => `${hashText(script)}.js`
+
+/** A worker takes several MiB before its first session, and passing bytes on takes little CPU. */
+const mostAutomaticWorkers = 4
+
+/** The whole file. */
+export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
+  const { directory, script } = own
+  const hasNjs = script !== undefined
+  const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
+  const modules = ['ngx_stream_module', ...(hasNjs ? ['ngx_stream_js_module'] : [])]
+  const moreModules = statementsOf(model.settings['main-snippet']).filter(
+    ({ name, text }) =>
+      name === 'load_module' && text.includes('ngx_stream_') && !modules.some((one) => text.includes(one)),
+  )
+  // The servers of a snippet run in the first nginx, where `nginx -t` can find the Ingress of a broken one.
+  const defaults = streamSnippetsOf(model)
+    .flatMap(statementsOf)
+    .filter(({ name }) => name !== 'server' && name !== 'upstream')
+  const names = (model.gateway?.streams ?? []).flatMap(({ protocol, hosts }) =>
+    protocol === 'TLS' ? hosts : [],
+  ).length
+  return [
+    ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
+    ...moreModules.map(({ text }) => raw(text)),
+    ...renderProcess({ ...model, options }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
+    renderStatus(directory),
+    block(
+      'stream',
+      [],
+      [
+        ...renderStreamSettings(model, paths),
+        ...(model.stream.some(({ acceptsProxyProtocol }) => acceptsProxyProtocol) ? renderStreamRealIp(model) : []),
+        ...(hasNjs ? renderScript(model, `${directory}/tables`, script) : []),
+        ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
+        ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),
+        ...defaults.map(({ text }) => raw(text)),
+      ],
+    ),
+  ]
+}
+
+/** The connection counters, for the controller's metrics. */
+function renderStatus(directory: string): ConfigNode {
+  const server = [directive('listen', literal(`unix:${directory}/control/status.sock`)), directive('stub_status')]
+  return block(
+    'http',
+    [],
+    [
+      directive('access_log', 'off'),
+      // nginx creates these directories even if nothing uses them.
+      ...['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) =>
+        directive(`${name}_temp_path`, literal(`${directory}/temp`)),
+      ),
+      block('server', [], server),
+    ],
+  )
+}
+
+function renderScript({ options }: Model, tables: string, script: string): readonly ConfigNode[] {
+  return [
+    directive('js_import', 'streams', 'from', literal(`${tables}/${scriptName(script)}`)),
+    directive('js_var', '$stream_tables', literal(tables)),
+    directive('js_set', '$stream_target', 'streams.target'),
+    directive('js_var', '$stream_dns_response'),
+    closingUpstream,
+    block(
+      'server',
+      [],
+      [
+        directive('listen', `127.0.0.1:${options.streamPort}`, 'udp'),
+        // A snippet may restrict all servers.
+        directive('allow', 'all'),
+        directive('access_log', 'off'),
+        directive('js_preread', 'streams.readQuery'),
+        directive('return', '$stream_dns_response'),
+      ],
+    ),
+  ]
+}
+
+/** The outermost statements of a snippet, as they are written. */
+function statementsOf(snippet: string): readonly { readonly name: string; readonly text: string }[] {
+  const lines = snippet.split('\n')
+  const nodes = parseConfig(snippet).value.flatMap((node) => {
+    if (node.kind === 'raw' || node.position === undefined) return []
+    const { line, column } = node.position
+    const start = lines.slice(0, line - 1).reduce((sum, { length }) => sum + length + 1, column - 1)
+    return { name: node.kind === 'comment' ? undefined : node.name, start }
+  })
+  return nodes.flatMap(({ name, start }, at) =>
+    name === undefined ? [] : { name, text: snippet.slice(start, nodes[at + 1]?.start).trim() },
+  )
+}

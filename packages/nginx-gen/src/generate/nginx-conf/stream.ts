@@ -1,0 +1,131 @@
+// The `stream` block: TCP and UDP services, the stream listeners of Gateways, and SSL passthrough.
+
+import { parseIp } from '@kubewire/kube-model'
+import { block, type ConfigNode, directive, literal, raw } from '../../language/syntax/node.ts'
+import { settings as settingTable } from '../../read/config-map/registry.ts'
+import type { Model } from '../../read/model/model.ts'
+import type { StreamService } from '../../read/model/stream.ts'
+import { renderSessionLimits, renderSessionZones } from './connections.ts'
+import { renderGatewayPassthrough } from './gateway-passthrough.ts'
+import { renderGatewayStream } from './gateway-streams.ts'
+import { listenAddresses, listenArgument } from './listeners.ts'
+import { renderErrorLog, renderStreamLogs } from './logs.ts'
+import { renderPassthrough } from './passthrough.ts'
+import type { ConfigPaths } from './paths.ts'
+import type { RenderModel } from './render-model.ts'
+import { renderResolver } from './resolver.ts'
+import { unique } from './server.ts'
+import { renderNamedTarget, renderScriptedPass, renderUpstream, type StreamMode } from './stream-target.ts'
+
+/** The whole block; nothing when no port is exposed. */
+export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
+  const { options } = model
+  const snippets = streamSnippetsOf(model)
+  const streams = model.gateway?.streams ?? []
+  const named = [...streams, ...(model.gateway?.passthrough ?? [])]
+  const names =
+    named.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
+  const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
+  const hasPorts = model.stream.length + named.length > 0 || options.sslPassthrough
+  if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
+  return [
+    block(
+      'stream',
+      [],
+      [
+        ...renderStreamSettings(model, paths),
+        ...renderStreamRealIp(model),
+        ...(hasMaps ? renderMapSizes(names) : []),
+        ...unique([
+          ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
+          ...renderGatewayPassthrough(model, paths.streamDir),
+        ]),
+        ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
+        ...snippets.map((text) => raw(text)),
+      ],
+    ),
+  ]
+}
+
+/** The snippets of the ConfigMap and of Ingresses. */
+export function streamSnippetsOf({ settings, streamSnippets }: Model): readonly string[] {
+  return [settings['stream-snippet'], ...streamSnippets].filter((text) => text !== '')
+}
+
+/** What holds for all servers of a `stream` block. */
+export function renderStreamSettings(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+  return [...renderStreamLogs(model, paths), renderErrorLog(model, paths), ...renderResolver(model, paths)]
+}
+
+/** Room in maps for this many host names. */
+export function renderMapSizes(names: number): readonly ConfigNode[] {
+  return [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
+}
+
+/** The TCP and UDP services and the stream listeners of Gateways. */
+export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
+  const streams = model.gateway?.streams ?? []
+  if (model.stream.length + streams.length === 0) return []
+  const listed = mode.isScripted ? [] : model.stream.filter((service) => !isLookedUp(service, model, paths))
+  return [
+    ...renderSessionZones(),
+    ...listed.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
+    ...unique([
+      ...model.stream.map((service) => renderService(service, model, paths, mode)),
+      ...streams.flatMap((stream) => renderGatewayStream(stream, model, mode)),
+    ]),
+  ]
+}
+
+/** The daemon quarantines a setting only if this file fails `nginx -t`, even if the streams run in another nginx. */
+function hasLogToTest({ settings, options }: Model): boolean {
+  const keys = ['log-format-stream', 'stream-access-log-path'] as const
+  return options.host !== undefined && keys.some((key) => settings[key] !== settingTable[key].fallback)
+}
+
+function upstreamName({ protocol, port }: StreamService): string {
+  return `${protocol.toLowerCase()}-${port}`
+}
+
+/** Whether nginx looks the endpoint up at each connection: in an upstream a name that does not exist stops every change. */
+function isLookedUp({ endpoints }: StreamService, { options }: Model, { resolvers }: ConfigPaths): boolean {
+  const canResolve = resolvers.length > 0 || options.host?.hasResolver === true
+  return canResolve && endpoints.some(({ address }) => parseIp(address) === undefined)
+}
+
+/** The sender of a PROXY header counts as the client, towards Services that get such a header, too. */
+export function renderStreamRealIp({ settings }: Model): readonly ConfigNode[] {
+  if (!settings['enable-real-ip']) return []
+  return settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
+}
+
+function renderService(service: StreamService, model: Model, paths: ConfigPaths, mode: StreamMode): ConfigNode {
+  const { settings } = model
+  const isUdp = service.protocol === 'UDP'
+  // Without reuseport, the datagrams of one session would reach different workers.
+  const options = [...(isUdp ? ['udp', 'reuseport'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
+  return block(
+    'server',
+    [],
+    [
+      ...listenAddresses(model).map((address) =>
+        directive('listen', listenArgument(address, service.port), ...options),
+      ),
+      ...renderSessionLimits(isUdp, model, mode.isAlone),
+      isUdp ? directive('proxy_responses', settings['proxy-stream-responses']) : directive('proxy_half_close', 'on'),
+      directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
+      directive('proxy_next_upstream', settings['proxy-stream-next-upstream'] ? 'on' : 'off'),
+      directive('proxy_next_upstream_timeout', literal(settings['proxy-stream-next-upstream-timeout'])),
+      directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
+      ...(mode.isScripted ? renderScriptedPass(model.options) : renderTarget(service, model, paths)),
+      ...(service.sendsProxyProtocol ? [directive('proxy_protocol', 'on')] : []),
+    ],
+  )
+}
+
+function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+  const [first] = service.endpoints
+  return first === undefined || !isLookedUp(service, model, paths)
+    ? [directive('proxy_pass', upstreamName(service))]
+    : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)
+}

@@ -1,0 +1,64 @@
+// A connection pool for each TLS identity. nginx reuses an idle upstream connection by address alone, so a shared pool
+// would lend one Ingress the client certificate and the verified handshake of another.
+
+import { hashText } from '../../language/encoding/hash.ts'
+import { block, type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
+import { plainTree } from '../../language/syntax/plain.ts'
+import { snippetDirectives } from '../../language/syntax/snippet.ts'
+import { luaUpstream } from '../../read/annotations/lua-directives.ts'
+import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
+import type { RenderContext } from '../../read/model/annotation.ts'
+import type { RenderModel } from './render-model.ts'
+import { renderBackend, renderKeepalive } from './upstreams.ts'
+
+/** A location's directives, and the upstreams they name. */
+export interface PooledLocation {
+  readonly body: readonly ConfigNode[]
+  readonly http: readonly ConfigNode[]
+}
+
+/** Points a location that has TLS settings of its own at a pool of its own. */
+export function withTlsPool(
+  body: readonly ConfigNode[],
+  { location, server }: RenderContext,
+  render: RenderModel,
+): PooledLocation {
+  const { model, backends, filePath } = render
+  const pass = body.find(
+    (node): node is Directive => node.kind === 'directive' && /^(?:proxy|grpc)_pass$/.test(node.name),
+  )
+  const target = pass?.args[0]
+  const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
+  if (pass === undefined || scheme === undefined) return { body, http: [] }
+  const prefix = pass.name.replace('pass', 'ssl')
+  const outer = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet].flatMap(
+    snippetDirectives,
+  )
+  const ofServer = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
+  const identity = [...outer, ...plainTree([...ofServer, ...body])].filter(({ name }) => name.startsWith(prefix))
+  if (identity.length === 0) return { body, http: [] }
+  const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
+    ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
+    ...defaults.filter((node) => !identity.some(({ name }) => name === node.name)),
+  ]
+  if (model.options.balancing === 'static') {
+    const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
+    return {
+      body: passTo('tls~$proxy_upstream_name', [
+        directive(`${prefix}_name`, '$proxy_upstream_name'),
+        directive(`${prefix}_session_reuse`, 'off'),
+      ]),
+      http: names
+        .flatMap((name) => backends.get(name) ?? [])
+        .map((backend) => renderBackend({ ...backend, name: `tls~${backend.name}` }, [])),
+    }
+  }
+  const text = JSON.stringify([scheme, identity])
+  // With a variable in it, the identity can differ from one request to the next.
+  const keepalive = text.includes('$') ? [] : renderKeepalive(model)
+  const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
+  return {
+    body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
+    http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
+  }
+}

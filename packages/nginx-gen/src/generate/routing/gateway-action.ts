@@ -1,0 +1,115 @@
+// The filters, timeouts and retries of a rule as data for Lua. Values never pass through nginx's configuration syntax.
+
+import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
+import { escapePath } from '../../language/encoding/escape-path.ts'
+import { gatewayBackendName, wholeMatch } from '../../read/model/gateway.ts'
+import type { RequestHeader } from '../nginx-conf/request-headers.ts'
+import type { ActionEntry, AuthEntry, CorsEntry } from './gateway-entry.ts'
+import type { ServedTarget } from './target-features.ts'
+
+/** The action of a target; `undefined` if it only forwards. `managed` are the headers that nginx sets itself. */
+export function actionOf(
+  rule: ResolvedRule,
+  { target: { backend, filters, failure }, isExempt }: ServedTarget,
+  isGrpc: boolean,
+  managed: readonly RequestHeader[],
+): ActionEntry | undefined {
+  // gRPC clients read 503 as UNAVAILABLE.
+  if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
+  const { redirect, rewrite, cors } = filters
+  const { path, ...target } = redirect ?? rewrite ?? {}
+  const host: readonly HeaderChange[] =
+    rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
+  const variableOf = (name: string): string | undefined =>
+    managed.some((one) => one.name.toLowerCase() === name.toLowerCase()) ? managedVariable(name) : undefined
+  const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
+  const action: ActionEntry = {
+    redirect: redirect && target,
+    path: path && pathOf(path),
+    request: unlessEmpty(
+      [...filters.requestHeaders, ...host].map((change) => ({ ...change, variable: variableOf(change.name) })),
+    ),
+    response: unlessEmpty(filters.responseHeaders),
+    cors: cors && corsOf(cors),
+    mirrors: unlessEmpty(
+      filters.mirrors.map(({ backend, fraction }) => ({ backend: gatewayBackendName(backend), fraction })),
+    ),
+    requestTimeout: secondsOf(rule.requestTimeoutMs),
+    backendTimeout: secondsOf(rule.backendTimeoutMs),
+    retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
+    endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
+    auth: filters.externalAuth && authOf(filters.externalAuth, managed),
+    isChallenge: isExempt || undefined,
+  }
+  return Object.values(action).every((value) => value === undefined)
+    ? undefined
+    : { ...action, isHttp2: backend?.isHttp2 }
+}
+
+function authOf({ backend, pathPrefix, responseHeaders }: ResolvedAuth, managed: readonly RequestHeader[]): AuthEntry {
+  return {
+    backend: gatewayBackendName(backend),
+    pathPrefix,
+    copied: unlessEmpty(responseHeaders.map((name) => name.toLowerCase())),
+    variables: Object.fromEntries(managed.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
+  }
+}
+
+/** The variable through which a filter changes a header that nginx sets itself. */
+export function managedVariable(header: string): string {
+  return `gateway_${header.toLowerCase().replaceAll(/\W/g, '_')}_header`
+}
+
+/** Lua tests for absence more cheaply than for emptiness. */
+export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+  return list.length === 0 ? undefined : list
+}
+
+/** A regex that matches this text. */
+export function quoteRegex(text: string): string {
+  return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+}
+
+/** nginx cannot disable a timeout, and counts milliseconds in 31 bits. */
+const longestTimeoutMs = 2 ** 31 - 1000
+
+function secondsOf(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : Math.min(ms || longestTimeoutMs, longestTimeoutMs) / 1000
+}
+
+function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
+  const escaped = escapePath(replaceFullPath ?? replacePrefixMatch)
+    .replaceAll(/%25(?=[0-9a-f]{2})/gi, '%')
+    .replace(/^\/?/, '/')
+  return replaceFullPath === undefined
+    ? { value: escaped.replace(/\/$/, ''), isPrefix: true }
+    : { value: escaped, isPrefix: false }
+}
+
+function corsOf({
+  allowOrigins = [],
+  allowMethods = [],
+  allowHeaders = [],
+  exposeHeaders = [],
+  allowCredentials = false,
+  maxAge = 5,
+}: CorsFilter): CorsEntry {
+  const patternOf = (origin: string): string =>
+    // Browsers omit the default port.
+    origin === '*'
+      ? '.+'
+      : origin
+          .toLowerCase()
+          .replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2')
+          .split('*')
+          .map(quoteRegex)
+          .join('[\\w.-]+')
+  return {
+    origins: wholeMatch(allowOrigins.map(patternOf).join('|')),
+    credentials: allowCredentials,
+    methods: allowMethods.join(', '),
+    headers: allowHeaders.join(', '),
+    expose: exposeHeaders.filter((name) => name !== '*' || !allowCredentials).join(', '),
+    maxAge,
+  }
+}

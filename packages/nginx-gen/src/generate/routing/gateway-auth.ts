@@ -1,0 +1,80 @@
+// The subrequest of an ExternalAuth filter. Its Service and path are data, which lua/kubewire/gateway_auth.lua reads.
+
+import { hashText } from '../../language/encoding/hash.ts'
+import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'
+import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
+import { headerVariable, type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
+import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
+
+/** What nginx must know in advance about a filter. */
+export interface AuthTransport {
+  /** `allowedHeaders`. */
+  readonly headers: readonly string[]
+  readonly tls: UpstreamTls | undefined
+}
+
+/** These belong to the client's connection, not to its request. */
+const hopByHop = /^(?:transfer-encoding|keep-alive|te|upgrade|expect)$/i
+
+/** The directive that asks, and the location that it names. `bufferSize` limits the headers of the response. */
+export function renderAuth(
+  { headers, tls }: AuthTransport,
+  bufferSize: string,
+  render: RenderModel,
+): Omit<RenderedSettings, 'redirects'> {
+  const { settings, options } = render.model
+  const pool = renderPool('proxy', tls, render)
+  const children = [
+    directive('internal'),
+    ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
+    ...withoutModsecurity(settings, options),
+    // Neither an inherited error page nor an internal redirect may answer for the service. nginx never raises 306.
+    directive('error_page', 306, '/'),
+    directive('proxy_intercept_errors', 'off'),
+    directive('proxy_ignore_headers', 'X-Accel-Redirect'),
+    directive('proxy_redirect', 'off'),
+    directive('proxy_cache', 'off'),
+    directive('client_max_body_size', 0),
+    lua('rewrite_by_lua_block', 'kubewire.gateway.ask()'),
+    lua('header_filter_by_lua_block', 'kubewire.gateway.note_answer()'),
+    directive('proxy_pass_request_body', 'off'),
+    directive('proxy_pass_request_headers', 'off'),
+    directive('proxy_method', '$request_method'),
+    ...renderHeaders(headersOf(headers, render.headers), 'proxy_set_header'),
+    directive('proxy_http_version', '1.1'),
+    directive('proxy_buffer_size', literal(bufferSize)),
+    directive('proxy_buffers', 4, literal(bufferSize)),
+    directive('proxy_next_upstream', 'error', 'timeout'),
+    ...(['connect', 'send', 'read'] as const).map((name) =>
+      directive(`proxy_${name}_timeout`, `${settings[`proxy-${name}-timeout`]}s`),
+    ),
+    ...(tls === undefined ? [] : renderBackendTls('proxy', tls, render)),
+    directive('proxy_pass', `http${tls === undefined ? '' : 's'}://${pool.name}$gateway_auth_target`),
+  ]
+  const path = `/_gateway-auth-${hashText(JSON.stringify(children))}`
+  return {
+    body: [directive('auth_request', path)],
+    server: [block('location', ['=', path], children)],
+    http: [pool.node],
+  }
+}
+
+/** A header that nginx sets for backends, such as X-Forwarded-For, has nginx's value and not the client's. */
+function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
+  const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])
+  const passed = [...names]
+    .filter((name) => !hopByHop.test(name))
+    .map(
+      (name) =>
+        managed.find((one) => one.name.toLowerCase() === name.replaceAll('_', '-')) ?? {
+          name,
+          value: word(headerVariable(name)),
+        },
+    )
+  return withHeaders(passed, [
+    { name: 'Host', value: word('$gateway_auth_host') },
+    { name: 'Content-Length', value: literal('0') },
+    { name: 'Connection', value: literal('') },
+  ])
+}

@@ -1,0 +1,73 @@
+// The pure twin of lua/kubewire/gateway_match.lua: which listener and which match take a request.
+
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import {
+  listenerKey,
+  type MatchEntry,
+  parseRulesEntry,
+  type RulesEntry,
+  rulesKey,
+  type ValueEntry,
+} from './gateway-entry.ts'
+import type { RoutedRequest } from './match.ts'
+import { candidateRoutes } from './path-index.ts'
+import type { RouteTable } from './table.ts'
+
+/** What the router reads of a request. */
+export interface GatewayRequest extends Pick<RoutedRequest, 'host' | 'uri' | 'args'> {
+  readonly method: string
+  /** By lower-case name. */
+  readonly headers: ReadonlyMap<string, string>
+}
+
+/** What a socket has for a request. */
+export interface GatewayMatch {
+  /** The hostname of the listener. */
+  readonly listener: string
+  /** The route hostnames that cover the host, most specific first. */
+  readonly hostnames: readonly string[]
+  /** Every match that fits; the first one wins. */
+  readonly matches: readonly MatchEntry[]
+  /** Whether a regex of these hostnames cannot be evaluated here. */
+  readonly isUncertain: boolean
+}
+
+const parsedEntries = oncePerObject((_: RouteTable) => new Map<string, RulesEntry>())
+
+/** `undefined` if no listener of the socket covers the host. */
+export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
+  const names = coveringHostnames(request.host)
+  const listener = names.find((name) => listenerKey(socket, name) in table)
+  if (listener === undefined) return undefined
+  const parsed = parsedEntries(table)
+  const entries = names.flatMap((name) => {
+    const key = rulesKey(socket, listener, name)
+    if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
+    return parsed.get(key) ?? []
+  })
+  const { uri } = request
+  let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
+  const holds = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {
+    if (found === undefined) return false
+    if (pattern === undefined) return found === value
+    isUncertain ||= cannotEvaluate(pattern, found)
+    return compilePattern(pattern, false)?.test(found) ?? false
+  }
+  const parameters = new URLSearchParams(request.args)
+  const matches = entries
+    .flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
+    .filter(
+      ({ suffix = '', method = request.method, headers = [], query = [] }) =>
+        uri.endsWith(suffix) &&
+        method === request.method &&
+        headers.every((one) => holds(one, request.headers.get(one.name))) &&
+        query.every((one) => holds(one, parameters.get(one.name) ?? undefined)),
+    )
+  return { listener, hostnames: entries.map(({ name }) => name), matches, isUncertain }
+}
+
+function cannotEvaluate(pattern: string, text: string): boolean {
+  return compilePattern(pattern, false) === undefined || mayHitMatchLimit(pattern, text) || text.includes('\n')
+}

@@ -1,0 +1,223 @@
+// The rules of one route as stored matches, with the actions and settings classes that they name.
+
+import type { ObjectRef } from '@kubewire/kube-model'
+import type {
+  BackendTls,
+  ResolvedMatch,
+  ResolvedRoute,
+  ResolvedRule,
+  ServiceBackend,
+  ValueMatch,
+} from '@kubewire/kube-model/gateway'
+import { rewrite } from '../../read/annotations/rewrite.ts'
+import type { Settings } from '../../read/config-map/registry.ts'
+import { featureOf } from '../../read/model/annotation.ts'
+import {
+  caBundleFile,
+  type GatewayModel,
+  type GatewayPolicy,
+  gatewayBackendName,
+  wholeMatch,
+} from '../../read/model/gateway.ts'
+import type { FeatureValues, Route } from '../../read/model/location.ts'
+import type { RequestHeader } from '../nginx-conf/request-headers.ts'
+import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
+import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
+import {
+  type ActionEntry,
+  type MatchEntry,
+  partOf,
+  type StoredMatch,
+  type StoredTargets,
+  sharedKey,
+  type ValueEntry,
+} from './gateway-entry.ts'
+import { printReserved } from './gateway-headers.ts'
+import type { RouteEntry } from './route.ts'
+import type { SettingsClass } from './settings-class.ts'
+import { type ServedTarget, serveTarget } from './target-features.ts'
+
+/** A rendered route. It depends on the Gateway, but not on the hostname or the listener. */
+export interface RenderedRoute {
+  readonly matches: readonly (StoredMatch & { readonly match: ResolvedMatch })[]
+  /** Its actions and targets by `sharedKey`. */
+  readonly shared: ReadonlyMap<string, string>
+  readonly classes: ReadonlySet<SettingsClass>
+}
+
+/** What a route is rendered with. */
+export interface RulesContext {
+  readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
+  readonly clientPairFile: string | undefined
+  readonly policy: GatewayPolicy | undefined
+  readonly settings: Settings
+  readonly headers: readonly RequestHeader[]
+  readonly split: SplitTarget
+}
+
+/** The classes that nginx always has. */
+export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarget): readonly SettingsClass[] {
+  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, undefined)
+  return commonTransports.map(
+    (transport) => split(anyRoute, gateway.features[''] as FeatureValues, transport).settingsClass,
+  )
+}
+
+/** Renders the rules of a route. */
+export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext): RenderedRoute {
+  const shared = new Map<string, string>()
+  const classes = new Set<SettingsClass>()
+  const keys = new Map<string, string>()
+  const store = (text: string): string => {
+    const key = keys.get(text) ?? sharedKey(text)
+    keys.set(text, key)
+    shared.set(key, text)
+    return key
+  }
+  // A class may reserve thousands of headers, and a route has up to 2,048 pairs of a match and a target.
+  const reserved = new Map<string, string>()
+  const reservedOf = (settingsClass: SettingsClass, { action, key }: StoredAction): string => {
+    const id = `${settingsClass.name} ${key}`
+    if (!reserved.has(id)) reserved.set(id, store(printReserved(settingsClass, context.headers, action)))
+    return reserved.get(id) as string
+  }
+  const targetContext = { ...context, features: context.gateway.features }
+  const matches = rules.flatMap((rule) => {
+    const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
+    const ofTargets = actionsOf(ref, rule, served, context)
+    for (const { key, text } of ofTargets) if (key !== undefined) shared.set(key, text)
+    return rule.matches.map((match) => {
+      const conditions = conditionsOf(match)
+      const targets = served.map((target, at) => {
+        const { action, key } = ofTargets[at] as StoredAction
+        const entryFor = (change: Partial<Transport>): RouteEntry & { readonly reserved: string } => {
+          const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context, change)
+          classes.add(settingsClass)
+          const set = route.set.toSpliced(
+            route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
+            2,
+          )
+          return { ...route, set, reserved: reservedOf(settingsClass, ofTargets[at] as StoredAction) }
+        }
+        const { backend, weight } = target.target
+        return {
+          ...entryFor({}),
+          ...{ weight, backend: backend && gatewayBackendName(backend), action: key },
+          ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
+          ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
+        }
+      })
+      const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
+      const path = conditions.prefix ? undefined : match.path || '/'
+      const text = JSON.stringify({ ...conditions, path, targets: store(JSON.stringify(stored)) })
+      const { exact, prefix, pattern } = conditions
+      // Without a spread, all matches share one hidden class.
+      return { match, text, exact, prefix, pattern, part: pattern === undefined ? partOf(match.path) : 0 }
+    })
+  })
+  return { matches, shared, classes }
+}
+
+interface StoredAction {
+  readonly action: ActionEntry | undefined
+  readonly key: string | undefined
+  readonly text: string
+}
+
+/** The action of each target. Targets without filters of their own share one. */
+function actionsOf(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  served: readonly ServedTarget[],
+  { gateway, headers }: RulesContext,
+): readonly StoredAction[] {
+  const all: StoredAction[] = []
+  for (const one of served) {
+    const { target } = one
+    const same = served.findIndex(
+      ({ target: { filters, failure, backend } }) =>
+        filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
+    )
+    const create = (): StoredAction => {
+      const action =
+        gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', headers) : { status: 503 }
+      const text = JSON.stringify(action ?? null)
+      return { action, text, key: action && sharedKey(text) }
+    }
+    all.push(all[same] ?? create())
+  }
+  return all
+}
+
+function conditionsOf({
+  pathType,
+  path,
+  pathSuffix,
+  method,
+  headers,
+  queryParams,
+}: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
+  const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
+    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
+  return {
+    ...(pathType === 'Exact'
+      ? { exact: path }
+      : pathType === 'PathPrefix'
+        ? { prefix: path }
+        : { pattern: wholeMatch(path) }),
+    suffix: pathSuffix,
+    method,
+    headers: unlessEmpty(headers.map(entryOf)),
+    query: unlessEmpty(queryParams.map(entryOf)),
+  }
+}
+
+function splitTarget(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  match: ResolvedMatch,
+  { target: { backend, filters }, features }: ServedTarget,
+  action: ActionEntry | undefined,
+  { clientPairFile, policy, split }: RulesContext,
+  change: Partial<Transport>,
+): ReturnType<SplitTarget> {
+  const tlsOf = (tls: BackendTls | undefined): Transport['tls'] => {
+    if (tls === undefined) return undefined
+    if (tls.isUnverified) return 'unverified'
+    const caFile = tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name
+    return { hostname: tls.hostname, caFile, pairFile: clientPairFile }
+  }
+  const auth = action?.auth && filters.externalAuth
+  return split(routeOf(ref, match, backend, featureOf(features, rewrite).target), features, {
+    isHttp2: backend?.isHttp2 ?? false,
+    hasAction: action !== undefined,
+    mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
+    retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
+    tls: tlsOf(backend?.tls),
+    auth: auth && { headers: auth.requestHeaders, tls: tlsOf(auth.backend.tls) },
+    compression: policy?.compression,
+    ...change,
+  })
+}
+
+/** A match as the annotation families see it. `rewrite-target` reads the path as a regex. */
+function routeOf(
+  source: ObjectRef,
+  { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
+  backend: ServiceBackend | undefined,
+  rewriteTarget: string | undefined,
+): Route {
+  const isRegex = pathType === 'RegularExpression'
+  // As on an Ingress, a target that equals the path rewrites nothing.
+  const isRewritten = rewriteTarget !== undefined && rewriteTarget !== (path || '/')
+  return {
+    match: isRegex || isRewritten ? 'regex' : 'prefix',
+    path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,
+    rulePath: path || '/',
+    pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
+    backend: backend === undefined ? '' : gatewayBackendName(backend),
+    ingress: source,
+    serviceName: backend?.service.metadata?.name ?? '',
+    servicePort: String(backend?.port.port ?? ''),
+  }
+}

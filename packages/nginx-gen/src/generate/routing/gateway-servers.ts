@@ -1,0 +1,200 @@
+// The server blocks of Gateways. Those with a Service get one for all ports, and one more for each way to validate clients.
+// Those on the shared address need their own only while every Ingress host has a server block.
+
+import { groupBy } from '@kubewire/kube-model'
+import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
+import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../../language/syntax/node.ts'
+import { luaRoute } from '../../read/annotations/lua-directives.ts'
+import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import { hasHttp2Directive } from '../../read/flags/controller-options.ts'
+import { behindPassthrough, type GatewayModel, type GatewayPort } from '../../read/model/gateway.ts'
+import type { Model } from '../../read/model/model.ts'
+import { catchAllHost } from '../../read/model/server.ts'
+import { backlogOf, listenAddresses, listenArgument } from '../nginx-conf/listeners.ts'
+import type { RenderModel } from '../nginx-conf/render-model.ts'
+import { defaultServer } from '../nginx-conf/render-model.ts'
+import { quoteRegex } from './gateway-action.ts'
+import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
+import { listingName, routerParts, routerServer } from './router-server.ts'
+import type { SettingsClass } from './settings-class.ts'
+
+/** What Gateway API adds to `http`. */
+export function renderGatewayHttp(
+  { ports }: GatewayModel,
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): readonly ConfigNode[] {
+  const own = ports.filter(({ localPort }) => localPort !== undefined)
+  const shared = routerParts(render).head.filter(
+    (node) => !('name' in node && /^(listen|ssl_reject_handshake|ssl_\w+_by_lua_block)$/.test(node.name)),
+  )
+  const servers = [
+    ...groupBy(own, ({ clientValidation, parameters = {}, isBehindPassthrough }) =>
+      JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol, isBehindPassthrough]),
+    ).values(),
+  ].map((group) => {
+    const head = [
+      ...group.flatMap((port) => renderListen(port, render.model)),
+      ...shared,
+      ...renderAdmitted(admittedHeaders(render.model)),
+      ...renderClients(group[0] as GatewayPort, render.model),
+      lua(
+        'ssl_certificate_by_lua_block',
+        `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
+      ),
+      ...renderValidation(group[0]?.clientValidation, shared, render),
+    ]
+    return gatewayServer(head, classes, luaRoute('route_gateway'), render)
+  })
+  const state = ['action', 'prefix', 'port', 'auth_answer']
+  const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host'].map((name) =>
+    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
+  )
+  // Lua can set only variables that some directive reads.
+  const reader = block('map', [interpolated(state.map((name) => `$gateway_${name}`).join('')), '$gateway_state'], [])
+  return [...variables, reader, ...servers]
+}
+
+/** Whether an Ingress without a host uses the default server. */
+export function hasCatchAllIngress({ servers }: Model): boolean {
+  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
+  return (snippet ?? clientAuth) !== undefined || locations.some(({ route }) => route.ingress !== undefined)
+}
+
+/** The servers of the shared address. Their names are regexes, so that after the servers of Ingresses they take no host of those. */
+export function renderSharedServers(
+  { ports }: GatewayModel,
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): readonly ConfigNode[] {
+  const { head } = routerParts(render, '')
+  const shared = ports.filter(({ localPort }) => localPort === undefined)
+  return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
+    const names = serverNames(group, render.model)
+    const isKept = (node: ConfigNode): boolean => {
+      if (node.kind !== 'directive') return true
+      const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
+      return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
+    }
+    if (names.length === 0) return []
+    const { head: admitted, router } = renderSharedRouter(render.model)
+    return gatewayServer(
+      [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...admitted],
+      classes,
+      router,
+      render,
+    )
+  })
+}
+
+/** The server for the names of routes that an alias could take. */
+export function renderListingServer(
+  names: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): ConfigNode {
+  const { head, router } = renderSharedRouter(render.model)
+  return gatewayServer([...routerParts(render, listingName).head, ...names, ...head], classes, router, render)
+}
+
+/** Every name, so that a new hostname needs no reload, unless the default server must keep the unknown ones. */
+function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
+  const served = ports
+    .flatMap(({ listeners }) => listeners)
+    .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
+  const rejectsUnknown = ports[0]?.scheme === 'https' && model.settings['ssl-reject-handshake']
+  if (!hasCatchAllIngress(model) && (!rejectsUnknown || served.includes(anyHostname))) return ['~.']
+  return [...new Set(served)]
+    .filter((name) => name !== anyHostname)
+    .sort()
+    .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
+}
+
+function gatewayServer(
+  head: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  router: ConfigNode,
+  { model: { settings, options } }: RenderModel,
+): ConfigNode {
+  // The snippet runs before the router, and reads this variable in place of $server_name.
+  const name = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
+  // ModSecurity inspects the request once, in its class.
+  return routerServer(
+    { head: [...name, ...head], own: [] },
+    classes,
+    false,
+    ...withoutModsecurity(settings, options),
+    router,
+  ).server
+}
+
+/** Whose address a request has. */
+function renderClients(
+  { parameters = {}, isBehindPassthrough }: GatewayPort,
+  { settings }: Model,
+): readonly ConfigNode[] {
+  const { trustedProxies, usesProxyProtocol } = parameters
+  const isProxied = usesProxyProtocol ?? settings['use-proxy-protocol']
+  if (isBehindPassthrough) {
+    // The load balancer's connections arrive here until the Service leads to the passthrough.
+    const trusted = ['127.0.0.1', ...(isProxied ? (trustedProxies ?? settings['proxy-real-ip-cidr']) : [])]
+    return [
+      ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
+      directive('real_ip_header', 'proxy_protocol'),
+    ]
+  }
+  return [
+    ...(trustedProxies ?? []).map((range) => directive('set_real_ip_from', literal(range))),
+    ...(trustedProxies === undefined
+      ? []
+      : [
+          directive('real_ip_header', isProxied ? 'proxy_protocol' : 'X-Forwarded-For'),
+          directive('real_ip_recursive', 'on'),
+        ]),
+  ]
+}
+
+function renderListen(
+  { localPort = 0, scheme, parameters: own, isBehindPassthrough }: GatewayPort,
+  model: Model,
+): readonly ConfigNode[] {
+  const { settings, options } = model
+  const tls =
+    scheme === 'https' ? ['ssl', ...(settings['use-http2'] && !hasHttp2Directive(options) ? ['http2'] : [])] : []
+  const parameters = [
+    ...((own?.usesProxyProtocol ?? settings['use-proxy-protocol']) ? ['proxy_protocol'] : []),
+    ...(settings['reuse-port'] ? ['reuseport'] : []),
+    ...backlogOf(options),
+    ...tls,
+  ]
+  return [
+    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...parameters)),
+    ...(isBehindPassthrough
+      ? [directive('listen', `${behindPassthrough}:${localPort}`, 'proxy_protocol', ...tls)]
+      : []),
+  ]
+}
+
+function renderValidation(
+  validation: GatewayPort['clientValidation'],
+  head: readonly ConfigNode[],
+  { filePath }: RenderModel,
+): readonly ConfigNode[] {
+  if (validation === undefined) return []
+  // The named location skips the rewrite phase of the server, so it repeats those checks.
+  const fallback = [
+    ...head.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
+    luaRoute('route_gateway'),
+  ]
+  return [
+    directive('ssl_client_certificate', literal(filePath(validation.caFile))),
+    directive('ssl_verify_client', validation.isOptional ? 'optional_no_ca' : 'on'),
+    directive('ssl_verify_depth', 5),
+    // nginx would resume a session of another Gateway whose CA has the same name.
+    directive('ssl_session_cache', 'off'),
+    directive('ssl_session_tickets', 'off'),
+    // nginx would answer 400, even with optional_no_ca if the certificate has expired or has a wrong signature.
+    directive('error_page', 495, 496, '=', '@unverified'),
+    block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
+  ]
+}

@@ -1,0 +1,97 @@
+// The listeners and rules of Gateways as entries of the routing table, with the settings classes that they enter.
+
+import {
+  compareMatches,
+  hostnamesIntersect,
+  type ResolvedListener,
+  type ResolvedRoute,
+} from '@kubewire/kube-model/gateway'
+import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import type { RenderModel } from '../nginx-conf/render-model.ts'
+import type { SplitTarget } from './gateway-class.ts'
+import { listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
+import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
+import type { SettingsClass } from './settings-class.ts'
+
+/** The Gateway API part of a table. */
+export interface GatewayTable {
+  readonly entries: ReadonlyMap<string, string>
+  readonly classes: readonly SettingsClass[]
+}
+
+/** Renders the listeners and the routes that they have. */
+export function renderGatewayTable(
+  gateway: GatewayModel,
+  { headers, model: { settings } }: RenderModel,
+  split: SplitTarget,
+): GatewayTable {
+  const entries = new Map<string, string>()
+  const classes = new Map(commonClasses(gateway, split).map((one) => [one.name, one]))
+  for (const port of gateway.ports) {
+    const { clientPairFile, policy } = port
+    const rendered = oncePerObject((route: ResolvedRoute) => {
+      const result = renderRoute(route, { gateway, clientPairFile, policy, settings, headers, split })
+      for (const [key, text] of result.shared) entries.set(key, text)
+      for (const one of result.classes) classes.set(one.name, one)
+      return result
+    })
+    for (const listener of port.listeners) {
+      const socket = socketName(port)
+      entries.set(
+        listenerKey(socket, listener.hostname),
+        JSON.stringify({ name: listener.hostname, port: listener.object.port }),
+      )
+      for (const [hostname, routes] of routesByHostname(listener))
+        for (const one of splitEntry(rulesKey(socket, listener.hostname, hostname), routes.map(rendered)))
+          entries.set(one.key, entryOf(one))
+    }
+  }
+  return { entries, classes: [...classes.values()] }
+}
+
+/** What entries need of a route. */
+export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
+
+/** What one entry of the table is printed from. */
+export interface EntrySource<R extends RouteMatches> {
+  readonly key: string
+  readonly routes: readonly R[]
+  /** Those of all parts, so that all wait for the same reload. */
+  readonly classes: readonly string[]
+  /** Absent if the hostname has one entry. */
+  readonly part?: number
+}
+
+const mostRoutesInEntry = 128
+
+/** The entries for the routes of one listener and hostname. Many routes get parts, so that a change rewrites few. */
+export function splitEntry<R extends RouteMatches>(key: string, routes: readonly R[]): readonly EntrySource<R>[] {
+  const used = new Set<string>()
+  for (const route of routes) for (const { name } of route.classes) used.add(name)
+  const classes = [...used].sort()
+  if (routes.length <= mostRoutesInEntry) return [{ key, routes, classes }]
+  const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
+  for (const route of routes)
+    for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)
+  return parts.map((some, part) => ({ key: partKey(key, part), routes: some, classes, part }))
+}
+
+/** The text of an entry. Its routes must be in order of precedence. */
+export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
+  const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
+  matches.sort((a, b) => compareMatches(a.match, b.match))
+  return printRulesEntry(key.slice(key.lastIndexOf(' ') + 1), matches, classes, part === 0 ? partCount : undefined)
+}
+
+// Precedence goes by the hostname as the route writes it, not by its intersection with the listener's.
+function routesByHostname({ hostname, routes }: ResolvedListener): ReadonlyMap<string, readonly ResolvedRoute[]> {
+  const byName = new Map<string, ResolvedRoute[]>()
+  for (const route of routes) {
+    for (const name of route.hostnames.filter((one) => hostnamesIntersect(one, hostname))) {
+      if (!byName.has(name)) byName.set(name, [])
+      byName.get(name)?.push(route)
+    }
+  }
+  return byName
+}

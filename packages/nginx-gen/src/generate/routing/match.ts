@@ -1,0 +1,78 @@
+// The pure twin of the Lua router (lua/kubewire/route.lua): which route takes a request, by the rules of nginx's server
+// names and locations (reference: paths; simulate/match-location.ts says the same of a tree).
+
+import { compilePattern } from '../../language/values/pattern.ts'
+import { catchAllHost } from '../../read/model/server.ts'
+import { type Candidate, candidateRoutes } from './path-index.ts'
+import type { HostEntry, HostRoutes, RouteEntry } from './route.ts'
+import { fillTemplate, type TemplatePart } from './template.ts'
+
+/** Looks a host up; `undefined` where the table has none of that name. */
+export type RouteLookup = (host: string) => HostEntry | undefined
+
+/** What the router does with a request. */
+export type RouteMatch =
+  | { readonly kind: 'redirect'; readonly status: number; readonly location: string }
+  | {
+      readonly kind: 'class'
+      readonly class: string
+      /** Variables by name. */
+      readonly set: { readonly [name: string]: string }
+    }
+  | { readonly kind: 'none' }
+
+/** What the router reads of a request. */
+export interface RoutedRequest {
+  /** Lower case, without port. */
+  readonly host: string
+  /** Path as nginx holds it: decoded and normalised. */
+  readonly uri: string
+  readonly args: string
+  readonly bodyBytes?: number
+  readonly variable: (name: string) => string
+}
+
+/** The route of a request. */
+export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMatch {
+  const entry = hostOf(lookup, request.host)
+  if (entry === undefined) return { kind: 'none' }
+  if (entry.kind === 'moved') return redirectTo(entry.status, entry.target, request)
+  const answer = entry.redirects.find(({ path }) => path === request.uri)
+  if (answer !== undefined) return redirectTo(answer.status, answer.target, request)
+  const [found] = candidateRoutes(entry, request.uri)
+  if (found === undefined) return { kind: 'none' }
+  return { kind: 'class', class: found.route.class, set: variablesOf(entry, found, request) }
+}
+
+function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: 'alias' }> | undefined {
+  const label = /^[\w-]+(?=\.)/.exec(host)?.[0]
+  const names = label === undefined ? [host] : [host, `*${host.slice(label.length)}`]
+  for (const name of [...names, catchAllHost]) {
+    const entry = lookup(name)
+    const real = entry?.kind === 'alias' ? lookup(entry.of) : entry
+    if (real !== undefined && real.kind !== 'alias') return real
+  }
+  return undefined
+}
+
+/** The variables that the router sets for a route. */
+export function variablesOf(
+  entry: Pick<HostRoutes, 'name'>,
+  { route, lacksSlash }: Candidate<RouteEntry>,
+  request: RoutedRequest,
+): { readonly [name: string]: string } {
+  const set: { [name: string]: string } = { route_host: entry.name }
+  for (let at = 0; at < route.set.length; at += 2) set[route.set[at] ?? ''] = route.set[at + 1] ?? ''
+  const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
+  const variable = (name: string): string => set[name] ?? request.variable(name)
+  for (const { variable: name, parts } of route.fill ?? []) {
+    set[name] = fillTemplate(parts, variable, (number) => groups?.[number] ?? '')
+  }
+  if (route.maxBody !== undefined && (request.bodyBytes ?? 0) > route.maxBody) set['route_too_large'] = '1'
+  if (lacksSlash) set['route_slash'] = `${route.slash}${request.args === '' ? '' : `?${request.args}`}`
+  return set
+}
+
+function redirectTo(status: number, target: readonly TemplatePart[], { variable }: RoutedRequest): RouteMatch {
+  return { kind: 'redirect', status, location: fillTemplate(target, variable, () => '') }
+}

@@ -1,0 +1,81 @@
+// The routes of one host, indexed by path, for Ingress and Gateway API alike. `candidateRoutes` is the pure twin of
+// lua/kubewire/match.lua.
+
+import { byteLength } from '../../language/syntax/byte-length.ts'
+import { compilePattern } from '../../language/values/pattern.ts'
+import type { Route } from '../../read/model/location.ts'
+import type { HostRoutes, PathPattern } from './route.ts'
+
+/** What the index reads of a route. */
+export interface IndexedRoute {
+  readonly slash?: string
+  /** The number of the route to try when the conditions of this one do not hold. */
+  readonly next?: number | undefined
+}
+
+type Paths = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
+
+/** Routes and the paths that lead to them. */
+export interface PathIndex<R extends IndexedRoute> extends Paths {
+  readonly routes: readonly R[]
+  /** The prefix `/a/` also covers `/a`. */
+  readonly isBySegment?: boolean
+  /** Applies to regexes; other paths always are. */
+  readonly isCaseSensitive?: boolean
+}
+
+/** A path, and the number of its first route. */
+export type IndexedPath =
+  | { readonly match: Exclude<Route['match'], 'regex'>; readonly path: string; readonly route: number }
+  | PathPattern
+
+/** Indexes distinct paths. Regexes keep their order. */
+export function indexPaths(paths: readonly IndexedPath[]): Paths {
+  const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
+  const patterns: PathPattern[] = []
+  let longest = 0
+  for (const one of paths) {
+    if ('pattern' in one) patterns.push(one)
+    else {
+      byMatch[one.match].set(one.path, one.route)
+      if (one.match === 'prefix') longest = Math.max(longest, byteLength(one.path))
+    }
+  }
+  return {
+    exact: Object.fromEntries(byMatch.exact),
+    prefix: Object.fromEntries(byMatch.prefix),
+    longest,
+    odd: [],
+    patterns,
+  }
+}
+
+/** A route whose path matches. */
+export interface Candidate<R> {
+  readonly route: R
+  /** The URI lacks the closing slash of the route's path. */
+  readonly lacksSlash: boolean
+}
+
+/** The routes whose path matches a URI, by precedence: exact, then regexes, then prefixes from the longest. */
+export function* candidateRoutes<R extends IndexedRoute>(index: PathIndex<R>, uri: string): Generator<Candidate<R>> {
+  const { routes, exact, prefix } = index
+  function* from(first: number | undefined): Generator<Candidate<R>> {
+    for (let route = routes[first ?? -1]; route !== undefined; route = routes[route.next ?? -1])
+      yield { route, lacksSlash: false }
+  }
+  yield* from(own(exact, uri))
+  const odd = index.odd.find(([path]) => uri.startsWith(path))
+  const slashed = routes[own(prefix, `${uri}/`) ?? own(exact, `${uri}/`) ?? -1]
+  if (slashed?.slash !== undefined && odd?.[0] !== uri) yield { route: slashed, lacksSlash: true }
+  for (const { pattern, route } of index.patterns)
+    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* from(route)
+  const path = index.isBySegment ? `${uri}/` : uri
+  for (let end = path.length; end >= (odd?.[0].length ?? 1); end--)
+    if (path[end - 1] === '/') yield* from(own(prefix, path.slice(0, end)))
+  yield* from(odd?.[1])
+}
+
+function own(entries: { readonly [path: string]: number }, path: string): number | undefined {
+  return Object.hasOwn(entries, path) ? entries[path] : undefined
+}

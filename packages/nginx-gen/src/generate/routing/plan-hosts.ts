@@ -1,0 +1,74 @@
+// Which hosts are data and which keep a server block of their own, and why: what nginx reads before it has the request,
+// or can only hold per server, cannot be routed.
+
+import type { ConfigNode } from '../../language/syntax/node.ts'
+import { namedGroups } from '../../language/syntax/snippet.ts'
+import { snippets } from '../../read/annotations/snippets.ts'
+import { aliasPatterns } from '../../read/claims/name-pattern.ts'
+import { featureOf } from '../../read/model/annotation.ts'
+import type { Model } from '../../read/model/model.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import type { Server } from '../../read/model/server.ts'
+import type { RenderedSettings } from '../nginx-conf/render-model.ts'
+import { readsCaptures, whyRealLocation, whyServerBlocks } from './snippet-safety.ts'
+
+/** What becomes of one host. */
+export type HostPlan =
+  | { readonly host: string; readonly kind: 'routed' }
+  | { readonly host: string; readonly kind: 'static'; readonly reason: string }
+
+/** Why the whole configuration cannot be routed; `undefined` when it can. */
+export function whyNoRouter(model: Model): string | undefined {
+  const { options, settings } = model
+  if (options.balancing === 'static') return 'there is no Lua module'
+  if (settings['ssl-reject-handshake']) return 'with ssl-reject-handshake nginx must know every name'
+  if (settings['enable-modsecurity'] && options.modules.modsecurity !== undefined) {
+    return 'ModSecurity inspects a request before its route is known'
+  }
+  return whyServerBlocks(model)
+}
+
+/** Why a server must keep its block; `undefined` when it can be data. */
+export function whyStatic(server: Server, model: Model, rendered: readonly RenderedSettings[]): string | undefined {
+  if (server.clientAuth !== undefined) return 'client certificates are requested per server block'
+  if (server.ciphers !== undefined || server.prefersServerCiphers !== undefined) return 'ciphers are set per server'
+  if (server.snippet !== undefined) return 'it has a server-snippet'
+  if (server.aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return 'an alias is a pattern'
+  for (const { features } of server.locations) {
+    const why = whyRealLocation(featureOf(features, snippets).location)
+    if (why !== undefined) return `its configuration-snippet ${why}`
+  }
+  if (server.usesRegex && server.locations.some(({ route }) => namedGroups(route.path).length > 0))
+    return 'a path has a named capture group'
+  if (rendered.some(needsCaptures)) return 'an annotation reads regex capture groups'
+  if (model.settings['server-snippet'] !== '' && rendered.some(({ redirects }) => redirects.length > 0))
+    return 'its app-root must run before the server-snippet of the ConfigMap'
+  if (rendered.some(({ body }) => body.some((node) => node.kind === 'directive' && node.name === 'modsecurity'))) {
+    return 'ModSecurity inspects a request in the location that it enters first'
+  }
+  if (rendered.some((one) => one.server.some((node) => node.kind !== 'block' || node.name !== 'location'))) {
+    return 'a feature adds directives to its server'
+  }
+  return undefined
+}
+
+/** Whether www redirects are server blocks: a redirect has no server-snippet, and the router's server has that of the ConfigMap. */
+export function areRedirectsServers({ settings }: Model): boolean {
+  return settings['server-snippet'] !== ''
+}
+
+// `rewrite` and the texts that travel with the route have a pattern of their own.
+const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
+  const reads = (node: ConfigNode): boolean => {
+    if (node.kind === 'raw') return readsCaptures(node.text)
+    if (node.kind === 'block') return node.children.some(reads)
+    if (node.kind !== 'directive' || node.name === 'rewrite') return false
+    return node.args.some(
+      (arg) =>
+        arg.kind === 'interpolated' &&
+        readsCaptures(arg.text) &&
+        !(arg.carrier?.kind === 'variable' && arg.carrier.pattern),
+    )
+  }
+  return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
+})

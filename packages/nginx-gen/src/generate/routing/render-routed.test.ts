@@ -1,0 +1,163 @@
+import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
+import { gateway, ingress } from '@kubewire/kube-model/testing'
+import { describe, expect, it } from 'vitest'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { parseConfig } from '../../language/syntax/parse.ts'
+import { plainTree } from '../../language/syntax/plain.ts'
+import { printConfig } from '../../language/syntax/print.ts'
+import { offlineGatewayOptions } from '../../read/flags/gateway-options.ts'
+import type { Model } from '../../read/model/model.ts'
+import { configMap } from '../../testing/objects.ts'
+import { createTranslator, translateIngresses } from '../translate-ingresses.ts'
+import { createRoutedRenderer, readFrame, renderRouted } from './render-routed.ts'
+
+const prefix = 'nginx.ingress.kubernetes.io/'
+const options = { watchWithoutClass: true, configMap: 'shop/settings' }
+
+function host(name: string, annotations: { readonly [name: string]: string } = {}): KubeObject {
+  const named = Object.fromEntries(Object.entries(annotations).map(([key, value]) => [prefix + key, value]))
+  const backend = { service: { name: 'tea', port: { number: 80 } } }
+  const paths = [{ path: '/', pathType: 'Prefix' as const, backend }]
+  return ingress(`shop/${name.replaceAll('.', '-')}`, { rules: [{ host: name, http: { paths } }] }, named)
+}
+
+const modelOf = (...objects: readonly KubeObject[]): Model => translateIngresses(snapshotOf(objects), options).value
+const textOf = (model: Model): string => printConfig(renderRouted(model).tree)
+
+describe('what is data changes no byte of the configuration', () => {
+  const rows: readonly (readonly [fact: string, annotations: { readonly [name: string]: string }])[] = [
+    ['another host', {}],
+    ['another target of a redirect', { 'permanent-redirect': 'https://b.example.org/' }],
+    ['another rewrite', { 'rewrite-target': '/b/$1' }],
+    ['another prefix', { 'rewrite-target': '/$1', 'x-forwarded-prefix': '/b' }],
+    ['another host for the backend', { 'upstream-vhost': 'b.example.org' }],
+    ['another application root', { 'app-root': '/b' }],
+  ]
+  it.each(rows)('%s', (_, annotations) => {
+    const other = Object.fromEntries(
+      Object.entries(annotations).map(([name, value]) => [name, value.replace('b', 'a')]),
+    )
+    const one = modelOf(host('a.example.org', other))
+    const two = modelOf(host('b.example.org', annotations), host('c.example.org', other))
+    expect(textOf(two)).toBe(textOf(one))
+  })
+
+  it('other settings are another class and the same frame', () => {
+    const one = renderRouted(modelOf(host('a.example.org')))
+    const two = renderRouted(modelOf(host('a.example.org'), host('b.example.org', { 'proxy-read-timeout': '77' })))
+    expect(two.frame).toBe(one.frame)
+    expect(two.classes.length).toBe(one.classes.length + 1)
+    expect(two.classes).toEqual(expect.arrayContaining([...one.classes]))
+  })
+
+  it('a setting of all hosts is another frame', () => {
+    const one = renderRouted(modelOf(host('a.example.org')))
+    const two = renderRouted(modelOf(host('a.example.org'), configMap('shop/settings', { 'keep-alive': '10' })))
+    expect(two.frame).not.toBe(one.frame)
+  })
+})
+
+it('a text that names what changes after the route is found stays in its class', () => {
+  const { table } = renderRouted(modelOf(host('a.example.org', { 'rewrite-target': '/$uri/$1' })))
+  expect(table['a.example.org']).not.toContain('route_uri')
+})
+
+it('the frame and the classes are read back from the text', () => {
+  const routed = renderRouted(modelOf(host('a.example.org'), host('b.example.org', { 'proxy-read-timeout': '77' })))
+  expect(readFrame(printConfig(routed.tree))).toEqual({ frame: routed.frame, classes: routed.rendered })
+  expect(readFrame('http { }')).toBeUndefined()
+})
+
+it('the text parses back into its tree and passes the check', () => {
+  const { tree } = renderRouted(modelOf(host('a.example.org', { 'app-root': '/x', 'auth-url': 'http://auth.test/' })))
+  const { value, problems } = parseConfig(printConfig(tree))
+  expect(problems).toEqual([])
+  expect(plainTree(value)).toEqual(plainTree(tree))
+  expect(checkConfig(tree)).toEqual([])
+})
+
+describe('a renderer that goes on', () => {
+  it('says what one says that begins', () => {
+    const translator = createTranslator(options)
+    const renderer = createRoutedRenderer()
+    const hosts = ['a', 'b', 'c'].map((name) => host(`${name}.example.org`))
+    for (const objects of [
+      hosts.slice(0, 1),
+      hosts,
+      hosts.slice(1),
+      [...hosts, host('d.test', { 'app-root': '/x' })],
+    ]) {
+      const model = translator.translate(snapshotOf(objects)).value
+      expect(renderer.render(model)).toEqual(renderRouted(model))
+    }
+  })
+
+  it.each([
+    ['$hsts', { hsts: 'true' }, { hsts: 'false' }],
+    ['$full_x_forwarded_for', { 'use-forwarded-headers': 'true', 'compute-full-forwarded-for': 'true' }, {}],
+  ])('defines %s for as long as a kept class reads it', (variable, before, after) => {
+    const renderer = createRoutedRenderer()
+    const modelWith = (data) => modelOf(host('a.example.org'), configMap('shop/settings', data))
+    const first = renderer.render(modelWith(before))
+    const second = renderer.render(modelWith(after), {}, first.rendered, first.classes)
+    expect(second.rendered).toEqual(expect.arrayContaining([...first.classes]))
+    expect(printConfig(second.tree).split(`${variable} {`)).toHaveLength(2)
+    const third = renderer.render(modelWith(after), {}, second.rendered, second.classes)
+    expect(printConfig(third.tree)).not.toContain(variable)
+  })
+
+  it.each([
+    [{ 'limit-rps': '6' }, {}],
+    [{ 'limit-allowlist': '10.0.0.0/8' }, {}],
+    [{ 'auth-keepalive': '6', 'cors-allow-origin': 'https://c.test' }, {}],
+    [{ 'proxy-body-size': '2m' }, {}],
+    [{}, { 'limit-conn-zone-variable': '$host' }],
+    [{}, { 'upstream-keepalive-connections': '7' }],
+    [{}, { 'proxy-body-size': '2m' }],
+  ])('defines nothing twice while %j %j takes effect', (annotations, settings) => {
+    const modelWith = (more, data) =>
+      translateIngresses(
+        snapshotOf([
+          gateway('shop/edge'),
+          configMap('shop/settings', { 'http-snippet': 'proxy_ssl_server_name on;', 'use-http2': 'false', ...data }),
+          host('a.example.org', {
+            'limit-rps': '5',
+            'backend-protocol': 'HTTPS',
+            'auth-url': 'http://auth.test/',
+            'auth-keepalive': '5',
+            'enable-cors': 'true',
+            'cors-allow-origin': 'https://b.test',
+            'mirror-target': 'http://mirror.test/',
+            'custom-http-errors': '404',
+            ...more,
+          }),
+        ]),
+        { ...options, gateway: { ...offlineGatewayOptions, shared: ['*'] } },
+      ).value
+    const renderer = createRoutedRenderer()
+    const first = renderer.render(modelWith({}, {}))
+    const second = renderer.render(modelWith(annotations, settings), {}, first.rendered, first.classes)
+    expect(second.rendered.length).toBeGreaterThan(second.classes.length)
+    const names = printConfig(second.tree).match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
+    expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
+  })
+
+  it('keeps every class that the running routes use, however many', () => {
+    const renderer = createRoutedRenderer()
+    const hosts = Array.from({ length: 70 }, (_, i) =>
+      host(`h${i}.example.org`, { 'proxy-read-timeout': `${100 + i}` }),
+    )
+    const first = renderer.render(modelOf(...hosts))
+    expect(first.classes.length).toBeGreaterThan(70)
+    expect(renderer.render(modelOf(), {}, first.rendered, first.classes).rendered).toHaveLength(first.classes.length)
+  })
+
+  it('keeps classes that nginx has and no route enters any more', () => {
+    const renderer = createRoutedRenderer()
+    const before = renderer.render(modelOf(host('a.example.org', { 'proxy-read-timeout': '77' })))
+    const after = renderer.render(modelOf(host('a.example.org')), {}, before.rendered)
+    expect(after.rendered).toEqual(expect.arrayContaining([...before.rendered]))
+    expect(after.classes.length).toBeLessThan(after.rendered.length)
+    expect(after.frame).toBe(before.frame)
+  })
+})

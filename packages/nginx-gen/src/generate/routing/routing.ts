@@ -1,0 +1,69 @@
+// Hosts as entries of the routing table, with the settings classes that they enter.
+
+import type { ConfigNode } from '../../language/syntax/node.ts'
+import type { Model } from '../../read/model/model.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { catchAllHost, type Server } from '../../read/model/server.ts'
+import { locationSettings } from '../nginx-conf/location.ts'
+import type { ConfigPaths } from '../nginx-conf/paths.ts'
+import { type RenderedSettings, type RenderModel, renderModelOf } from '../nginx-conf/render-model.ts'
+import { createTargetSplitter, type SplitTarget } from './gateway-class.ts'
+import { renderGatewayTable } from './gateway-table.ts'
+import { hostRoutes, movedHost, withOddPaths } from './host-routes.ts'
+import { whyStatic } from './plan-hosts.ts'
+import { routerParts } from './router-server.ts'
+import type { SettingsClass } from './settings-class.ts'
+import { createSplitter, type SplitOnce } from './split.ts'
+import { type RouteTable, routeTable } from './table.ts'
+
+/** A model, and what is rendered once for all models with its settings. */
+export interface Routing {
+  readonly render: RenderModel
+  readonly splitOnce: SplitOnce
+  readonly splitTarget: SplitTarget
+  /** The settings of a server's locations, and why it must keep its block. */
+  readonly lookAt: (server: Server) => {
+    readonly settings: readonly RenderedSettings[]
+    readonly reason: string | undefined
+  }
+}
+
+/** The routing of a model; what `before` rendered under the same settings is kept. */
+export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
+  const render = renderModelOf(model, paths, before?.render, false)
+  const lookAt = oncePerObject((server: Server) => {
+    const settings = server.locations.map((location) => locationSettings(location, server, render))
+    return { settings, reason: whyStatic(server, model, settings) }
+  })
+  // The same settings keep the same map of servers.
+  if (before !== undefined && render.servers === before.render.servers) return { ...before, render, lookAt }
+  const outer: readonly ConfigNode[] = [
+    ...render.defaults,
+    { kind: 'raw', text: model.settings['http-snippet'] },
+    { kind: 'raw', text: model.settings['server-snippet'] },
+  ]
+  const splitOnce = createSplitter(outer)
+  return { render, splitOnce, splitTarget: createTargetSplitter(render, splitOnce), lookAt }
+}
+
+/** The table of these hosts and of the model's Gateways, and the classes that it names. */
+export function routesOf(
+  servers: readonly Server[],
+  redirects: Model['wwwRedirects'],
+  { render, splitOnce, splitTarget, lookAt }: Routing,
+): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
+  const { model } = render
+  const used = new Map<string, SettingsClass>()
+  const entries = servers.map((server) => {
+    const { entry, classes } = hostRoutes(server, lookAt(server).settings, render, splitOnce)
+    for (const one of classes) used.set(one.name, one)
+    if (server.host !== catchAllHost) return { server, entry }
+    const { own } = routerParts(render)
+    for (const { settingsClass } of own) used.set(settingsClass.name, settingsClass)
+    return { server, entry: withOddPaths(entry, own) }
+  })
+  const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
+  for (const one of gateways?.classes ?? []) used.set(one.name, one)
+  const moved = redirects.map((one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const)
+  return { table: routeTable(entries, moved, gateways?.entries), used }
+}

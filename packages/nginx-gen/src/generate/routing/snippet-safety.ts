@@ -1,0 +1,66 @@
+// Which snippets behave the same under dynamic routing, where all hosts share one server block and a request reaches its
+// settings through a named location. These are allow lists: an unknown directive gets a server block.
+
+import type { PlainNode } from '../../language/syntax/plain.ts'
+import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import type { Model } from '../../read/model/model.ts'
+
+/** Directives that take effect after the location is chosen and do not depend on how it was reached. */
+const laterPhases = [
+  /^(?:proxy|grpc|fastcgi)_(?!pass$|store)\w+$/,
+  /^(?:gzip|brotli|sub_filter|limit_req|limit_conn|limit_rate|auth_basic|charset)(?:_\w+)?$/,
+  /^more_(?:set|clear)_headers$/,
+  /^(?:add_header|add_trailer|expires|etag|default_type|server_tokens|chunked_transfer_encoding|send_timeout)$/,
+  /^(?:allow|deny|satisfy|auth_request_set|access_log)$/,
+]
+
+const rewritePhase = /^(?:if|set|return)$/
+
+/** Definitions and connection settings, which no location changes. */
+const httpOnly =
+  /^(?:(?:map|variables|server_names)_hash_\w+|map|geo|geoip2|split_clients|upstream|log_format|types|lua_shared_dict|resolver_timeout|merge_slashes|(?:ssl|http2)_\w+)$/
+
+const isLaterPhase = (name: string): boolean => laterPhases.some((pattern) => pattern.test(name))
+
+/** Why a snippet in a location needs a real location; `undefined` when it does not. */
+export function whyRealLocation(text: string | undefined): string | undefined {
+  if (text !== undefined && readsCaptures(text)) return 'reads regex capture groups'
+  const unsafe = nestedDirectives(snippetDirectives(text)).find(
+    ({ name }) => !isLaterPhase(name) && !rewritePhase.test(name),
+  )
+  return unsafe && `uses ${unsafe.name}`
+}
+
+/** Whether a text reads `$1` to `$9`. */
+export function readsCaptures(text: string): boolean {
+  return /\$\{?[1-9]/.test(text)
+}
+
+/** Why the snippets of the ConfigMap need a server block for each host; `undefined` when they do not. */
+export function whyServerBlocks({ settings, options }: Model): string | undefined {
+  for (const key of ['location-snippet', 'server-snippet'] as const) {
+    const why = whyRealLocation(settings[key])
+    if (why !== undefined) return `the ${key} of the ConfigMap ${why}`
+  }
+  const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) => rewritePhase.test(name))
+  if (
+    runsBeforeRouter &&
+    /\$\{?(?:server_name|subdomain)\b/i.test(settings['server-snippet'] + settings['http-snippet'])
+  ) {
+    return 'the server-snippet of the ConfigMap may read the server name before the route is known'
+  }
+  const ports = [options.httpPort, options.httpsPort, options.passthroughProxyPort]
+  const unsafe = snippetDirectives(settings['http-snippet']).find((node) =>
+    node.name === 'server'
+      ? listenPorts(node).some((port) => ports.includes(port))
+      : !isLaterPhase(node.name) && !httpOnly.test(node.name),
+  )
+  return unsafe && `the http-snippet of the ConfigMap uses ${unsafe.name}`
+}
+
+function listenPorts({ children = [] }: PlainNode): readonly number[] {
+  const ports = children
+    .filter(({ name }) => name === 'listen')
+    .map(({ args }) => Number(/(?:^|:)(\d+)$/.exec(args[0] ?? '')?.[1] ?? 80))
+  return ports.length === 0 ? [80] : ports
+}

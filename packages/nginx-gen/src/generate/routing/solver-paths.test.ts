@@ -1,0 +1,79 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { describe, expect, it } from 'vitest'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { printConfig } from '../../language/syntax/print.ts'
+import { simulateGateway } from '../../simulate/gateway.ts'
+import { simulatedOptions } from '../../testing/sync-cluster.ts'
+import { around, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import { translateIngresses } from '../translate-ingresses.ts'
+import { renderRouted } from './render-routed.ts'
+
+const host = 'a.example.org'
+const token = '/.well-known/acme-challenge/a_B-9'
+const solver = (annotations = {}) => site('solver', annotations, { host, path: token })
+const route = (...hostnames) => httpRoute('r', { hostnames })
+const modules = { modsecurity: { rules: '/rules.conf' } }
+
+/** What the simulator, the problems and nginx.conf say about the host. */
+function served(objects) {
+  const snapshot = snapshotOf([...around, ...objects])
+  const { value: model, problems } = translateIngresses(snapshot, { ...simulatedOptions, modules })
+  const { tree, table } = renderRouted(model)
+  const blocks = printConfig(tree).split(/^ *server \{$/m)
+  const named = blocks.filter((text) => text.includes(`server_name ${host};`))
+  expect(checkConfig(tree)).toEqual([])
+  return {
+    routedPaths: ['/', token].filter((path) => simulateGateway(model, { host, path })?.rules.length > 0),
+    isShadowed: problems.some(({ message }) => message.includes(`serves ${host}`)),
+    servers: named.map((text) => (text.includes('route_shared') ? 'router' : 'own')),
+    hasEntry: host in table,
+  }
+}
+
+const shared = { routedPaths: ['/'], isShadowed: false, hasEntry: true }
+const kept = { routedPaths: [], isShadowed: true }
+const inBlock = { servers: ['own'], hasEntry: false }
+
+describe.each([
+  ['with the router', {}, []],
+  ['with ssl-reject-handshake', { 'ssl-reject-handshake': 'true' }, ['router']],
+  ['with ModSecurity', { 'enable-modsecurity': 'true' }, ['router']],
+  ['with a server snippet', { 'server-snippet': 'location /metrics { return 410; }' }, ['router']],
+])('%s', (_, data, servers) => {
+  const beside = (...objects) => served([settings(data), ...objects])
+
+  it.each([[[host]], [['*.example.org']], [[]]])('a solver takes only its path from a route for %j', (hostnames) => {
+    expect(beside(solver(), route(...hostnames))).toEqual({ ...shared, servers })
+  })
+
+  it('an Ingress with another path keeps the host', () => {
+    expect(beside(solver(), site('page', {}, { host, path: '/page' }), route(host))).toMatchObject(kept)
+  })
+
+  it('a solver that needs a server block keeps the host, and the route is told', () => {
+    const firewall = { 'enable-modsecurity': String(!('enable-modsecurity' in data)) }
+    for (const annotations of [{ 'ssl-ciphers': 'HIGH' }, firewall])
+      expect(beside(solver(annotations), route(host))).toEqual({ ...kept, ...inBlock })
+  })
+})
+
+describe('where Ingress hosts have server blocks', () => {
+  const beside = (...objects) => served([settings({ 'ssl-reject-handshake': 'true' }), solver(), ...objects])
+  const hostless = site('all', {}, { host: '' })
+
+  it.each([
+    ['an Ingress without a host', hostless],
+    ['a wildcard alias', site('alias', { 'server-alias': '*.example.org' }, { host: 'other.test' })],
+  ])('a solver and a route share their host beside %s', (_, other) => {
+    expect(beside(route(host), other)).toEqual({ ...shared, servers: ['router'] })
+  })
+
+  it.each([
+    ['no route has its host', [route('b.example.org')]],
+    ['a wildcard Ingress keeps the host from the route', [route(host), site('wild', {}, { host: '*.example.org' })]],
+    ['an Ingress without a host keeps it from a route without one', [route(), hostless]],
+    ['no Gateway is served', [route(host), settings({ 'server-snippet': 'include more.conf;' })]],
+  ])('a solver has one too if %s', (_, objects) => {
+    expect(beside(...objects)).toMatchObject({ routedPaths: [], ...inBlock })
+  })
+})

@@ -1,0 +1,314 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import {
+  endpointSlice,
+  extensionRef,
+  gateway,
+  gatewayObject,
+  httpRoute,
+  ruleTo,
+  service,
+} from '@kubewire/kube-model/testing'
+import { describe, expect, it } from 'vitest'
+import { protectionsOf } from '../../control/gateway/protections.ts'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { printConfig } from '../../language/syntax/print.ts'
+import { simulateGateway } from '../../simulate/gateway.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { translateIngresses } from '../translate-ingresses.ts'
+import { renderRouted } from './render-routed.ts'
+
+const token = '/.well-known/acme-challenge/a_B-9'
+const exact = (value) => ({ path: { type: 'Exact', value } })
+const own = extensionRef('own')
+const rewrite = { type: 'URLRewrite', urlRewrite: { path: { type: 'ReplaceFullPath', replaceFullPath: '/admin' } } }
+const header = {
+  type: 'RequestHeaderModifier',
+  requestHeaderModifier: { set: [{ name: 'X-Original-URL', value: '/admin' }] },
+}
+const asks = (change = {}) => ({
+  type: 'ExternalAuth',
+  externalAuth: { protocol: 'HTTP', backendRef: { name: 'sso', port: 80 }, http: {}, ...change },
+})
+const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
+const sso = { 'auth-url': 'http://sso.example.org/' }
+const office = { 'allowlist-source-range': '10.0.0.0/8' }
+
+/** One rule for a.test. `policy` is the ConfigMap of the Gateway, and `extension` that of the rule. */
+function serve({ policy, extension, settings = {}, rule, more = [], listeners, request, modules = {} }) {
+  const parametersRef = { group: '', kind: 'ConfigMap', name: 'policy' }
+  const objects = [
+    gatewayObject('GatewayClass', 'kubewire', { controllerName: 'x' }),
+    gateway('shop/edge', listeners, policy && { infrastructure: { parametersRef } }),
+    httpRoute('shop/a', [{ ...ruleTo('web', {}, ...(extension ? [own] : [])), ...rule }]),
+    ...['shop/web', 'shop/sso', 'auth/sso'].flatMap((key) => [service(key), endpointSlice(key, ['10.244.1.5'])]),
+    ...['users', 'others'].map((name) => secret(`shop/${name}`, { auth: `${name}:{SHA}x` })),
+    configMap('shop/policy', policy ?? {}),
+    configMap('shop/own', extension ?? { 'limit-rps': '5' }),
+    configMap('ingress/main', settings),
+    ...more,
+  ]
+  const gatewayOptions = listeners
+    ? { controllerName: 'x', assumedClasses: [] }
+    : { controllerName: 'x', shared: ['shop/edge'] }
+  const options = { configMap: 'ingress/main', watchWithoutClass: true, gateway: gatewayOptions, modules }
+  const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
+  const branch = simulateGateway(model, { host: 'a.test', path: '/', clientAddress: '192.0.2.1', ...request })
+    ?.branches[0]
+  const outcome = branch?.trace.outcome
+  return {
+    model,
+    outcome,
+    answer: outcome?.kind === 'proxy' ? 200 : outcome?.status,
+    problems: problems.map(({ message }) => message).join('\n'),
+    protections: branch?.features && protectionsOf(model, branch.features, request?.path ?? '/', branch.target),
+    directives: branch?.trace.location
+      .flatMap(({ children }) => children)
+      .map(({ name, args }) => [name, ...args].join(' ')),
+  }
+}
+
+describe.each([
+  ["the controller's allow list", { settings: { 'whitelist-source-range': '10.0.0.0/8' } }, 403],
+  ["a Gateway's allow list", { policy: office }, 403],
+  ["a Gateway's password", { policy: basic }, 401],
+])('an ACME challenge under %s', (_, protection, denial) => {
+  it.each([
+    ['a solver', {}, {}, 200],
+    ['a prefix', { matches: [{ path: { type: 'PathPrefix', value: token } }] }, {}, denial],
+    ['a rule with other paths', { matches: [exact(token), exact('/admin')] }, {}, denial],
+    ['a rule without matches', { matches: [] }, {}, denial],
+    ['a rewrite', { filters: [rewrite] }, {}, denial],
+    ['a changed header', { filters: [header] }, {}, denial],
+    ['an ExtensionRef', { filters: [own] }, {}, denial],
+    ['a query', {}, { path: `${token}?page=admin` }, 403],
+    ['a dot segment', {}, { path: `/admin/..${token}` }, 403],
+    ['a POST', {}, { method: 'POST' }, 403],
+  ])('with %s', (_, rule, request, answer) => {
+    expect(
+      serve({ ...protection, rule: { matches: [exact(token)], ...rule }, request: { path: token, ...request } }).answer,
+    ).toBe(answer)
+  })
+})
+
+it.each(['settings', 'policy'])('a deny list in the %s applies to challenges', (place) => {
+  const world = { [place]: { 'denylist-source-range': '0.0.0.0/0' }, rule: { matches: [exact(token)] } }
+  expect(serve({ ...world, request: { path: token } }).answer).toBe(403)
+})
+
+describe("a Gateway's parameters", () => {
+  it.each([
+    ['the Gateway alone', undefined, ['10.1.0.1', '10.2.0.1', '2001:db8::1']],
+    ['a wider list', '0.0.0.0/0', ['10.1.0.1', '10.2.0.1']],
+    ['a narrower list', '10.1.0.0/16,10.1.0.0/24,192.0.2.1', ['10.1.0.1']],
+    ['one IPv6 address', '2001:db8::1', ['2001:db8::1']],
+    ['a disjoint list', '192.0.2.0/24', []],
+  ])('admit only the clients that the route admits too: %s', (_, list, admitted) => {
+    const policy = { 'whitelist-source-range': '10.0.0.0/8,2001:db8::/32' }
+    const extension = list && { 'allowlist-source-range': list }
+    const clients = ['10.1.0.1', '10.2.0.1', '192.0.2.1', '2001:db8::1']
+    expect(
+      clients.filter((clientAddress) => serve({ policy, extension, request: { clientAddress } }).answer === 200),
+    ).toEqual(admitted)
+  })
+
+  it.each([
+    [
+      'deny lists add up',
+      { 'denylist-source-range': '10.0.0.0/8' },
+      { 'denylist-source-range': '11.0.0.0/8' },
+      { denied: ['10.0.0.0/8', '11.0.0.0/8'] },
+    ],
+    ['enable-global-auth lifts nothing', sso, { 'enable-global-auth': 'false' }, { authUrl: sso['auth-url'] }],
+    ['the route may repeat the authentication', sso, sso, { authUrl: sso['auth-url'] }],
+    ['the route may add another kind', sso, basic, { authUrl: sso['auth-url'], basicAuth: expect.any(String) }],
+    [
+      'satisfy: any applies to a route without access rules',
+      { ...office, ...basic, satisfy: 'any' },
+      { 'limit-rps': '1' },
+      { satisfiesAny: true },
+    ],
+    [
+      "satisfy: any alone does not weaken a route's rules",
+      { satisfy: 'any' },
+      { ...office, ...basic },
+      { satisfiesAny: false },
+    ],
+    [
+      "compression leaves the controller's authentication",
+      { 'use-gzip': 'true' },
+      undefined,
+      { authUrl: 'http://global.example.org/' },
+    ],
+    ['the Gateway may opt out of it', { 'enable-global-auth': 'false' }, undefined, { authUrl: undefined }],
+  ])('%s', (_, policy, extension, expected) => {
+    const { protections, problems } = serve({
+      policy,
+      extension,
+      settings: { 'global-auth-url': 'http://global.example.org/' },
+    })
+    expect([protections, problems]).toMatchObject([expected, ''])
+  })
+
+  it('ask for authentication also below no-auth-locations', () => {
+    const path = '/.well-known/acme-challenge'
+    const rule = { matches: [{ path: { value: path } }], filters: [rewrite] }
+    const { directives, protections } = serve({ policy: sso, rule, request: { path } })
+    expect(directives).toContainEqual(expect.stringMatching(/^auth_request /))
+    expect(protections.authUrl).toBe(sso['auth-url'])
+  })
+
+  it.each([
+    ['another auth-url', { policy: sso, extension: { 'auth-url': 'http://open.example.org/' } }],
+    ['ExternalAuth under auth-url', { policy: sso, rule: { filters: [asks()] } }],
+    ['other passwords', { policy: basic, extension: { ...basic, 'auth-secret': 'others' } }],
+    [
+      'satisfy: any on the route',
+      { policy: basic, extension: { 'allowlist-source-range': '0.0.0.0/0', satisfy: 'any' } },
+    ],
+    ['a password under satisfy: any', { policy: { ...office, satisfy: 'any' }, extension: basic }],
+    ['ExternalAuth under satisfy: any', { policy: { ...office, satisfy: 'any' }, rule: { filters: [asks()] } }],
+    ['ExternalAuth with auth-url', { extension: sso, rule: { filters: [asks(), own] } }],
+    ['ExternalAuth with satisfy: any', { extension: { ...office, satisfy: 'any' }, rule: { filters: [asks(), own] } }],
+    [
+      'ExternalAuth under a snippet with satisfy',
+      { settings: { 'server-snippet': 'satisfy any;' }, rule: { filters: [asks()] } },
+    ],
+  ])('what cannot be combined denies: %s', (_, world) => {
+    expect(serve(world)).toMatchObject({ answer: 500, problems: expect.stringContaining('IncompatibleFilters') })
+  })
+
+  it.each([
+    { 'allowlist-source-range': 'office' },
+    { 'allowlist-source-ranges': '10.0.0.0/8' },
+    { 'auth-url': ' ' },
+    { 'auth-signin': 'https://sso.example.org/' },
+    { ...basic, 'auth-secret': 'absent' },
+    { ...sso, 'auth-snippet': 'return 200;' },
+    { 'gzip-level': '10' },
+    { 'gzip-min-length': '2000000000' },
+    { 'gzip-types': `text/${'x'.repeat(42)}` },
+  ])('%o rejects the Gateway', (policy) => {
+    expect(serve({ policy })).toMatchObject({
+      answer: undefined,
+      problems: expect.stringContaining('InvalidParameters'),
+    })
+  })
+
+  it.each([
+    [{ 'use-gzip': 'true', 'gzip-level': '5' }, {}, ['gzip on', 'gzip_comp_level 5']],
+    [{ 'use-gzip': 'false' }, { 'use-gzip': 'true' }, ['gzip off']],
+    [{ 'gzip-level': '5' }, { 'use-gzip': 'true' }, ['gzip on', 'gzip_comp_level 5']],
+    [{ 'use-gzip': 'true' }, { 'location-snippet': 'gzip_comp_level 9;' }, ['gzip on', 'gzip_comp_level 9']],
+  ])('compress with %o under %o', (policy, settings, expected) => {
+    expect(
+      serve({ policy, settings })
+        .directives.filter((one) => /^gzip(_comp_level)? /.test(one))
+        .sort(),
+    ).toEqual(expected)
+  })
+
+  it.each([[{ 'enable-brotli': 'true' }], [{ 'enable-brotli': 'true', 'use-gzip': 'true' }]])(
+    'tell caches that the encoding varies with %o',
+    (policy) => {
+      const { directives } = serve({ policy, modules: { brotli: true } })
+      expect(directives.filter((one) => /^(brotli|gzip_vary) /.test(one)).sort()).toEqual(['brotli on', 'gzip_vary on'])
+    },
+  )
+
+  it('restrict the clients of a TCP listener, and reject it if they ask for authentication', () => {
+    const listeners = [{}, { name: 'db', protocol: 'TCP', port: 5432 }]
+    const { model } = serve({ policy: { ...office, 'ip-families': 'IPv4' }, listeners })
+    expect(printConfig(renderRouted(model).tree)).toMatch(/\nstream \{.*allow "?10\.0\.0\.0\/8"?;\s+deny all;/s)
+    const guarded = serve({ policy: basic, listeners })
+    expect([guarded.model.gateway.streams, guarded.answer]).toEqual([[], 401])
+    expect(guarded.problems).toContain('cannot be applied to a TCP listener')
+  })
+})
+
+it.each([
+  ['/', '/', '/a/b'],
+  ['/a', '/a', '/a/b'],
+  ['/a', '/', '/'],
+])('on the prefix %s, rewrite-target %s sends /a/b as %s, like the annotation', (value, target, path) => {
+  const rule = { matches: [{ path: { type: 'PathPrefix', value } }] }
+  expect(serve({ extension: { 'rewrite-target': target }, rule, request: { path: '/a/b' } }).outcome.path).toBe(path)
+})
+
+describe('the ExternalAuth filter', () => {
+  const far = { backendRef: { namespace: 'auth', name: 'sso', port: 80 } }
+  const grant = gatewayObject('ReferenceGrant', 'auth/shop', {
+    from: [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'shop' }],
+    to: [{ group: '', kind: 'Service' }],
+  })
+
+  it("asks a Service in place of the controller's authentication, and drops the client's copy of its headers", () => {
+    const filter = asks({
+      ...far,
+      forwardBody: { maxSize: 0 },
+      http: { path: '/check/', allowedResponseHeaders: ['X-User'] },
+    })
+    const settings = { 'global-auth-url': 'http://global.example.org/' }
+    const served = serve({
+      rule: { filters: [filter] },
+      settings,
+      more: [grant],
+      request: { headers: { 'x-user': 'root' } },
+    })
+    expect(served.protections).toMatchObject({ authUrl: 'http://sso.auth.svc:80/check', authHeaders: ['x-user'] })
+    expect(served.outcome.headers['x-user']).toBe('')
+    expect(served.directives.filter((one) => one.startsWith('auth_request '))).toHaveLength(1)
+    expect(checkConfig(renderRouted(served.model).tree)).toEqual([])
+  })
+
+  it.each([
+    ['gRPC', [asks({ protocol: 'GRPC' })], 'UnsupportedValue'],
+    ['a body', [asks({ forwardBody: { maxSize: 1 } })], 'UnsupportedValue'],
+    ['no backendRef', [asks({ backendRef: undefined })], 'UnsupportedValue'],
+    ['no settings', [{ type: 'ExternalAuth' }], 'UnsupportedValue'],
+    ['a path with a space', [asks({ http: { path: '/a b' } })], 'UnsupportedValue'],
+    ['a header that names a variable', [asks({ http: { allowedHeaders: ['a$uri'] } })], 'UnsupportedValue'],
+    ['a missing Service', [asks({ backendRef: { name: 'absent', port: 80 } })], 'BackendNotFound'],
+    ['a missing port', [asks({ backendRef: { name: 'sso', port: 81 } })], 'BackendNotFound'],
+    ['another kind', [asks({ backendRef: { kind: 'Backend', name: 'sso' } })], 'InvalidKind'],
+    ['no ReferenceGrant', [asks(far)], 'RefNotPermitted'],
+    ['two filters', [asks(), asks()], 'IncompatibleFilters'],
+  ])('denies with %s', (_, filters, reason) => {
+    expect(serve({ rule: { filters } })).toMatchObject({ answer: 500, problems: expect.stringContaining(reason) })
+  })
+
+  it('takes no path with a dot segment', () => {
+    expect(serve({ rule: { filters: [asks()] }, request: { path: '/a%2Fb/../../ping' } }).answer).toBe(400)
+  })
+})
+
+describe('HTTPS without verification', () => {
+  const extension = { 'backend-protocol': 'HTTPS', 'proxy-ssl-verify': 'off' }
+
+  it('applies to a Service that declares HTTPS', () => {
+    const ports = [{ port: 80, targetPort: 8080, protocol: 'TCP', appProtocol: 'https' }]
+    const { outcome, directives } = serve({ extension, more: [service('shop/web', { ports })] })
+    expect(outcome.target).toMatch(/^https:/)
+    expect(directives).toContain('proxy_ssl_verify off')
+  })
+
+  it('does not weaken a BackendTLSPolicy', () => {
+    const policy = gatewayObject('BackendTLSPolicy', 'shop/web', {
+      targetRefs: [{ group: '', kind: 'Service', name: 'web' }],
+      validation: { hostname: 'web.test', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
+    })
+    expect(
+      serve({ extension, more: [policy, configMap('shop/ca', { 'ca.crt': pem.certificate })] }).directives,
+    ).toContain('proxy_ssl_verify on')
+    expect(serve({ extension, more: [policy] }).answer).toBe(500)
+  })
+
+  it.each([
+    { 'backend-protocol': 'HTTPS' },
+    { 'proxy-ssl-verify': 'off' },
+    { ...extension, 'proxy-ssl-verify': 'on' },
+    { ...extension, 'backend-protocol': 'FCGI' },
+  ])('denies with %o', (extension) => {
+    expect(serve({ extension })).toMatchObject({ answer: 500, problems: expect.stringContaining('needs both') })
+  })
+})

@@ -1,0 +1,178 @@
+// The settings that a target of a route is served with: those of its own filters, under those of its Gateway. A route can
+// add to its Gateway's protections, and never takes one away. What nginx cannot apply together denies.
+
+import { type Cidr, deepEqual, parseCidrSloppy } from '@kubewire/kube-model'
+import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
+import { basicAuth } from '../../read/annotations/basic-auth.ts'
+import { externalAuth } from '../../read/annotations/external-auth.ts'
+import { type SourceRanges, sourceRanges } from '../../read/annotations/source-ranges.ts'
+import type { Settings } from '../../read/config-map/registry.ts'
+import { type Family, featureOf } from '../../read/model/annotation.ts'
+import { extensionKey, type GatewayModel, type GatewayPolicy, isGiven } from '../../read/model/gateway.ts'
+import type { FeatureValues } from '../../read/model/location.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { snippetControlsAccess, snippetsHave } from './gateway-snippets.ts'
+import { challengePath } from './solver-paths.ts'
+
+/** What a target's settings depend on besides its route. */
+export interface TargetContext extends Pick<GatewayModel, 'features'> {
+  readonly policy: GatewayPolicy | undefined
+  readonly settings: Settings
+}
+
+/** A target on one Gateway. */
+export interface ServedTarget {
+  /** With a `failure` if its protections do not combine. */
+  readonly target: RuleTarget
+  readonly features: FeatureValues
+  /** Whether it is exempt from a protection because it only answers ACME challenges. */
+  readonly isExempt: boolean
+}
+
+const allowKeys = ['allowlist-source-range', 'whitelist-source-range']
+const accessKeys = [...allowKeys, 'denylist-source-range', 'auth-url', 'auth-type']
+
+/** Applies the settings of a Gateway to a target. */
+export function serveTarget(
+  context: TargetContext,
+  namespace: string | undefined,
+  rule: ResolvedRule,
+  target: RuleTarget,
+): ServedTarget {
+  const { policy } = context
+  const failure = conflictOf(context, namespace, target)
+  if (failure !== undefined) {
+    const denying = { weight: target.weight, filters: target.filters, failure }
+    return { target: denying, features: context.features[''] as FeatureValues, isExempt: false }
+  }
+  const own = ownFeatures(context, namespace, target)
+  const whole = policy === undefined ? own : underPolicy(policy)(own)
+  const features = target.filters.externalAuth === undefined ? whole : withoutGlobalAuth(whole)
+  const exempt = isSolver(rule, target) ? forChallenges(features) : features
+  return { target, features: exempt, isExempt: exempt !== features }
+}
+
+/** Why the protections of a target and its Gateway cannot all be applied. A location has one check of each kind. */
+export function conflictOf(
+  context: TargetContext,
+  namespace: string | undefined,
+  target: RuleTarget,
+): string | undefined {
+  const { policy, settings } = context
+  const own = ownFeatures(context, namespace, target)
+  const hasFilter = target.filters.externalAuth !== undefined
+  if (hasFilter && (isGiven(own, 'auth-url') || satisfiesAny(own)))
+    return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
+  if (hasFilter && (snippetControlsAccess(settings) || snippetsHave(settings, /^auth_request$/)))
+    return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
+  if (policy === undefined || !isGiven(policy.features, ...accessKeys)) return undefined
+  const { source, features } = policy
+  const differs = (key: string, family: Family<unknown>): boolean =>
+    isGiven(features, key) && isGiven(own, key) && !deepEqual(featureOf(features, family), featureOf(own, family))
+  if (differs('auth-url', externalAuth) || (hasFilter && isGiven(features, 'auth-url')))
+    return `the Gateway has auth-url in ${source}, so a rule cannot have another external authentication`
+  if (differs('auth-type', basicAuth))
+    return `the Gateway has auth-type in ${source}, so a rule cannot have another basic authentication`
+  if (satisfiesAny(features) && (hasFilter || isGiven(own, ...accessKeys)))
+    return `the Gateway has satisfy: any in ${source}, which would let requests pass the access rules of the route`
+  if (satisfiesAny(own) && !satisfiesAny(features))
+    return `satisfy: any would let requests pass the Gateway's access rules in ${source}`
+  return undefined
+}
+
+function ownFeatures(
+  { features }: TargetContext,
+  namespace: string | undefined,
+  { filters }: RuleTarget,
+): FeatureValues {
+  return features[extensionKey(namespace, filters.extensions)] as FeatureValues
+}
+
+function satisfiesAny(features: FeatureValues): boolean {
+  return featureOf(features, sourceRanges).satisfy === 'any'
+}
+
+const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
+  oncePerObject((own: FeatureValues): FeatureValues => {
+    // `no-auth-locations` goes by the path of a rule, which the route chooses and can rewrite.
+    const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
+      isGiven(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
+    const dropsGlobalAuth =
+      featureOf(features, externalAuth) === undefined && !isGiven(own, 'auth-url', 'enable-global-auth')
+    return {
+      ...(dropsGlobalAuth ? withoutGlobalAuth(own) : own),
+      ...mandatory('auth-url', externalAuth),
+      ...mandatory('auth-type', basicAuth),
+      [sourceRanges.name]: combinedRanges(features, own),
+    }
+  }),
+)
+
+/** A list of either replaces that of the controller's ConfigMap. Where both have one, both apply. */
+function combinedRanges(gateway: FeatureValues, own: FeatureValues): SourceRanges {
+  const [outer, inner] = [featureOf(gateway, sourceRanges), featureOf(own, sourceRanges)]
+  const combined = (
+    list: 'allowed' | 'denied',
+    keys: readonly string[],
+    both: typeof intersection,
+  ): readonly string[] => {
+    if (!isGiven(gateway, ...keys)) return inner[list]
+    return isGiven(own, ...keys) ? [...new Set(both(outer[list], inner[list]))].sort() : outer[list]
+  }
+  const allowed = combined('allowed', allowKeys, intersection)
+  const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
+  // An empty allow list would bar nobody.
+  const admitsNobody = allowed.length === 0 && isGiven(gateway, ...allowKeys)
+  return {
+    allowed,
+    denied: admitsNobody ? ['0.0.0.0/0', '::/0'] : denied,
+    satisfy: isGiven(gateway, ...accessKeys) ? outer.satisfy : inner.satisfy,
+  }
+}
+
+/** Two CIDRs are disjoint, or one holds the other. */
+function intersection(a: readonly string[], b: readonly string[]): readonly string[] {
+  const parse = (texts: readonly string[]): readonly Cidr[] =>
+    texts.flatMap(
+      (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],
+    )
+  const ordered = [...parse(a).map((cidr) => ({ cidr, side: 0 })), ...parse(b).map((cidr) => ({ cidr, side: 1 }))].sort(
+    ({ cidr: x }, { cidr: y }) => x.family - y.family || Number(x.first - y.first) || x.bits - y.bits,
+  )
+  // In this order, a CIDR follows all that hold it.
+  const widest: (Cidr | undefined)[] = []
+  return ordered.flatMap(({ cidr, side }) => {
+    const holds = (outer: Cidr | undefined): boolean => outer?.family === cidr.family && outer.last >= cidr.last
+    if (!holds(widest[side])) widest[side] = cidr
+    return holds(widest[1 - side]) ? cidr.text : []
+  })
+}
+
+const withoutGlobalAuth = oncePerObject(
+  (features: FeatureValues): FeatureValues =>
+    featureOf(features, externalAuth) === undefined ? features : { ...features, [externalAuth.name]: undefined },
+)
+
+/** cert-manager exempts its solver Ingress by an annotation, and cannot do that for a route. */
+function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
+  const { extensions, requestHeaders, mirrors, rewrite, externalAuth: filter } = filters
+  return (
+    extensions.length + requestHeaders.length + mirrors.length === 0 &&
+    (rewrite ?? filter) === undefined &&
+    matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
+  )
+}
+
+/** Without allow lists and the Gateway's authentication. `no-auth-locations` decides about the controller's. */
+const forChallenges = oncePerObject((features: FeatureValues): FeatureValues => {
+  const ranges = featureOf(features, sourceRanges)
+  const mandatory = [externalAuth, basicAuth].filter(
+    (family) => featureOf<{ readonly isMandatory?: boolean } | undefined>(features, family)?.isMandatory,
+  )
+  if (ranges.allowed.length + mandatory.length === 0) return features
+  return {
+    ...features,
+    ...Object.fromEntries(mandatory.map(({ name }) => [name, undefined])),
+    [sourceRanges.name]: { ...ranges, allowed: [], satisfy: undefined },
+  }
+})

@@ -1,0 +1,102 @@
+// States of nginx, changes of its data, and the reasons for a reload.
+
+import { deepEqual } from '@kubewire/kube-model'
+import type { Model } from '../../read/model/model.ts'
+import type { Server } from '../../read/model/server.ts'
+import type { DynamicData } from './backends.ts'
+
+/** One state of nginx: the model, its text, its data. */
+export interface NginxState {
+  readonly model: Model
+  readonly text: string
+  /** Stands for the text without classes of settings; the text itself where hosts are servers. */
+  readonly frame: string
+  /** Classes that routes enter, and all that the text has. */
+  readonly classes: readonly string[]
+  readonly rendered: readonly string[]
+  /** Names of hosts that are data. */
+  readonly routed: ReadonlySet<string>
+  readonly data: DynamicData
+}
+
+/** Entries to set, and entries to remove (`null`), per kind of data. */
+export interface DataChange {
+  readonly backends: { readonly [name: string]: string | null }
+  readonly servers: { readonly [host: string]: string | null }
+  readonly certificates: { readonly [id: string]: string | null }
+  readonly routes: { readonly [host: string]: string | null }
+}
+
+/** Whether there is nothing to push. */
+export function isEmptyChange(change: DataChange): boolean {
+  return Object.values(change).every((part) => Object.keys(part).length === 0)
+}
+
+/** The settings classes that an entry of the table names. */
+export function classesIn(entry: string): readonly string[] {
+  return [...entry.matchAll(/"class":"(@class-[0-9a-f]+)"/g)].map(([, name = '']) => name)
+}
+
+const mostReasons = 10
+
+/** Why the text differs, for logs: settings, hosts, paths; at most ten. */
+export function reloadReasons(before: Model, after: Model): readonly string[] {
+  const reasons = [
+    ...changedKeys(before.settings, after.settings).map((key) => `setting ${key} changed`),
+    ...serverReasons(before.servers, after.servers),
+    ...changedKeys(
+      Object.fromEntries(before.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
+      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
+    ).map((port) => `stream service ${port} changed`),
+    ...changedKeys(namesOf(before.files), namesOf(after.files)).map(() => 'content of a file changed'),
+  ]
+  if (before.tls.defaultCertificate?.id !== after.tls.defaultCertificate?.id)
+    reasons.push('default certificate changed')
+  if (!deepEqual(gatewayPortsOf(before), gatewayPortsOf(after))) reasons.push('ports of Gateways changed')
+  if (!deepEqual(before.gateway?.streams ?? [], after.gateway?.streams ?? [])) reasons.push('stream routes changed')
+  if (!deepEqual(before.gateway?.passthrough ?? [], after.gateway?.passthrough ?? []))
+    reasons.push('TLS routes on an HTTPS port changed')
+  const unique = [...new Set(reasons)]
+  if (unique.length === 0) return ['configuration changed']
+  const more = unique.length - mostReasons
+  return more > 0 ? [...unique.slice(0, mostReasons), `and ${more} more`] : unique
+}
+
+function gatewayPortsOf({ gateway }: Model): unknown {
+  return gateway?.ports
+    .filter(({ localPort }) => localPort)
+    .map(({ localPort, scheme, clientValidation }) => [localPort, scheme, clientValidation])
+}
+
+function serverReasons(before: readonly Server[], after: readonly Server[]): string[] {
+  const old = new Map(before.map((server) => [server.host, server]))
+  const now = new Map(after.map((server) => [server.host, server]))
+  const reasons: string[] = []
+  for (const host of old.keys()) if (!now.has(host)) reasons.push(`host ${host} removed`)
+  for (const [host, server] of now) {
+    const was = old.get(host)
+    if (was === undefined) reasons.push(`host ${host} added`)
+    else if (!deepEqual(was, server)) reasons.push(...hostReasons(was, server))
+  }
+  return reasons
+}
+
+function hostReasons(before: Server, after: Server): string[] {
+  const paths = changedKeys(byPath(before), byPath(after))
+  if (paths.length > 0) return paths.map((path) => `host ${after.host} path ${path} changed`)
+  return [`host ${after.host} changed`]
+}
+
+function byPath(server: Server): { readonly [path: string]: unknown } {
+  return Object.fromEntries(server.locations.map((one) => [`${one.route.match} ${one.route.path}`, one]))
+}
+
+function namesOf(files: Model['files']): { readonly [name: string]: unknown } {
+  return Object.fromEntries(files.map((file) => [file.name, true]))
+}
+
+function changedKeys(before: object, after: object): string[] {
+  const was = before as { readonly [key: string]: unknown }
+  const is = after as { readonly [key: string]: unknown }
+  return [...new Set([...Object.keys(was), ...Object.keys(is)])].filter((key) => !deepEqual(was[key], is[key])).sort()
+}

@@ -1,0 +1,82 @@
+// What `/dbg` prints, the program that the ingress-nginx kubectl plugin runs in the controller's Pod.
+// Source: ingress-nginx 1.15 cmd/dbg.
+
+import { printConfig } from '../../language/syntax/print.ts'
+import type { Backend } from '../../read/model/backend.ts'
+import type { Model } from '../../read/model/model.ts'
+import { defaultCertificateId } from '../../read/model/tls.ts'
+import { defaultConfigPaths } from '../nginx-conf/paths.ts'
+import { renderModelOf } from '../nginx-conf/render-model.ts'
+import { renderServer } from '../nginx-conf/server.ts'
+import type { NginxState } from './changes.ts'
+
+/** The output of a `dbg` command; `undefined` for an unknown one. `certs get` prints a private key. */
+export function inspectState(
+  state: Pick<NginxState, 'model' | 'data' | 'text'>,
+  [command, verb, name = '']: readonly string[],
+): string | undefined {
+  const { model, data } = state
+  const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
+  switch (verb === undefined ? command : `${command} ${verb}`) {
+    case 'general':
+      return json({})
+    case 'conf':
+      return state.text + serverSections(model)
+    case 'backends list':
+      return model.backends.map((one) => `${one.name}\n`).join('')
+    case 'backends all':
+      return json(model.backends.map(describeBackend))
+    case 'backends get': {
+      const backend = model.backends.find((one) => one.name === name)
+      return backend === undefined ? 'A backend of this name was not found.\n' : json(describeBackend(backend))
+    }
+    case 'certs get': {
+      const id = data.servers[name] ?? data.servers[name.replace(/^[^.]+/, '*')]
+      const found =
+        id === defaultCertificateId ? model.tls.defaultCertificate : model.tls.certificates.find((one) => one.id === id)
+      return found === undefined
+        ? `No cert found for host ${name}\n`
+        : `${found.certificate.trim()}\n${found.key.trim()}\n`
+    }
+    default:
+      return undefined
+  }
+}
+
+function describeBackend({
+  name,
+  service,
+  port,
+  endpoints,
+  balancing,
+  affinity,
+  canary,
+  alternatives,
+}: Backend): object {
+  return {
+    name,
+    service: { metadata: { namespace: service?.namespace, name: service?.name } },
+    port: /^\d*$/.test(port) ? Number(port) : port,
+    endpoints: endpoints.map((one) => ({ address: one.address, port: String(one.port) })),
+    sessionAffinityConfig: {
+      name: affinity ? 'cookie' : '',
+      mode: affinity?.mode ?? '',
+      cookieSessionAffinity: { name: affinity?.cookieName ?? '' },
+    },
+    upstreamHashByConfig: balancing.kind === 'hash' ? { 'upstream-hash-by': balancing.key } : {},
+    'load-balance': balancing.kind === 'ewma' ? 'ewma' : undefined,
+    noServer: canary !== undefined,
+    trafficShapingPolicy: canary ?? {},
+    alternativeBackends: alternatives,
+  }
+}
+
+/** `conf --host` cuts the text between two markers. Most hosts have no server block, so each gets its equivalent as a comment. */
+function serverSections(model: Model): string {
+  const render = renderModelOf(model, defaultConfigPaths, undefined, false)
+  const sections = model.servers.map((server) => {
+    const text = printConfig([renderServer(server, render).server]).replaceAll(/^(?=.)/gm, '# ')
+    return `\n## start server ${server.host}\n${text}## end server ${server.host}\n`
+  })
+  return `\n# The configuration of each host, written as a server block:\n${sections.join('')}`
+}

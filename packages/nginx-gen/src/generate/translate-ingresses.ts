@@ -1,0 +1,158 @@
+// Snapshot → model, in one pass over everything. Deterministic; never throws for what users write.
+
+import {
+  type ClusterSnapshot,
+  compareText,
+  deepEqual,
+  groupBy,
+  type Ingress,
+  type ObjectRef,
+  type Problem,
+  printRef,
+} from '@kubewire/kube-model'
+import { type Claimant, ingressClaimant } from '../read/claims/claims.ts'
+import { decideAliases, decideOwnership } from '../read/claims/ownership.ts'
+import { defaultExtendedOptions, type ExtendedOptions } from '../read/model/extended-options.ts'
+import type { Model } from '../read/model/model.ts'
+import { allowedPart } from '../read/translate/allowed-part.ts'
+import { defaultBackend, finishBackend } from '../read/translate/backends.ts'
+import { blockLimit, overBlockBudget, wantsBlocks } from '../read/translate/block-budget.ts'
+import { denialIn, denialOf } from '../read/translate/denial.ts'
+import { indexSlices } from '../read/translate/endpoints.ts'
+import { type ReadGateways, readGateways } from '../read/translate/gateway.ts'
+import { type Base, modelOf, translateBase, translateHosts } from '../read/translate/model-parts.ts'
+import { compareIngresses, selectIngresses } from '../read/translate/select.ts'
+import { streamServices } from '../read/translate/stream.ts'
+import { withGateways } from './with-gateways.ts'
+
+/** What a translation gives. */
+export interface Translation {
+  readonly value: Model
+  readonly problems: readonly Problem[]
+  /** Ingresses of ours that are served, oldest first. */
+  readonly accepted: readonly ObjectRef[]
+  /** Ingresses of ours that are rejected for what they hold; a daemon may serve their last good version. */
+  readonly refused: readonly ObjectRef[]
+}
+
+/** Translates one snapshot after the other. */
+export interface Translator {
+  translate(snapshot: ClusterSnapshot): Translation
+}
+
+/**
+ * Translates the Ingresses of a cluster into the model that configuration and data plane are made of.
+ *
+ * One bad Ingress or annotation never affects others: it is refused, denied (503) or ignored, as its definition says.
+ *
+ * @param snapshot - the cluster; the main ConfigMap is the one that `options.configMap` names
+ * @param options - flags; the original's defaults for what is absent
+ * @returns the model, with every problem met (`NGX_*`)
+ * @see ingress-nginx 1.15 internal/ingress/controller
+ * @example
+ * const { value: model, problems } = translateIngresses(snapshotOf(objects), { watchWithoutClass: true })
+ * console.log(printConfig(renderConfig(model)))
+ */
+export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
+  const base = baseOf(snapshot, options)
+  const { context, reader } = base
+  const { hostOwnership, annotationsPrefix } = context.options
+  const { selected, invalid, problems: ofSelection } = ownIngresses(context)
+  const read = selected.map((ingress) => reader(ingress))
+  const problems = [...base.settingProblems, ...ofSelection, ...read.flatMap((one) => one.problems)]
+  const denials = [...invalid, ...read.filter((one) => one.isRefused).map((one) => one.ingress)]
+    .flatMap((ingress) => denialOf(ingress, context) ?? [])
+    .map((denial) => reader(denial))
+  const readings = [...read, ...denials]
+    .filter((one) => !one.isRefused)
+    .sort((a, b) => compareIngresses(a.ingress, b.ingress))
+  const gateways = readGateways(context, reader)
+  const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
+  const rejected = hostOwnership ? decideOwnership(claimants).rejected : decideAliases(claimants)
+  const wanting = groupBy(
+    readings.filter((one) => wantsBlocks(one, annotationsPrefix)),
+    (one) => one.namespace,
+  )
+  const overBudget = new Set([...wanting.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))))
+  const allowed = readings.flatMap((one) => {
+    const decisions = { rejected: rejected.get(printRef(one.ref)) ?? [], isOverBudget: overBudget.has(one) }
+    return allowedPart(one, decisions, base, problems) ?? []
+  })
+  const slicesOf = indexSlices(snapshot)
+  const fallback = defaultBackend(context, slicesOf, problems)
+  const hosts = translateHosts(allowed, base, { fallback, slicesOf }, problems)
+  problems.push(...base.referenceProblems)
+  const translation: Translation = {
+    value: {
+      ...modelOf(base, hosts),
+      backends: [...hosts.backends.values()].map(finishBackend).sort((a, b) => compareText(a.name, b.name)),
+      stream: streamServices(context, slicesOf, problems),
+    },
+    problems,
+    accepted: hosts.ingresses.filter((one) => !denialIn(one.ingress)).map((one) => one.ref),
+    refused: [
+      ...ofSelection.filter(keepsLastGood).map(({ object }) => object),
+      ...read.filter((one) => one.isRefused || overBudget.has(one)).map((one) => one.ref),
+    ],
+  }
+  return gateways === undefined ? translation : withGateways(translation, gateways, rejected, base, slicesOf)
+}
+
+/** The Ingresses of the controller, valid or not, and the routes on their address. */
+export function claimantsOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): readonly Claimant[] {
+  const { context, reader } = baseOf(snapshot, options)
+  const { selected, invalid } = ownIngresses(context)
+  return joinClaimants([...selected, ...invalid], readGateways(context, reader), context.options.annotationsPrefix)
+}
+
+function joinClaimants(
+  ingresses: readonly Ingress[],
+  gateways: ReadGateways | undefined,
+  prefix: string,
+): readonly Claimant[] {
+  return [...ingresses.map((ingress) => ingressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]
+}
+
+function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): Base {
+  const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
+  const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
+  return translateBase(snapshot, { ...defaultExtendedOptions, ...options }, data)
+}
+
+function ownIngresses({ snapshot, options }: Base['context']): {
+  readonly selected: readonly Ingress[]
+  readonly invalid: readonly Ingress[]
+  readonly problems: readonly Problem[]
+} {
+  const { value: selected, problems } = selectIngresses(snapshot, options)
+  const invalid = problems.flatMap(({ object }) => snapshot.ingresses.get(object.name, object.namespace) ?? [])
+  return { selected, invalid, problems }
+}
+
+/** Whether an Ingress with this problem of selection may keep its last good version. A forbidden catch-all may not. */
+export function keepsLastGood({ path }: Problem): boolean {
+  return path !== 'spec.defaultBackend'
+}
+
+/**
+ * Creates a translator for a stream of snapshots. It says of each snapshot what `translateIngresses` says, and servers
+ * and backends that are equal to those of the model before are the same objects.
+ */
+export function createTranslator(options: Partial<ExtendedOptions> = {}): Translator {
+  let before: Model | undefined
+  const shared = <T>(now: readonly T[], old: readonly T[] = [], nameOf: (one: T) => string): readonly T[] => {
+    const byName = new Map(old.map((one) => [nameOf(one), one]))
+    return now.map((one) => (deepEqual(one, byName.get(nameOf(one))) ? (byName.get(nameOf(one)) as T) : one))
+  }
+  return {
+    translate: (snapshot) => {
+      const { value, ...rest } = translateIngresses(snapshot, options)
+      before = {
+        ...value,
+        servers: shared(value.servers, before?.servers, ({ host }) => host),
+        backends: shared(value.backends, before?.backends, ({ name }) => name),
+      }
+      return { ...rest, value: before }
+    },
+  }
+}

@@ -1,0 +1,62 @@
+// Adds the Gateways to a translation, with the conditions that depend on how nginx routes.
+
+import { printRef, type WithProblems } from '@kubewire/kube-model'
+import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
+import type { Ownership } from '../read/claims/ownership.ts'
+import { routeWithout } from '../read/claims/without-claims.ts'
+import type { Model } from '../read/model/model.ts'
+import { oncePerObject } from '../read/model/once-per-object.ts'
+import { withEndpoints } from '../read/translate/backends.ts'
+import type { SlicesOf } from '../read/translate/endpoints.ts'
+import { type ReadGateways, Resources, withGatewayParts } from '../read/translate/gateway.ts'
+import { gatewayPorts } from '../read/translate/gateway-ports.ts'
+import { gatewayPassthrough, gatewayStreams } from '../read/translate/gateway-streams.ts'
+import type { Base } from '../read/translate/model-parts.ts'
+import {
+  gatewayFaults,
+  gatewayProblem,
+  hasIngressHost,
+  withAllConflicts,
+  withShadowedHosts,
+} from './routing/gateway-problems.ts'
+
+/** The translation with the Gateways of the snapshot. */
+export function withGateways<T extends WithProblems<Model>>(
+  translation: T,
+  { resolution: wanted, extensions }: ReadGateways,
+  rejected: Ownership['rejected'],
+  { context, reader }: Pick<Base, 'context' | 'reader'>,
+  slicesOf: SlicesOf,
+): T {
+  const { snapshot, options } = context
+  if (options.gateway === undefined) return translation
+  const { value: model } = translation
+  const allowed = oncePerObject((route: ResolvedRoute) => routeWithout(route, rejected.get(printRef(route.ref)) ?? []))
+  const resolved = {
+    ...wanted,
+    routes: wanted.routes.map(allowed),
+    gateways: wanted.gateways.map((gateway) => ({
+      ...gateway,
+      listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(allowed) })),
+    })),
+  }
+  const resources = new Resources(context, reader, model)
+  const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
+  for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
+    resources.addRoute(route, extensions)
+  const { features, loaded } = resources
+  const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
+  const resolution = withAllConflicts(withShadowedHosts(resolved, ports, model), ports, features, model.settings)
+  const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
+  const passthrough = gatewayPassthrough(
+    resolved.gateways,
+    { context, reader },
+    slicesOf,
+    ({ routes }) => routes,
+    (name) => hasIngressHost(model, name),
+  )
+  const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
+  const value = withGatewayParts(model, gateway, { ...resources, backends })
+  const problems = gatewayFaults(value).map((fault) => gatewayProblem(fault, options.gateway))
+  return { ...translation, value, problems: [...translation.problems, ...problems] }
+}

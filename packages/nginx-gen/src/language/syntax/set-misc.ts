@@ -1,0 +1,33 @@
+// Directives of the set-misc module, which ingress-nginx has and snippets use, rewritten as `set_by_lua`. The Lua code is
+// constant; the user's value reaches it as an argument.
+
+import { lexStatement } from './lex.ts'
+import { endOfLua } from './lex-lua.ts'
+import { type Raw, raw } from './node.ts'
+import { quoteText } from './quote.ts'
+
+const expressions: ReadonlyMap<string, string> = new Map([
+  ['set_escape_uri', 'ngx.escape_uri(ngx.arg[1])'],
+  ['set_unescape_uri', 'ngx.unescape_uri(ngx.arg[1])'],
+  ['set_encode_base64', 'ngx.encode_base64(ngx.arg[1])'],
+  ['set_decode_base64', 'assert(ngx.decode_base64(ngx.arg[1]))'],
+  ['set_md5', 'ngx.md5(ngx.arg[1])'],
+  ['set_if_empty', "ngx.arg[2] == '' and ngx.arg[1] or ngx.arg[2]"],
+])
+
+/** A snippet as a node of the configuration, with set-misc directives rewritten. */
+export function snippetNode(text: string): Raw {
+  let rewritten = ''
+  let copied = 0
+  for (let at = 0; at < text.length; ) {
+    const { kind, words, start, next } = lexStatement(text, at)
+    const [name = '', target, source = target] = words
+    at = Math.max(next, at + 1, kind === 'open' && name.endsWith('_by_lua_block') ? endOfLua(text, next) : 0)
+    const expression = expressions.get(name)
+    if (kind !== 'simple' || expression === undefined || target === undefined || source === undefined) continue
+    const args = [target, `return ${expression}`, source, ...(name === 'set_if_empty' ? [target] : [])]
+    rewritten += `${text.slice(copied, start)}set_by_lua ${args.map(quoteText).join(' ')};`
+    copied = next
+  }
+  return raw(rewritten + text.slice(copied))
+}

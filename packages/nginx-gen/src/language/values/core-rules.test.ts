@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { imageModsecurity } from '../../read/flags/image-modules.ts'
+import { simulateRequest } from '../../simulate/run.ts'
+import { shop } from '../../testing/shop.ts'
+import { whyUnread } from './core-rules.ts'
+
+const setting = (name: string) => `SecAction "id:900000,phase:1,pass,nolog,setvar:${name}=2"`
+
+it.each([
+  [setting('tx.blocking_paranoia_level'), '3.3.7', 'tx.blocking_paranoia_level'],
+  [setting('TX.early_blocking'), '3.3', 'tx.early_blocking'],
+  [setting('tx.paranoia_level'), '3.3.7', undefined],
+  [`  # ${setting('tx.early_blocking')}`, '3.3.7', undefined],
+  [setting('tx.blocking_paranoia_level'), '4.22.0', undefined],
+  [setting('tx.paranoia_level'), '4.22.0', 'only core rule set 3 reads tx.paranoia_level'],
+  [setting('tx.restricted_headers_basic'), '4.22.0', undefined],
+  [setting('tx.paranoia_level'), undefined, undefined],
+])('%s under version %s', (rules, version, name) => {
+  expect(whyUnread(rules, version)).toEqual(name && expect.stringContaining(name))
+})
+
+it('is reported for the ConfigMap and for an Ingress, whose rules still apply', () => {
+  const snippet = { 'enable-modsecurity': 'true', 'modsecurity-snippet': setting('tx.blocking_paranoia_level') }
+  const { problems, text } = shop({
+    annotations: snippet,
+    configMap: { ...snippet, 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
+    options: { modules: { modsecurity: imageModsecurity } },
+  })
+  const reported = problems.filter(({ message }) => message.includes('version 3.3'))
+  expect(reported.map(({ object, severity }) => `${severity} ${object.kind}`).sort()).toEqual([
+    'warning ConfigMap',
+    'warning Ingress',
+  ])
+  expect(text.match(/modsecurity_rules /g)).toHaveLength(2)
+})
+
+it.each([
+  ['an Ingress', 'annotations', 'enable-owasp-core-rules', 'On', 'error', 'answer'],
+  ['an Ingress', 'annotations', 'enable-owasp-core-rules', 'DetectionOnly', 'warning', 'proxy'],
+  ['the ConfigMap', 'configMap', 'enable-owasp-modsecurity-crs', 'On', 'error', 'answer'],
+  ['the ConfigMap', 'configMap', 'enable-owasp-modsecurity-crs', 'DetectionOnly', 'warning', 'proxy'],
+])('core rules that %s asks for by %s %s are missing, with the engine %s', (_, place, key, engine, severity, kind) => {
+  const test = { configMap: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } }
+  const asked = { 'enable-modsecurity': 'true', [key]: 'true', 'modsecurity-snippet': `SecRuleEngine ${engine}` }
+  const modules = { modsecurity: { rules: '/rules.conf', coreRules: undefined } }
+  const { problems, tree } = shop({ ...test, [place]: asked, options: { modules } })
+  expect(problems).toContainEqual(expect.objectContaining({ severity, path: expect.stringContaining(key) }))
+  expect(simulateRequest(tree, { host: 'tea.example' }).outcome.kind).toBe(kind)
+})

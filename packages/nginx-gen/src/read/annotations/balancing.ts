@@ -1,0 +1,108 @@
+// load-balance, upstream-hash-by*, service-upstream: how a backend is balanced.
+// Source: ingress-nginx 1.15 annotations/{loadbalancing,upstreamhashby,serviceupstream}, lua/balancer.lua.
+
+import { flag, integer, validatedText, variablesWithSpaces } from '../../language/values/values.ts'
+import { defineAnnotation } from '../model/annotation.ts'
+import type { Balancing } from '../model/backend.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { withKnownVariables } from './variables.ts'
+
+/** What an Ingress says about the balancing of its backends; the first Ingress that mentions a backend counts. */
+export interface BalancingWish {
+  readonly balancing: Balancing
+  readonly usesClusterIp: boolean
+}
+
+const loadBalance = defineAnnotation({
+  names: ['load-balance'],
+  group: 'balancing',
+  scope: 'location',
+  risk: 'Low',
+  // The original takes chash, chashsubset and sticky_* too, which do nothing without their settings.
+  value: validatedText(
+    /^(?:round_robin|ewma|chash|chashsubset|sticky_balanced|sticky_persistent)$/,
+    'one of round_robin, ewma',
+  ),
+  invalid: 'refuse',
+  fallback: 'the ConfigMap value (round_robin)',
+  summary: 'round_robin or ewma',
+  tier: 1,
+})
+
+const upstreamHashBy = defineAnnotation({
+  names: ['upstream-hash-by'],
+  group: 'balancing',
+  scope: 'location',
+  risk: 'High',
+  value: variablesWithSpaces,
+  invalid: 'refuse',
+  fallback: 'no hash',
+  summary: 'picks endpoints by a consistent hash of this text with variables',
+  tier: 2,
+})
+
+const hashSubset = defineAnnotation({
+  names: ['upstream-hash-by-subset'],
+  group: 'balancing',
+  scope: 'location',
+  risk: 'Low',
+  value: flag,
+  invalid: 'refuse',
+  fallback: 'false',
+  summary: 'upstream-hash-by picks a subset of endpoints, and one of them is chosen at random',
+  tier: 3,
+})
+
+const hashSubsetSize = defineAnnotation({
+  names: ['upstream-hash-by-subset-size'],
+  group: 'balancing',
+  scope: 'location',
+  risk: 'Low',
+  value: integer,
+  invalid: 'refuse',
+  fallback: '3',
+  summary: 'number of endpoints in each upstream-hash-by subset',
+  tier: 3,
+})
+
+const serviceUpstream = defineAnnotation({
+  names: ['service-upstream'],
+  group: 'balancing',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'the ConfigMap value (false) if absent; false if invalid',
+  summary: 'sends requests to the cluster IP instead of the endpoints',
+  tier: 1,
+})
+
+/** See the file header. */
+export const balancing: BuiltInFamily<BalancingWish> = {
+  name: 'balancing',
+  annotations: [loadBalance, upstreamHashBy, hashSubset, hashSubsetSize, serviceUpstream],
+  gatewayApi: '',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    const { settings } = context
+    // Lua reads an unknown variable as empty; only the `hash` directive rejects it.
+    const key =
+      context.options.balancing === 'dynamic'
+        ? read(upstreamHashBy)
+        : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
+    const size = read(hashSubsetSize) ?? 3
+    const usesSubset = read(hashSubset) ?? false
+    const algorithm = read(loadBalance) ?? settings['load-balance']
+    return {
+      balancing:
+        key !== undefined
+          ? { kind: 'hash', key, subsetSize: usesSubset ? (size <= 0 ? 3 : size) : undefined }
+          : { kind: algorithm === 'ewma' ? 'ewma' : 'round-robin' },
+      // COMPAT: what is there and neither true nor false is false, whatever the ConfigMap says (serviceupstream, Parse).
+      usesClusterIp:
+        read(serviceUpstream) ??
+        (context.has(serviceUpstream) || context.isBlank(serviceUpstream) ? false : settings['service-upstream']),
+    }
+  },
+}

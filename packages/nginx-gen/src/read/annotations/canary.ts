@@ -1,0 +1,142 @@
+// canary and canary-*: this Ingress is an alternative of the ordinary Ingress of the same host and path.
+// Source: ingress-nginx 1.15 annotations/canary; where the alternative attaches is read/translate/canary.ts.
+
+import { compiles } from '../../language/values/compiles.ts'
+import { basic, basicWithSpace, flag, integer, regexText } from '../../language/values/values.ts'
+import { defineAnnotation } from '../model/annotation.ts'
+import type { CanaryPolicy } from '../model/backend.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+
+const canaryAnnotation = defineAnnotation({
+  names: ['canary'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'false',
+  summary: 'makes this Ingress a canary',
+  tier: 1,
+})
+
+const canaryWeight = defineAnnotation({
+  names: ['canary-weight'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Low',
+  value: integer,
+  invalid: 'ignore',
+  fallback: '0',
+  summary: 'share of requests that go to the canary',
+  tier: 1,
+})
+
+const canaryWeightTotal = defineAnnotation({
+  names: ['canary-weight-total'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Low',
+  value: integer,
+  invalid: 'ignore',
+  fallback: '100',
+  summary: 'the total that canary-weight is a share of',
+  tier: 2,
+})
+
+const canaryByHeader = defineAnnotation({
+  names: ['canary-by-header'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: basic,
+  invalid: 'ignore',
+  fallback: 'no header decides',
+  summary: 'request header that selects the canary: always, never, or canary-by-header-value',
+  tier: 1,
+  gatewayApi: 'HTTPRoute: a separate rule with matches.headers',
+})
+
+const canaryByHeaderValue = defineAnnotation({
+  names: ['canary-by-header-value'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: basicWithSpace,
+  invalid: 'ignore',
+  fallback: 'always and never decide',
+  summary: 'value of canary-by-header that selects the canary',
+  tier: 1,
+  gatewayApi: 'HTTPRoute: a separate rule with matches.headers',
+})
+
+const canaryByHeaderPattern = defineAnnotation({
+  names: ['canary-by-header-pattern'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: regexText,
+  invalid: 'ignore',
+  fallback: 'always and never decide',
+  summary: 'regex on the value of canary-by-header that selects the canary',
+  tier: 2,
+  gatewayApi: 'HTTPRoute: a separate rule with matches.headers',
+})
+
+const canaryByCookie = defineAnnotation({
+  names: ['canary-by-cookie'],
+  group: 'canary',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: basic,
+  invalid: 'ignore',
+  fallback: 'no cookie decides',
+  summary: 'cookie that selects the canary: always or never',
+  tier: 2,
+  gatewayApi: 'HTTPRoute: matches.headers on Cookie with RegularExpression, where the implementation supports it',
+})
+
+/** The policy of a canary Ingress; `undefined` for an ordinary one. */
+export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
+  name: 'canary',
+  annotations: [
+    canaryAnnotation,
+    canaryWeight,
+    canaryWeightTotal,
+    canaryByHeader,
+    canaryByHeaderValue,
+    canaryByHeaderPattern,
+    canaryByCookie,
+  ],
+  gatewayApi: 'HTTPRoute: backendRefs with weight',
+  changesBackends: (policy) => policy !== undefined,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    const weight = read(canaryWeight) ?? 0
+    const header = read(canaryByHeader)
+    const headerValue = read(canaryByHeaderValue)
+    const headerPattern = read(canaryByHeaderPattern)
+    const cookie = read(canaryByCookie)
+    if (!read(canaryAnnotation)) {
+      const isConfigured = weight > 0 || [header, headerValue, headerPattern, cookie].some((text) => text !== undefined)
+      if (isConfigured)
+        context.warn(
+          canaryAnnotation,
+          'canary-* annotations need canary: "true"',
+          'the Ingress is served as an ordinary one',
+        )
+      return undefined
+    }
+    if (headerPattern !== undefined && !compiles(headerPattern)) {
+      context.warn(canaryByHeaderPattern, 'the regex does not compile', 'the header never selects the canary')
+    }
+    // COMPAT: a total below 100 counts as 100 (lua balancer.lua, get_total_weight).
+    return {
+      weight,
+      weightTotal: Math.max(read(canaryWeightTotal) ?? 100, 100),
+      header,
+      headerValue,
+      headerPattern,
+      cookie,
+    }
+  },
+}

@@ -1,0 +1,61 @@
+import { expect, it } from 'vitest'
+import { modelLua } from '../../simulate/model-lua.ts'
+import { simulateRequest } from '../../simulate/run.ts'
+import { configMap } from '../../testing/objects.ts'
+import { shop } from '../../testing/shop.ts'
+import { site } from '../../testing/sync-objects.ts'
+import { captureVariable, privatePattern } from './captures.ts'
+
+const ours = captureVariable('n')
+
+it.each([
+  ['(?<n>a)\\k<n>\\k{n}\\g{n}', `(?<${ours}>a)\\k<${ours}>\\k{${ours}}\\g{${ours}}`],
+  ['(?P<N>a)(?P=N)(?P>N)(?&N)', `(?P<${ours}>a)(?P=${ours})(?P>${ours})(?&${ours})`],
+  ["(?'n'a)?(?(n)b)(?(<n>)c)", `(?'${ours}'a)?(?(${ours})b)(?(<${ours}>)c)`],
+  ['(?#[)(?<n>a)', `(?#[)(?<${ours}>a)`],
+  ['(?<=a)(?<!b)(c)', '(?<=a)(?<!b)(c)'],
+])('%s names no variable of nginx', (pattern, renamed) => {
+  expect(privatePattern(pattern)).toBe(renamed)
+})
+
+const regexPath = { path: '/app/(?<cookie_session>.*)', pathType: 'ImplementationSpecific' }
+const outcomeOf = ({ tree, translation }, host, path) =>
+  simulateRequest(tree, { host, path }, { lua: modelLua(translation.value) }).outcome
+
+it('the Ingress reads its own groups, in annotations and in its ConfigMaps', () => {
+  const built = shop({
+    ...regexPath,
+    annotations: {
+      'rewrite-target': '/v2/$cookie_session',
+      'server-alias': '~^(?<shop>[a-z]+)\\.example$',
+      'upstream-vhost': '${shop}.internal',
+      'auth-url': 'http://auth.example/',
+      'auth-proxy-set-headers': 'shop/headers',
+    },
+    objects: [configMap('shop/headers', { 'X-Rest': '$cookie_session' })],
+    options: { validatesAnnotations: false },
+  })
+  expect(outcomeOf(built, 'milk.example', '/app/cups')).toMatchObject({
+    path: '/v2/cups',
+    headers: { host: 'milk.internal' },
+  })
+  expect([built.problems, /\$\{?(?:cookie_session|shop)/.test(built.text)]).toEqual([[], false])
+})
+
+it('equal annotations of an Ingress without that group read the variable of nginx', () => {
+  const annotations = { 'use-regex': 'true', 'upstream-vhost': '$cookie_session' }
+  const objects = [site('older', annotations), site('newer', annotations)]
+  const built = shop({ ...regexPath, annotations, objects })
+  expect(outcomeOf(built, 'tea.example', '/app/cups').headers.host).toBe('cups')
+  expect(built.text.match(/Host "?\$cookie_session/g)).toHaveLength(2)
+})
+
+it('an Ingress has at most 32 names', () => {
+  const withNames = (count) =>
+    shop({
+      ...regexPath,
+      path: `/${Array.from({ length: count }, (_, at) => `(?<n${at}>a)`).join('')}`,
+      annotations: { 'use-regex': 'true' },
+    })
+  expect([withNames(32).problems, withNames(33).problems]).toMatchObject([[], [{ code: 'NGX_BUDGET' }]])
+})

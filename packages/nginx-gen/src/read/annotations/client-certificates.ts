@@ -1,0 +1,162 @@
+// auth-tls-*: certificates that clients must show. Applies to whole hosts; whatever is wrong with the Secret answers
+// 403 to everything on the host. Source: ingress-nginx 1.15 annotations/authtls.
+
+import { decodeBase64 } from '../../language/encoding/base64.ts'
+import { isWholeBundle, pemBlocks } from '../../language/encoding/certificate.ts'
+import { word } from '../../language/syntax/node.ts'
+import { compiles } from '../../language/values/compiles.ts'
+import { argument, basic, flag, integer, isQualifiedName, oneOf, validatedText } from '../../language/values/values.ts'
+import { defineAnnotation, type ResolveContext, referenceOf, requestHeader } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import type { ClientAuth } from '../model/server.ts'
+import { withKnownVariables } from './variables.ts'
+
+const authTlsSecret = defineAnnotation({
+  names: ['auth-tls-secret'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'Medium',
+  value: basic,
+  invalid: 'refuse',
+  fallback: 'no client certificates',
+  summary: 'Secret (namespace/name) with the CA (ca.crt) that verifies client certificates',
+  tier: 1,
+})
+
+const authTlsVerifyClient = defineAnnotation({
+  names: ['auth-tls-verify-client'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'Medium',
+  value: oneOf(['on', 'off', 'optional', 'optional_no_ca']),
+  invalid: 'ignore',
+  fallback: 'on',
+  summary: 'whether a client certificate is required',
+  tier: 1,
+})
+
+const authTlsVerifyDepth = defineAnnotation({
+  names: ['auth-tls-verify-depth'],
+  group: 'access',
+  scope: 'location',
+  risk: 'Low',
+  value: integer,
+  invalid: 'ignore',
+  fallback: '1',
+  summary: 'maximum depth of the certificate chain',
+  tier: 2,
+})
+
+const authTlsErrorPage = defineAnnotation({
+  names: ['auth-tls-error-page'],
+  group: 'access',
+  scope: 'location',
+  risk: 'High',
+  value: validatedText(
+    /^(?=.)(?:@[A-Za-z0-9_-]+|(?:(?:https?:\/\/)?[A-Za-z0-9\-.]+(?::[0-9]{1,5})?)?(?:\/[A-Za-z0-9\-_.]+)*\/?)$/,
+    'a URL, a path or @name',
+    argument,
+  ),
+  invalid: 'refuse',
+  fallback: 'status 400',
+  summary: 'page for clients whose certificate is missing or bad',
+  tier: 2,
+})
+
+const authTlsPassCertificate = defineAnnotation({
+  names: ['auth-tls-pass-certificate-to-upstream'],
+  group: 'access',
+  scope: 'location',
+  risk: 'Low',
+  value: flag,
+  invalid: 'refuse',
+  fallback: 'false',
+  summary: 'sends the certificate to the backend in ssl-client-cert',
+  tier: 2,
+})
+
+const authTlsMatchCn = defineAnnotation({
+  names: ['auth-tls-match-cn'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'High',
+  value: {
+    expected: 'CN= and a regular expression',
+    parse: (text) => (text.startsWith('CN=') && text.length > 3 && compiles(text.slice(3)) ? text : undefined),
+  },
+  invalid: 'refuse',
+  fallback: 'any subject',
+  summary: 'regex that the subject of the client certificate must match, else 403',
+  tier: 3,
+})
+
+/** See the file header; `undefined` where the Ingress asks for no certificates. */
+export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
+  name: 'client-certificates',
+  annotations: [
+    authTlsSecret,
+    authTlsVerifyClient,
+    authTlsVerifyDepth,
+    authTlsErrorPage,
+    authTlsPassCertificate,
+    authTlsMatchCn,
+  ],
+  gatewayApi: 'Gateway: spec.tls.frontend with validation',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context): ClientAuth | undefined => {
+    const name = read(authTlsSecret)
+    if (name === undefined) {
+      if (!context.has(authTlsSecret) && read(authTlsVerifyClient) === 'on')
+        context.warn(authTlsVerifyClient, 'it needs auth-tls-secret', 'client certificates are not verified')
+      return undefined
+    }
+    if (!isQualifiedName(name)) {
+      const reason = 'expected namespace/name'
+      context.deny(authTlsSecret, reason, 'the hosts of the Ingress answer 403')
+      return { kind: 'denied', reason }
+    }
+    const wanted = {
+      verifyClient: read(authTlsVerifyClient) ?? 'on',
+      depth: Math.max(read(authTlsVerifyDepth) || 1, 1),
+      errorPage: withKnownVariables(authTlsErrorPage, read(authTlsErrorPage), context),
+      passCertificate: read(authTlsPassCertificate) ?? false,
+      matchCn: read(authTlsMatchCn),
+    } as const
+    const authority = readAuthority(name, context)
+    if (typeof authority === 'string') {
+      context.deny(authTlsSecret, authority, 'the hosts of the Ingress answer 403')
+      return { kind: 'denied', reason: authority }
+    }
+    const crlFile = authority.crl === undefined ? undefined : context.addFile('crl', authority.crl)
+    return { kind: 'verify', caFile: context.addFile('ca', authority.ca), crlFile, ...wanted }
+  },
+  render: (_, { server }) => {
+    const auth = server.clientAuth
+    if (auth?.kind !== 'verify') return []
+    return [
+      ...(auth.passCertificate ? [requestHeader('ssl-client-cert', word('$ssl_client_escaped_cert'))] : []),
+      requestHeader('ssl-client-verify', word('$ssl_client_verify')),
+      requestHeader('ssl-client-subject-dn', word('$ssl_client_s_dn')),
+      requestHeader('ssl-client-issuer-dn', word('$ssl_client_i_dn')),
+    ]
+  },
+}
+
+function readAuthority(name: string, context: ResolveContext): { ca: string; crl: string | undefined } | string {
+  const reference = referenceOf(name, context.namespace)
+  if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
+    return `Secret ${name} is in another namespace`
+  }
+  const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
+  if (data === undefined) return `Secret ${name} does not exist`
+  const ca = decodeBase64(data['ca.crt'])
+  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return `Secret ${name} has no ca.crt`
+  if (!isWholeBundle(ca, /CERTIFICATE$/)) return `ca.crt of Secret ${name} has a damaged certificate`
+  const crl = decodeBase64(data['ca.crl'])
+  if (crl !== undefined && !isWholeBundle(crl, /CRL$/)) return `ca.crl of Secret ${name} is not a valid revocation list`
+  return { ca, crl }
+}

@@ -1,0 +1,240 @@
+// enable-cors and cors-*: answers to other origins. Preflights are answered before any other check.
+// Source: ingress-nginx 1.15 annotations/cors and template CORS.
+
+import { quoteFound } from '@kubewire/kube-model'
+import { hashText } from '../../language/encoding/hash.ts'
+import {
+  type Argument,
+  block,
+  type ConfigNode,
+  directive,
+  interpolated,
+  list,
+  literal,
+} from '../../language/syntax/node.ts'
+import { anyLine, flag, integer, listOf, splitList, validatedText } from '../../language/values/values.ts'
+import { at, defineAnnotation, featureOf, inHttp, type Placed, type RenderContext } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { snippets } from './snippets.ts'
+import { unknownVariable } from './variables.ts'
+
+/** Values of the headers; an empty list of origins allows nobody. */
+export interface Cors {
+  readonly origins: readonly string[] | '*'
+  readonly methods: string
+  readonly headers: string
+  readonly credentials: boolean
+  readonly exposeHeaders: string | undefined
+  readonly maxAgeSeconds: number
+}
+
+const defaultMethods = 'GET, PUT, POST, DELETE, PATCH, OPTIONS'
+const defaultHeaders =
+  'DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization'
+
+const enableCors = defineAnnotation({
+  names: ['enable-cors'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'false',
+  summary: 'enables CORS headers and preflight responses',
+  tier: 1,
+})
+
+const origin = /^(?:\*|null|(?:[a-z][a-z0-9+.-]*:\/\/)(?:\*\.)?[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)*(?::[0-9]{1,5})?)$/i
+
+const corsAllowOrigin = defineAnnotation({
+  names: ['cors-allow-origin'],
+  protective: true,
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: {
+    expected: 'comma-separated origins, such as https://*.example.org:8443',
+    parse: (text) => (/^[A-Za-z0-9:/.,*+\- ]*$/.test(text) ? splitList(text) : undefined),
+    foldsLines: true,
+    unvalidated: listOf(anyLine),
+  },
+  // The original takes * for a bad value, which opens what was meant to be closed; we allow nobody then.
+  invalid: 'ignore',
+  fallback: 'every origin if absent; none if invalid',
+  summary: 'origins that are allowed; *. is one label',
+  tier: 1,
+  difference: 'an invalid value allows no origin (ingress-nginx: every origin); patterns are anchored at both ends',
+})
+
+const corsAllowMethods = defineAnnotation({
+  names: ['cors-allow-methods'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: validatedText(/^[A-Za-z]+(?:(?:, ?| )[A-Za-z]+)*,? ?$/, 'comma-separated methods'),
+  invalid: 'ignore',
+  fallback: defaultMethods,
+  summary: 'methods that are allowed',
+  tier: 1,
+})
+
+const corsAllowHeaders = defineAnnotation({
+  names: ['cors-allow-headers'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: validatedText(/^[A-Za-z0-9\-_, ]+$/, 'comma-separated header names'),
+  invalid: 'ignore',
+  fallback: defaultHeaders,
+  summary: 'request headers that are allowed',
+  tier: 1,
+})
+
+const corsAllowCredentials = defineAnnotation({
+  names: ['cors-allow-credentials'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'true',
+  summary: 'sends Access-Control-Allow-Credentials',
+  tier: 1,
+})
+
+const corsExposeHeaders = defineAnnotation({
+  names: ['cors-expose-headers'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Medium',
+  value: validatedText(/^[A-Za-z0-9\-_*]+(?:(?:, ?| )[A-Za-z0-9\-_*]+)*,? ?$/, 'comma-separated header names'),
+  invalid: 'ignore',
+  fallback: 'none',
+  summary: 'response headers that scripts may read',
+  tier: 2,
+})
+
+const corsMaxAge = defineAnnotation({
+  names: ['cors-max-age'],
+  group: 'headers',
+  scope: 'ingress',
+  risk: 'Low',
+  value: integer,
+  invalid: 'ignore',
+  fallback: '1728000',
+  summary: 'seconds that browsers may cache a preflight response',
+  tier: 2,
+})
+
+/** See the file header; `undefined` where it is off. */
+export const cors: BuiltInFamily<Cors | undefined> = {
+  name: 'cors',
+  annotations: [
+    enableCors,
+    corsAllowOrigin,
+    corsAllowMethods,
+    corsAllowHeaders,
+    corsAllowCredentials,
+    corsExposeHeaders,
+    corsMaxAge,
+  ],
+  gatewayApi: 'HTTPRoute: CORS filter',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    if (!read(enableCors)) return undefined
+    const items = read(corsAllowOrigin)
+    for (const item of items?.filter((one) => !origin.test(one)) ?? [])
+      context.warn(
+        corsAllowOrigin,
+        `${quoteFound(item)} is not an origin such as https://example.org`,
+        'this item is ignored',
+      )
+    return {
+      origins: originsOf(items, context.has(corsAllowOrigin)),
+      methods: read(corsAllowMethods) ?? defaultMethods,
+      headers: read(corsAllowHeaders) ?? defaultHeaders,
+      credentials: read(corsAllowCredentials) ?? true,
+      exposeHeaders: read(corsExposeHeaders),
+      maxAgeSeconds: read(corsMaxAge) ?? 1728000,
+    }
+  },
+  render: (value, context) => {
+    if (value === undefined) return []
+    const { location, http } = renderCors(value)
+    const placed: Placed[] = [at('cors', ...renderCorsVariables(value, context), ...location)]
+    return http.length === 0 ? placed : [...placed, inHttp(...http)]
+  },
+}
+
+/** The directives of a location and the maps they read. */
+export function renderCors(value: Cors): {
+  readonly location: readonly ConfigNode[]
+  readonly http: readonly ConfigNode[]
+} {
+  if (value.origins === '*') {
+    const headers = renderHeaders(value, literal('Access-Control-Allow-Origin: *'))
+    return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
+  }
+  if (value.origins.length === 0) return { location: [], http: [] }
+  const id = hashText(value.origins.join(','))
+  const headers = renderHeaders(value, interpolated('Access-Control-Allow-Origin: $http_origin'))
+  const pattern = `~*^(?:${value.origins.map(originPattern).join('|')})$`
+  return {
+    location: [renderPreflight([`$cors_preflight_${id}`], headers), block('if', [`$cors_${id}`], headers)],
+    http: [
+      block('map', ['$http_origin', `$cors_${id}`], [directive('default', literal('')), directive(pattern, '1')]),
+      block(
+        'map',
+        [interpolated(`$request_method$cors_${id}`), `$cors_preflight_${id}`],
+        [directive('default', literal('')), directive('OPTIONS1', '1')],
+      ),
+    ],
+  }
+}
+
+function renderPreflight(condition: readonly (Argument | string)[], headers: readonly ConfigNode[]): ConfigNode {
+  return block('if', condition, [
+    ...headers,
+    directive('more_set_headers', literal('Content-Type: text/plain charset=UTF-8')),
+    directive('more_set_headers', literal('Content-Length: 0')),
+    directive('return', 204),
+  ])
+}
+
+function renderHeaders(value: Cors, allowOrigin: Argument): readonly ConfigNode[] {
+  const set = (name: string, text: string): ConfigNode =>
+    directive(
+      'more_set_headers',
+      list('', literal(`${name}: `), unknownVariable(text) === undefined ? interpolated(text) : literal(text)),
+    )
+  return [
+    directive('more_set_headers', allowOrigin),
+    ...(value.credentials ? [set('Access-Control-Allow-Credentials', 'true')] : []),
+    set('Access-Control-Allow-Methods', value.methods),
+    set('Access-Control-Allow-Headers', value.headers),
+    ...(value.exposeHeaders === undefined ? [] : [set('Access-Control-Expose-Headers', value.exposeHeaders)]),
+    set('Access-Control-Max-Age', String(value.maxAgeSeconds)),
+  ]
+}
+
+function originsOf(items: readonly string[] | undefined, isGiven: boolean): readonly string[] | '*' {
+  if (!isGiven) return '*'
+  const good = (items ?? []).filter((item) => origin.test(item))
+  return good.includes('*') ? '*' : good
+}
+
+/** Escaped, with `*.` as one label; the original leaves the start unanchored. */
+function originPattern(text: string): string {
+  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replace('\\*', '[A-Za-z0-9-]+')
+}
+
+/** COMPAT: the template of ingress-nginx leaves `$cors` behind, and for `*` it overwrites `$http_origin`; snippets read both. */
+function renderCorsVariables({ origins }: Cors, { location, settings }: RenderContext): readonly ConfigNode[] {
+  const text = `${featureOf(location.features, snippets).location} ${settings['location-snippet']}`
+  const origin = origins === '*' && text.includes('$http_origin') ? [directive('set', '$http_origin', '*')] : []
+  if (!/\$\{?cors\b/.test(text)) return origin
+  if (origins.length === 0) return [directive('set', '$cors', literal(''))]
+  const allowed = directive('set', '$cors', 'true')
+  return [...origin, origins === '*' ? allowed : block('if', [`$cors_${hashText(origins.join(','))}`], [allowed])]
+}

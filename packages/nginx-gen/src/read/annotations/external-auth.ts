@@ -1,0 +1,298 @@
+// auth-url and what belongs to it, and the same for all Ingresses by ConfigMap: another service allows or refuses each
+// request. Whatever is wrong with it denies. Source: ingress-nginx 1.15 annotations/authreq, authreqglobal.
+
+import {
+  argument,
+  basic,
+  flag,
+  headerList,
+  hostOfUrl,
+  isHeaderName,
+  isQualifiedName,
+  snippet,
+  textOf,
+  url,
+  urlWithVariables,
+  validatedText,
+  variables,
+} from '../../language/values/values.ts'
+import type { Settings } from '../config-map/registry.ts'
+import { whyForbiddenUrl } from '../destinations/subrequest.ts'
+import { type AnnotationReader, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { authKeepaliveAnnotations, readAuthKeepalive } from './auth-keepalive.ts'
+import { entriesWithCaptures } from './captures.ts'
+import { type ExternalAuth, renderExternalAuth } from './external-auth-render.ts'
+import { hopsHeader } from './lua-directives.ts'
+import { snippetDifference } from './snippet-check.ts'
+import { allowed } from './snippets.ts'
+import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
+
+const common = { group: 'access', scope: 'location' } as const
+const asFilter =
+  "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
+
+const authUrl = defineAnnotation({
+  ...common,
+  names: ['auth-url'],
+  protective: true,
+  risk: 'High',
+  value: urlWithVariables,
+  invalid: 'refuse',
+  fallback: 'no external authentication',
+  summary: 'URL of the auth subrequest: 2xx allows the request, 401 and 403 deny it',
+  tier: 1,
+  gatewayApi: asFilter,
+})
+const authMethod = defineAnnotation({
+  ...common,
+  names: ['auth-method'],
+  protective: true,
+  risk: 'Low',
+  value: textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
+  invalid: 'deny',
+  fallback: 'GET',
+  summary: 'HTTP method of the auth subrequest',
+  tier: 2,
+})
+const authSignin = defineAnnotation({
+  ...common,
+  names: ['auth-signin'],
+  risk: 'High',
+  value: { ...urlWithVariables, unvalidated: argument },
+  invalid: 'ignore',
+  fallback: 'status 401',
+  summary: 'sign-in URL that clients are redirected to on 401',
+  tier: 1,
+})
+const authSigninRedirectParam = defineAnnotation({
+  ...common,
+  names: ['auth-signin-redirect-param'],
+  risk: 'Medium',
+  value: url,
+  invalid: 'ignore',
+  fallback: 'rd',
+  summary: 'query parameter of the sign-in URL that carries the requested URL',
+  tier: 2,
+})
+const authSnippet = defineAnnotation({
+  ...common,
+  names: ['auth-snippet'],
+  protective: true,
+  risk: 'Critical',
+  value: snippet,
+  invalid: 'refuse',
+  fallback: 'nothing',
+  summary: 'raw nginx configuration for the auth subrequest',
+  tier: 3,
+  gatewayApi: 'no equivalent: replace it with a filter or policy',
+  difference: snippetDifference,
+})
+const authCacheKey = defineAnnotation({
+  ...common,
+  names: ['auth-cache-key'],
+  risk: 'Medium',
+  value: variables,
+  invalid: 'ignore',
+  fallback: 'no cache',
+  summary: 'caches auth responses under this key',
+  tier: 2,
+})
+const authCacheDuration = defineAnnotation({
+  ...common,
+  names: ['auth-cache-duration'],
+  risk: 'Medium',
+  value: { expected: 'items of status codes and a time', parse: parseDurations },
+  // The original serves without the check then.
+  invalid: 'deny',
+  fallback: '200 202 401 5m',
+  summary: 'how long auth responses are cached, by status code',
+  tier: 2,
+  difference: 'an invalid value answers 503; ingress-nginx turns authentication off',
+})
+const authResponseHeaders = defineAnnotation({
+  ...common,
+  names: ['auth-response-headers'],
+  protective: true,
+  risk: 'Medium',
+  value: headerList,
+  invalid: 'deny',
+  fallback: 'none',
+  summary: 'headers copied from the auth response to the backend request',
+  tier: 1,
+  gatewayApi: asFilter,
+})
+const authProxySetHeaders = defineAnnotation({
+  ...common,
+  names: ['auth-proxy-set-headers'],
+  risk: 'Medium',
+  value: basic,
+  invalid: 'ignore',
+  fallback: 'none',
+  summary: 'ConfigMap (namespace/name) of headers for the auth subrequest',
+  tier: 2,
+})
+const authRequestRedirect = defineAnnotation({
+  ...common,
+  names: ['auth-request-redirect'],
+  risk: 'Medium',
+  // `$request_uri` is common here; ingress-nginx finds it invalid and turns authentication off.
+  value: validatedText(/^[/\-.\w~:,?&=$]*$/, urlWithVariables.expected, argument),
+  invalid: 'deny',
+  fallback: 'the request URI',
+  summary: 'value of X-Auth-Request-Redirect',
+  tier: 3,
+  difference: 'an invalid value answers 503; ingress-nginx turns authentication off',
+})
+const authAlwaysSetCookie = defineAnnotation({
+  ...common,
+  names: ['auth-always-set-cookie'],
+  risk: 'Low',
+  value: flag,
+  invalid: 'deny',
+  fallback: 'false',
+  summary: 'forwards Set-Cookie from the auth response whatever the status',
+  tier: 3,
+  difference: 'an invalid value answers 503; ingress-nginx turns authentication off',
+})
+const enableGlobalAuth = defineAnnotation({
+  ...common,
+  names: ['enable-global-auth'],
+  protective: true,
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'true',
+  summary: 'set to false to exempt this Ingress from global-auth-url',
+  tier: 2,
+})
+
+/** See the file header; `undefined` where nobody is asked. */
+export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
+  name: 'external-auth',
+  annotations: [
+    authUrl,
+    authMethod,
+    authSignin,
+    authSigninRedirectParam,
+    authSnippet,
+    authCacheKey,
+    authCacheDuration,
+    ...authKeepaliveAnnotations,
+    authResponseHeaders,
+    authProxySetHeaders,
+    authRequestRedirect,
+    authAlwaysSetCookie,
+    enableGlobalAuth,
+  ],
+  gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
+  changesBackends: () => false,
+  protections: (value, { isExempt }) =>
+    value === undefined || (isExempt && !value.isMandatory)
+      ? {}
+      : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
+  resolve: (read, context): ExternalAuth | undefined => {
+    const target = read(authUrl)
+    // COMPAT: the built-in location of the catch-all server asks nobody.
+    const isGlobal = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
+    if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
+    const host = hostOfUrl(target)
+    if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
+    // The ConfigMap already sends requests to its own URL, so an Ingress may repeat it.
+    const forbidden =
+      target === context.settings['global-auth-url'] ? undefined : whyForbiddenUrl(target, 'auth', context.options)
+    if (forbidden !== undefined) context.deny(authUrl, forbidden)
+    if (context.options.validatesAnnotations && read(authRequestRedirect)?.includes('$')) {
+      context.warn(
+        authRequestRedirect,
+        'ingress-nginx rejects variables here and serves the Ingress without authentication',
+        'authentication is enforced',
+      )
+    }
+    const signin = read(authSignin)
+    for (const [annotation, text] of [
+      [authUrl, target],
+      [authSignin, signin],
+      [authCacheKey, read(authCacheKey)],
+      [authRequestRedirect, read(authRequestRedirect)],
+    ] as const)
+      withKnownVariables(annotation, text, context)
+    return {
+      url: target,
+      host: host ?? '',
+      method: read(authMethod),
+      signin,
+      signinRedirectParam: read(authSigninRedirectParam) ?? 'rd',
+      responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopsHeader.test(name)),
+      requestRedirect: read(authRequestRedirect),
+      setHeaders: readHeaders(read(authProxySetHeaders), context),
+      cacheKey: read(authCacheKey),
+      cacheDurations: read(authCacheDuration) ?? ['200 202 401 5m'],
+      alwaysSetCookie: read(authAlwaysSetCookie) ?? false,
+      snippet: allowed(authSnippet, read(authSnippet), context),
+      keepalive: host === undefined ? undefined : readAuthKeepalive(read, target, context),
+    }
+  },
+  render: renderExternalAuth,
+}
+
+function globalAuth(settings: Settings): ExternalAuth | undefined {
+  const target = settings['global-auth-url']
+  const host = target === '' ? undefined : hostOfUrl(target)
+  if (host === undefined) return undefined
+  const durations = parseDurations(settings['global-auth-cache-duration'])
+  return {
+    url: target,
+    host,
+    method: settings['global-auth-method'] || undefined,
+    signin: settings['global-auth-signin'] || undefined,
+    signinRedirectParam: settings['global-auth-signin-redirect-param'] || 'rd',
+    responseHeaders: settings['global-auth-response-headers'],
+    requestRedirect: settings['global-auth-request-redirect'] || undefined,
+    setHeaders: [],
+    cacheKey: settings['global-auth-cache-key'] || undefined,
+    cacheDurations: durations ?? ['200 202 401 5m'],
+    alwaysSetCookie: settings['global-auth-always-set-cookie'],
+    snippet: settings['global-auth-snippet'] || undefined,
+    keepalive: undefined,
+  }
+}
+
+function parseDurations(text: string): readonly string[] | undefined {
+  const items = text
+    .split(',')
+    .map((item) => item.trim().replaceAll(/ +/g, ' '))
+    .filter((item) => item !== '')
+  const isGood = items.every((item) => /^(?:any |(?:[1-5][0-9]{2} )*)[0-9]{1,9}(?:ms|s|m|h|d|w|M|y)$/.test(item))
+  return isGood && items.length > 0 ? items : undefined
+}
+
+function readHeaders(name: string | undefined, context: ResolveContext): readonly (readonly [string, string])[] {
+  if (name === undefined) return []
+  const reference = referenceOf(name, context.namespace)
+  const deny = (reason: string): readonly (readonly [string, string])[] => {
+    context.deny(authProxySetHeaders, reason)
+    return []
+  }
+  if (!isQualifiedName(name)) return deny('expected namespace/name')
+  if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
+    return deny(`ConfigMap ${name} is in another namespace`)
+  }
+  const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
+  if (data === undefined) return deny(`ConfigMap ${name} does not exist`)
+  const entries = entriesWithCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
+  const bad = entries.find(
+    ([header, value]) =>
+      !isHeaderName(header) ||
+      hopsHeader.test(header) ||
+      value.length > 3000 ||
+      /[\u0000-\u001f\u007f\u2028\u2029]/.test(value) ||
+      unknownVariable(value, (name) => isUserVariable(name, context)) !== undefined,
+  )
+  return bad === undefined ? entries : deny(`the entry ${JSON.stringify(bad[0])} is not a valid header`)
+}
+
+/** Whether the global authentication of the ConfigMap applies to an Ingress. */
+export function usesGlobalAuth(read: AnnotationReader): boolean {
+  return read(authUrl) === undefined && read(enableGlobalAuth) !== false
+}

@@ -1,0 +1,108 @@
+// mirror-target, mirror-host, mirror-request-body: a copy of every request to somewhere else; its answer is ignored.
+// Source: ingress-nginx 1.15 annotations/mirror.
+
+import { hashText } from '../../language/encoding/hash.ts'
+import { block, directive, interpolated, literal } from '../../language/syntax/node.ts'
+import { hostWithVariables, onOff, textOf } from '../../language/values/values.ts'
+import { renderSubrequest, whyForbiddenUrl } from '../destinations/subrequest.ts'
+import { at, defineAnnotation, inHttp, inServer } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { luaEndLoop } from './lua-directives.ts'
+import { withKnownVariables } from './variables.ts'
+
+/** Where copies go. */
+export interface Mirror {
+  readonly target: string
+  readonly host: string
+  readonly withBody: boolean
+}
+
+const mirrorTarget = defineAnnotation({
+  names: ['mirror-target'],
+  group: 'other',
+  scope: 'ingress',
+  risk: 'High',
+  value: textOf(
+    /^https?:\/\/(?![Uu][Nn][Ii][Xx]:)[A-Za-z0-9\-._~[\]:]+(?:[/?][A-Za-z0-9\-._~/:?&=,%+${}]*|\$(?:request_)?uri[\w$?&=]*)?$/,
+    'an http or https URL',
+  ),
+  // The original leaves a mirror directive without location behind; better no Ingress than a broken file.
+  invalid: 'refuse',
+  fallback: 'no mirroring',
+  summary: 'URL that every request is mirrored to, usually with $request_uri',
+  tier: 2,
+})
+
+const mirrorHost = defineAnnotation({
+  names: ['mirror-host'],
+  group: 'other',
+  scope: 'ingress',
+  risk: 'High',
+  value: hostWithVariables,
+  invalid: 'refuse',
+  fallback: 'the host of the target',
+  summary: 'Host header of the mirrored request',
+  tier: 3,
+})
+
+const mirrorRequestBody = defineAnnotation({
+  names: ['mirror-request-body'],
+  group: 'other',
+  scope: 'ingress',
+  risk: 'Low',
+  value: onOff,
+  invalid: 'ignore',
+  fallback: 'on',
+  summary: 'mirrors the request body',
+  tier: 3,
+})
+
+/** See the file header; `undefined` without a target. */
+export const mirror: BuiltInFamily<Mirror | undefined> = {
+  name: 'mirror',
+  annotations: [mirrorTarget, mirrorHost, mirrorRequestBody],
+  gatewayApi: 'HTTPRoute: RequestMirror filter',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    const target = withKnownVariables(mirrorTarget, read(mirrorTarget), context)
+    const given = withKnownVariables(mirrorHost, read(mirrorHost), context)
+    const withBody = read(mirrorRequestBody) !== 'off'
+    if (target === undefined) return undefined
+    const forbidden = whyForbiddenUrl(target, 'mirror', context.options)
+    if (forbidden !== undefined) {
+      context.warn(mirrorTarget, forbidden, 'requests are not mirrored')
+      return undefined
+    }
+    return { target, host: given ?? hostOf(target), withBody }
+  },
+  render: (value, context) => {
+    if (value === undefined) return []
+    const { target: url, host } = value
+    const pass = renderSubrequest({ use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false }, context)
+    const path = `/_mirror-${hashText(JSON.stringify(value))}`
+    return [
+      at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),
+      inHttp(pass.http),
+      inServer(
+        block(
+          'location',
+          ['=', literal(path)],
+          [
+            directive('internal'),
+            ...luaEndLoop('mirror', context.options.balancing),
+            ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
+            directive('proxy_set_header', 'Host', interpolated(value.host)),
+            ...(value.withBody ? [] : [directive('proxy_set_header', 'Content-Length', literal(''))]),
+            directive('set', '$mirror_target', interpolated(value.target)),
+            ...pass.location,
+          ],
+        ),
+      ),
+    ]
+  },
+}
+
+function hostOf(url: string): string {
+  return /^https?:\/\/(\[[^\]]*\]|[^/:?$]+)/.exec(url)?.[1] ?? ''
+}

@@ -1,0 +1,123 @@
+// permanent-redirect, temporal-redirect, their codes, and relative-redirects.
+// Source: ingress-nginx 1.15 annotations/redirect. A temporal redirect beats a permanent one.
+
+import { directive, interpolated } from '../../language/syntax/node.ts'
+import { argument, flag, integer, url, type ValueParser } from '../../language/values/values.ts'
+import { at, defineAnnotation, perRoute } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { withKnownVariables } from './variables.ts'
+
+/** Where every request of a location is sent. */
+export interface Redirect {
+  readonly target: string | undefined
+  readonly code: number
+  readonly relative: boolean
+}
+
+/** Many write `$request_uri` here, since the path of the request is not carried over; the original refuses it, too. */
+const target: ValueParser<string> = {
+  expected: 'a URL without nginx variables',
+  parse: url.parse,
+  unvalidated: argument,
+}
+
+const permanentRedirect = defineAnnotation({
+  names: ['permanent-redirect'],
+  group: 'routing',
+  scope: 'location',
+  risk: 'Medium',
+  value: target,
+  invalid: 'refuse',
+  fallback: 'no redirect',
+  summary: 'redirects every request to this URL permanently',
+  tier: 1,
+})
+
+const permanentRedirectCode = defineAnnotation({
+  names: ['permanent-redirect-code'],
+  group: 'routing',
+  scope: 'location',
+  risk: 'Low',
+  value: integer,
+  invalid: 'refuse',
+  fallback: '301',
+  summary: 'status of permanent-redirect, 300 to 308',
+  tier: 2,
+})
+
+const temporalRedirect = defineAnnotation({
+  names: ['temporal-redirect'],
+  group: 'routing',
+  scope: 'location',
+  risk: 'Medium',
+  value: target,
+  invalid: 'refuse',
+  fallback: 'no redirect',
+  summary: 'redirects every request to this URL temporarily',
+  tier: 1,
+})
+
+const temporalRedirectCode = defineAnnotation({
+  names: ['temporal-redirect-code'],
+  group: 'routing',
+  scope: 'location',
+  risk: 'Low',
+  value: integer,
+  invalid: 'refuse',
+  fallback: '302',
+  summary: 'status of temporal-redirect, 300 to 307',
+  tier: 3,
+})
+
+const relativeRedirects = defineAnnotation({
+  names: ['relative-redirects'],
+  group: 'routing',
+  scope: 'location',
+  risk: 'Low',
+  value: flag,
+  invalid: 'refuse',
+  fallback: 'the ConfigMap value (false)',
+  summary: 'writes redirects of nginx without scheme and host',
+  tier: 3,
+  gatewayApi: '',
+})
+
+/** See the file header. */
+export const redirect: BuiltInFamily<Redirect> = {
+  name: 'redirect',
+  annotations: [permanentRedirect, permanentRedirectCode, temporalRedirect, temporalRedirectCode, relativeRedirects],
+  gatewayApi: 'HTTPRoute: RequestRedirect filter',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    const { settings } = context
+    // COMPAT: the annotation can add to the ConfigMap and not take away (template, absolute_redirect).
+    const relative = read(relativeRedirects) === true || settings['relative-redirects']
+    const temporal = withKnownVariables(temporalRedirect, read(temporalRedirect), context)
+    if (temporal !== undefined && !/^http[a-z0-9+.-]*:/i.test(temporal)) {
+      // COMPAT: nothing of the group holds then (redirect.go, isValidURL).
+      context.warn(temporalRedirect, 'expected a URL that begins with http', 'requests are not redirected')
+      return { target: undefined, code: 302, relative: settings['relative-redirects'] }
+    }
+    if (temporal !== undefined) {
+      return { target: temporal, code: codeWithin(read(temporalRedirectCode), 307, 302), relative }
+    }
+    return {
+      target: withKnownVariables(permanentRedirect, read(permanentRedirect), context),
+      code: codeWithin(read(permanentRedirectCode), 308, 301),
+      relative,
+    }
+  },
+  render: (value, { settings }) => [
+    ...(value.relative && !settings['relative-redirects']
+      ? [at('response', directive('absolute_redirect', 'off'))]
+      : []),
+    ...(value.target === undefined
+      ? []
+      : [at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target))))]),
+  ],
+}
+
+function codeWithin(code: number | undefined, most: number, fallback: number): number {
+  return code !== undefined && code >= 300 && code <= most ? code : fallback
+}

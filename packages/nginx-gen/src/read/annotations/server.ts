@@ -1,0 +1,126 @@
+// Annotations of whole hosts: server-alias, ssl-ciphers, ssl-prefer-server-ciphers, ssl-passthrough, http2-push-preload.
+// The first Ingress of a host that sets one wins (read/translate/servers.ts).
+
+import { quoteFound } from '@kubewire/kube-model'
+import { directive } from '../../language/syntax/node.ts'
+import { nativePattern } from '../../language/values/native-pattern.ts'
+import { flag, listOf, serverName, textOf } from '../../language/values/values.ts'
+import { textOrExpression } from '../config-map/values.ts'
+import { budgets } from '../flags/budgets.ts'
+import { hasHttp2Directive } from '../flags/controller-options.ts'
+import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+
+/** What an Ingress wants of its hosts. */
+export interface ServerWishes {
+  readonly aliases: readonly string[]
+  readonly ciphers: string | undefined
+  readonly prefersServerCiphers: boolean | undefined
+  readonly passthrough: boolean
+}
+
+const serverAlias = defineAnnotation({
+  names: ['server-alias'],
+  group: 'routing',
+  scope: 'ingress',
+  risk: 'High',
+  value: { ...listOf(serverName), unvalidated: listOf(textOrExpression) },
+  invalid: 'refuse',
+  fallback: 'no further names',
+  summary: 'further names of the host; ~ begins a regex',
+  tier: 1,
+  gatewayApi: 'HTTPRoute: additional hostnames',
+})
+
+const sslCiphers = defineAnnotation({
+  names: ['ssl-ciphers'],
+  protective: true,
+  group: 'tls',
+  scope: 'ingress',
+  risk: 'Low',
+  value: textOf(/^(?:[A-Za-z0-9!:+\-_]|@STRENGTH|@SECLEVEL=[0-5])+$/, 'an OpenSSL cipher list'),
+  invalid: 'refuse',
+  fallback: 'the ConfigMap value',
+  summary: 'ciphers of the host',
+  tier: 3,
+})
+
+const sslPreferServerCiphers = defineAnnotation({
+  names: ['ssl-prefer-server-ciphers'],
+  group: 'tls',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  fallback: 'true',
+  summary: 'lets the server choose among common ciphers',
+  tier: 3,
+})
+
+const sslPassthrough = defineAnnotation({
+  names: ['ssl-passthrough'],
+  group: 'tls',
+  scope: 'ingress',
+  risk: 'Low',
+  value: flag,
+  invalid: 'refuse',
+  fallback: 'false',
+  summary: 'passes TLS through to the Service by SNI; needs --enable-ssl-passthrough',
+  tier: 2,
+  gatewayApi: 'TLSRoute on a listener with mode Passthrough, which may share its port with HTTPS',
+})
+
+/** See the file header. */
+export const serverWishes: BuiltInFamily<ServerWishes> = {
+  name: 'server',
+  annotations: [serverAlias, sslCiphers, sslPreferServerCiphers, sslPassthrough],
+  gatewayApi: '',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => ({
+    aliases: affordableAliases(read(serverAlias) ?? [], context),
+    ciphers: read(sslCiphers),
+    prefersServerCiphers: read(sslPreferServerCiphers),
+    passthrough: read(sslPassthrough) ?? false,
+  }),
+}
+
+/** nginx tries a regex alias on the requests of every host without an exact server name, also those of other namespaces. */
+function affordableAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
+  const regexes = aliases.filter((alias) => alias.startsWith('~'))
+  if (regexes.length > budgets.regexAliases) {
+    context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
+    return []
+  }
+  const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
+  if (slow === undefined) return aliases
+  context.refuse(
+    serverAlias,
+    `the regex ${quoteFound(slow)} can backtrack too long; avoid nested or adjacent repetitions`,
+  )
+  return []
+}
+
+const http2PushPreload = defineAnnotation({
+  names: ['http2-push-preload'],
+  group: 'tls',
+  scope: 'location',
+  risk: 'Low',
+  value: flag,
+  invalid: 'refuse',
+  fallback: 'false',
+  summary: 'HTTP/2 server push for Link preload headers; ignored from nginx 1.25.1',
+  tier: 3,
+})
+
+/** `http2_push_preload`. */
+export const http2Push: BuiltInFamily<boolean> = {
+  name: 'http2-push',
+  annotations: [http2PushPreload],
+  gatewayApi: '',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read) => read(http2PushPreload) ?? false,
+  render: (on, { options }) =>
+    on && !hasHttp2Directive(options) ? [at('response', directive('http2_push_preload', 'on'))] : [],
+}

@@ -1,0 +1,40 @@
+// Whether a tenant's snippet stays in its block and away from directives that reach the whole process or its files.
+// Source: reference, design rules: snippets.
+
+import { hasKeys } from '../../language/syntax/directives.ts'
+import type { ConfigTree } from '../../language/syntax/node.ts'
+import { parseConfig } from '../../language/syntax/parse.ts'
+
+const forbidden =
+  /^(?:load_module|include|alias|root|ssl_engine|env|user|js_.*|perl.*|.*_by_lua.*|lua_.*|proxy_pass_unix|working_directory|daemon|master_process|pid|error_log)$/
+
+/** Why the snippet is refused; `undefined` when it may stand. */
+export function checkSnippet(text: string, allowsUnsafe: boolean): string | undefined {
+  const parsed = parseConfig(text)
+  const [problem] = parsed.problems
+  if (problem !== undefined) return `expected nginx configuration: ${problem.message}`
+  const name = allowsUnsafe ? undefined : forbiddenName(parsed.value)
+  return name === undefined
+    ? undefined
+    : `the directive ${name} is not allowed in a snippet unless the controller runs with --allow-unsafe-snippet-directives`
+}
+
+function forbiddenName(tree: ConfigTree): string | undefined {
+  for (const node of tree) {
+    if (node.kind === 'lua') return node.name
+    if (node.kind !== 'directive' && node.kind !== 'block') continue
+    if (forbidden.test(node.name)) return node.name
+    const target = node.args[0]
+    if (node.name.endsWith('_pass') && target?.kind !== 'list' && /unix:/i.test(target?.text ?? ''))
+      return `${node.name} to unix:`
+    const inner = node.kind === 'block' && !hasKeys(node.name) ? forbiddenName(node.children) : undefined
+    if (inner !== undefined) return inner
+    if (node.kind === 'block' && node.children.some((child) => 'name' in child && child.name === 'include'))
+      return 'include'
+  }
+  return undefined
+}
+
+/** How every snippet annotation differs from ingress-nginx's. */
+export const snippetDifference =
+  'Lua, include, root and alias need --allow-unsafe-snippet-directives; argument values are only checked when nginx loads the snippet'

@@ -1,0 +1,98 @@
+// allowlist-source-range, denylist-source-range and satisfy: which clients may pass, and whether one check suffices.
+// Source: ingress-nginx 1.15 annotations/{ipallowlist,ipdenylist,satisfy}.
+
+import { directive, literal } from '../../language/syntax/node.ts'
+import { cidrList, oneOf } from '../../language/values/values.ts'
+import { at, defineAnnotation, type Placed } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+
+/** Client addresses; empty lists bar nobody. */
+export interface SourceRanges {
+  readonly allowed: readonly string[]
+  readonly denied: readonly string[]
+  readonly satisfy: 'any' | 'all' | undefined
+}
+
+const allowlistSourceRange = defineAnnotation({
+  names: ['allowlist-source-range', 'whitelist-source-range'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'Medium',
+  value: cidrList,
+  invalid: 'deny',
+  fallback: 'the ConfigMap value (all clients)',
+  summary: 'client CIDRs that are allowed; others get 403',
+  tier: 1,
+})
+
+const denylistSourceRange = defineAnnotation({
+  names: ['denylist-source-range'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'Medium',
+  value: cidrList,
+  invalid: 'deny',
+  fallback: 'the ConfigMap value (none)',
+  summary: 'client CIDRs that get 403',
+  tier: 2,
+})
+
+const satisfyAnnotation = defineAnnotation({
+  names: ['satisfy'],
+  protective: true,
+  group: 'access',
+  scope: 'location',
+  risk: 'Low',
+  value: oneOf(['any', 'all']),
+  invalid: 'ignore',
+  fallback: 'all',
+  summary: 'whether one of address, password and external check suffices, or all must pass',
+  tier: 2,
+})
+
+/** See the file header. */
+export const sourceRanges: BuiltInFamily<SourceRanges> = {
+  name: 'source-ranges',
+  annotations: [allowlistSourceRange, denylistSourceRange, satisfyAnnotation],
+  gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
+  changesBackends: () => false,
+  protections: ({ allowed, denied, satisfy }, { settings }) => ({
+    allowed,
+    denied: [...settings['block-cidrs'], ...denied],
+    satisfiesAny: satisfy === 'any',
+  }),
+  resolve: (read, context) => {
+    const { settings, isBuiltIn } = context
+    // COMPAT: a list that is there and empty denies, an absent one does not (ipallowlist, ipdenylist: Parse).
+    for (const one of [allowlistSourceRange, denylistSourceRange]) {
+      if (context.isBlank(one) || read(one)?.length === 0) context.deny(one, 'expected addresses, got an empty list')
+    }
+    return {
+      allowed: sorted(read(allowlistSourceRange) ?? (isBuiltIn ? [] : settings['whitelist-source-range'])),
+      denied: sorted(read(denylistSourceRange) ?? (isBuiltIn ? [] : settings['denylist-source-range'])),
+      satisfy: read(satisfyAnnotation),
+    }
+  },
+  render: (value, { settings }) => {
+    const placed: Placed[] = []
+    if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
+    if (value.allowed.length === 0 && value.denied.length === 0) return placed
+    // Access rules are not merged with those of http, so its own are repeated (the original forgets them).
+    const barred = [...settings['block-cidrs'], ...value.denied]
+    placed.push(
+      at(
+        'access',
+        ...barred.map((range) => directive('deny', literal(range))),
+        ...value.allowed.map((range) => directive('allow', literal(range))),
+        ...(value.allowed.length === 0 ? [] : [directive('deny', 'all')]),
+      ),
+    )
+    return placed
+  },
+}
+
+function sorted(ranges: readonly string[]): readonly string[] {
+  return [...new Set(ranges)].sort()
+}

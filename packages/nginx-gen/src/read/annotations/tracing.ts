@@ -1,0 +1,98 @@
+// OpenTelemetry: which locations get a span, and how it is sampled. lua/kubewire/tracing.lua creates the spans.
+
+import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
+import { flag, textOf } from '../../language/values/values.ts'
+import type { Settings } from '../config-map/registry.ts'
+import { at, defineAnnotation, inServer } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
+
+const common = { group: 'other', scope: 'location', fallback: 'as in the ConfigMap' } as const
+
+const enable = defineAnnotation({
+  ...common,
+  names: ['enable-opentelemetry'],
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  summary: 'creates an OpenTelemetry span for each request',
+  tier: 2,
+})
+
+const trustIncomingSpan = defineAnnotation({
+  ...common,
+  names: ['opentelemetry-trust-incoming-span'],
+  risk: 'Low',
+  value: flag,
+  invalid: 'ignore',
+  summary: 'continues the trace of the request’s traceparent header; needs the annotation enable-opentelemetry',
+  tier: 3,
+})
+
+const operationName = defineAnnotation({
+  ...common,
+  names: ['opentelemetry-operation-name'],
+  risk: 'Medium',
+  value: textOf(/^[A-Za-z0-9_-]*$/, 'letters, digits, - and _'),
+  invalid: 'refuse',
+  summary: 'name of the span; needs the annotation enable-opentelemetry',
+  tier: 3,
+})
+
+/** The variables of a span, for log formats and headers. They are empty in a request without one. */
+export const traceVariables: readonly string[] = [
+  'trace_id',
+  'span_id',
+  'parent_id',
+  'sampled',
+  'span_name',
+  'context_traceparent',
+  'context_b3',
+].map((name) => `opentelemetry_${name}`)
+
+/** A location that no request enters; it makes nginx know the variables. */
+export function declareTraceVariables(): ConfigNode {
+  return block(
+    'location',
+    ['@trace-variables'],
+    traceVariables.map((name) => directive('set', `$${name}`, literal(''))),
+  )
+}
+
+/** Absent where requests are not traced. */
+export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsParent: boolean } | undefined> = {
+  name: 'tracing',
+  annotations: [enable, trustIncomingSpan, operationName],
+  gatewayApi: '',
+  changesBackends: () => false,
+  protections: () => ({}),
+  resolve: (read, context) => {
+    const { settings, options } = context
+    const [isEnabled, trusts, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
+    if (isEnabled && options.balancing === 'static') context.unavailable(enable, 'requests are not traced')
+    if (options.balancing === 'static' || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
+    // COMPAT: the other two annotations apply only beside enable-opentelemetry (ingress-nginx 1.15 annotations/opentelemetry).
+    return {
+      name: (isEnabled && name) || settings['opentelemetry-operation-name'] || '$location_path',
+      // An Ingress that distrusts its clients is obeyed in any case.
+      trustsParent: trusts === false ? false : (isEnabled && trusts) || settings['opentelemetry-trust-incoming-span'],
+    }
+  },
+  render: (value, { settings }) => {
+    if (value === undefined) return []
+    const sampler = [ratioOf(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(String)
+    const start = literal('return kubewire.trace(ngx.arg[1], ngx.arg[2], ngx.arg[3])')
+    return [
+      inServer(declareTraceVariables()),
+      at(
+        'variables',
+        directive('set', '$opentelemetry_span_name', interpolated(value.name)),
+        directive('set_by_lua', '$opentelemetry_context_traceparent', start, ...sampler.map(literal)),
+      ),
+    ]
+  },
+}
+
+function ratioOf(settings: Settings): number {
+  const sampler = settings['otel-sampler']
+  return sampler === 'TraceIdRatioBased' ? Number(settings['otel-sampler-ratio']) : Number(sampler === 'AlwaysOn')
+}

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { shop } from '../../testing/shop.ts'
+import { unknownVariable } from './variables.ts'
+
+it.each([
+  ['$host$request_uri', undefined],
+  ['$http_X_Team $cookie_id $1', undefined],
+  ['/$nope', '$nope'],
+  ['a$', '$'],
+  ['$(', '$'],
+])('the first unknown variable of %s is %s', (text, unknown) => expect(unknownVariable(text)).toBe(unknown))
+
+it.each([
+  ['map $host $tenant { default a; }', 1],
+  ['map $host $other { ~^(?<tenant>\\w+) a; }', 1],
+  ['map $host $other { default a; }', 0],
+])('with the http-snippet %s, %d Ingresses that read $tenant are served', (text, count) => {
+  const { translation } = shop({
+    configMap: { 'http-snippet': text },
+    annotations: { 'upstream-vhost': '$tenant.example' },
+  })
+  expect(translation.accepted).toHaveLength(count)
+})

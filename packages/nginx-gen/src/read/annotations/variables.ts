@@ -1,0 +1,159 @@
+// Which nginx variables a user's text may use. One that nginx does not know stops every later change of the
+// configuration, so it refuses the Ingress instead.
+
+import type { Ingress } from '@kubewire/kube-model'
+import { definedVariables } from '../../language/syntax/snippet.ts'
+import { geoip2Variables } from '../config-map/geoip2.ts'
+import type { Settings } from '../config-map/registry.ts'
+import type { Annotation, ResolveContext } from '../model/annotation.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import { captureNames, captureVariable } from './captures.ts'
+import { traceVariables } from './tracing.ts'
+
+const exact: ReadonlySet<string> = new Set([
+  ...['args', 'query_string', 'uri', 'document_uri', 'request_uri', 'request', 'request_method', 'request_id'],
+  ...['request_length', 'request_time', 'host', 'hostname', 'http_host', 'scheme', 'https', 'is_args', 'server_name'],
+  ...[
+    'server_addr',
+    'server_port',
+    'server_protocol',
+    'remote_addr',
+    'remote_port',
+    'remote_user',
+    'binary_remote_addr',
+  ],
+  ...['content_type', 'content_length', 'connection', 'connection_requests', 'msec', 'time_iso8601', 'time_local'],
+  ...['proxy_protocol_addr', 'proxy_protocol_port', 'proxy_protocol_server_addr', 'proxy_protocol_server_port'],
+  ...['realip_remote_addr', 'realip_remote_port', 'ssl_protocol', 'ssl_cipher', 'ssl_server_name', 'ssl_session_id'],
+  ...['ssl_client_verify', 'ssl_client_s_dn', 'ssl_client_i_dn', 'ssl_client_serial', 'ssl_client_fingerprint'],
+  ...['ssl_client_escaped_cert', 'ssl_client_v_start', 'ssl_client_v_end', 'pid', 'status', 'nginx_version'],
+  ...['upstream_addr', 'upstream_status', 'upstream_response_time', 'proxy_add_x_forwarded_for', 'proxy_host'],
+  ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
+  ...['proxy_alternative_upstream_name', 'req_id', 'best_http_host', 'pass_access_scheme', 'pass_port'],
+  ...['pass_server_port', 'connection_upgrade', 'escaped_request_uri', 'request_body', 'http2'],
+  ...['bytes_sent', 'body_bytes_sent', 'request_completion', 'request_filename', 'connection_time', 'limit_rate'],
+  ...['upstream_connect_time', 'upstream_header_time', 'upstream_response_length', 'upstream_bytes_received'],
+  ...['upstream_bytes_sent', 'upstream_cache_status', 'proxy_port', 'gzip_ratio', 'ssl_curves', 'ssl_ciphers'],
+  ...['ssl_early_data', 'ssl_session_reused', 'ssl_client_cert', 'ssl_client_v_remain', 'ssl_client_s_dn_legacy'],
+  ...['fastcgi_script_name', 'fastcgi_path_info', 'document_root', 'realpath_root'],
+  ...[
+    'literal_dollar',
+    'loggable',
+    'balancer_ewma_score',
+    'pipe',
+    'request_body_file',
+    'date_gmt',
+    'date_local',
+    'invalid_referer',
+  ],
+  ...[
+    'ssl_curve',
+    'ssl_alpn_protocol',
+    'ssl_client_raw_cert',
+    'ssl_client_i_dn_legacy',
+    'limit_req_status',
+    'limit_conn_status',
+  ],
+  ...[
+    'tcpinfo_rtt',
+    'tcpinfo_rttvar',
+    'tcpinfo_snd_cwnd',
+    'tcpinfo_rcv_space',
+    'secure_link',
+    'secure_link_expires',
+    'slice_range',
+  ],
+  ...[
+    'connections_active',
+    'connections_reading',
+    'connections_writing',
+    'connections_waiting',
+    'uid_got',
+    'uid_set',
+    'msie',
+  ],
+])
+
+// Their letters may be of either case: nginx compares cookies and arguments without it.
+const families =
+  /^(?:arg|http|cookie|upstream_http|upstream_trailer|upstream_cookie|sent_http|sent_trailer|proxy_protocol_tlv)_[A-Za-z0-9_]+$/
+
+/** The first `$…` in `text` that is neither a capture group, nor built in, nor defined; `undefined` when there is none. */
+export function unknownVariable(text: string, isDefined: (name: string) => boolean = () => false): string | undefined {
+  for (const [found, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
+    const name = (braced ?? plain ?? '').toLowerCase()
+    const isCapture = braced === undefined && /^[1-9]/.test(name)
+    if (!isCapture && !exact.has(name) && !families.test(name) && !isDefined(name)) return found
+  }
+  return undefined
+}
+
+/** The text, or `undefined` after refusing the Ingress because of a variable in it. */
+export function withKnownVariables(
+  annotation: Annotation<string>,
+  text: string | undefined,
+  context: ResolveContext,
+): string | undefined {
+  if (text === undefined) return undefined
+  const unknown = unknownVariable(text, (name) => isUserVariable(name, context))
+  if (unknown === undefined) return text
+  context.refuse(
+    annotation,
+    `expected nginx variables, got ${JSON.stringify(unknown)}, which no snippet or capture group defines`,
+  )
+  return undefined
+}
+
+/** Whether the ConfigMap or one of these Ingresses defines a variable. */
+export function isDefinedVariable(
+  name: string,
+  { settings, options }: Pick<ResolveContext, 'settings' | 'options'>,
+  ingresses: readonly Ingress[] = [],
+): boolean {
+  if (settings['enable-opentelemetry'] && traceVariables.includes(name)) return true
+  if (geoip2Variables(settings, options)?.has(name) || globalVariables(settings).has(name)) return true
+  return ingresses.some(
+    (one) =>
+      isRuleVariable(name, one, options.annotationsPrefix) ||
+      (settings['allow-snippet-annotations'] && snippetVariables(one).has(name)),
+  )
+}
+
+/**
+ * Whether an annotation may read a variable. With snippets any Ingress may define it, and `nginx -t` decides: the answer
+ * must not depend on other Ingresses, or the search for an invalid one could not test it alone.
+ */
+export function isUserVariable(name: string, context: ResolveContext): boolean {
+  const { settings } = context
+  if (settings['allow-snippet-annotations'] && settings['annotations-risk-level'] === 'Critical')
+    return /^[a-z_]/.test(name)
+  return isDefinedVariable(name, context, context.ingress === undefined ? [] : [context.ingress])
+}
+
+const globalVariables = oncePerObject(
+  (settings: Settings) =>
+    new Set([
+      ...[
+        settings['http-snippet'],
+        settings['server-snippet'],
+        settings['location-snippet'],
+        settings['global-auth-snippet'],
+      ].flatMap(definedVariables),
+      ...(settings['use-forwarded-headers'] && settings['compute-full-forwarded-for'] ? ['full_x_forwarded_for'] : []),
+    ]),
+)
+
+function isRuleVariable(name: string, ingress: Ingress, prefix: string): boolean {
+  if (name === 'subdomain') return ingress.spec?.rules?.some(({ host }) => host?.startsWith('*')) ?? false
+  return name.startsWith('capture_') && Array.from(captureNames(ingress, prefix), captureVariable).includes(name)
+}
+
+/** The variables that the snippets of an Ingress define. */
+export const snippetVariables: (ingress: Ingress) => ReadonlySet<string> = oncePerObject(
+  ({ metadata }: Ingress) =>
+    new Set(
+      Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
+        key.endsWith('-snippet') ? definedVariables(text) : [],
+      ),
+    ),
+)

@@ -1,0 +1,82 @@
+// Host names and the patterns that stand for several, and which requests two of them have in common.
+// Source: nginx server_name; the Ingress and Gateway API rules for wildcards.
+
+import { groupBy } from '@kubewire/kube-model'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { literalEnd } from '../../language/values/literal-start.ts'
+import { compilePattern } from '../../language/values/pattern.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import { catchAllHost, type NamePattern } from '../model/server.ts'
+
+export type { NamePattern }
+
+/** The pattern of a rule's host. */
+export function hostPattern(host: string | undefined): NamePattern {
+  const name = host ? host.toLowerCase() : catchAllHost
+  return { name, match: name === catchAllHost ? 'unclaimed' : name.startsWith('*.') ? 'one-label' : 'exact' }
+}
+
+/** The pattern of a Gateway API hostname. */
+export function hostnamePattern(name: string): NamePattern {
+  return name === '*' ? hostPattern(undefined) : { name, match: name.startsWith('*.') ? 'subdomains' : 'exact' }
+}
+
+/** The patterns of an alias. `.shop.example` is both that name and its subdomains. */
+export function aliasPatterns(alias: string): readonly NamePattern[] {
+  if (alias.startsWith('~')) return [{ name: alias, match: 'regex' }]
+  const name = alias.toLowerCase()
+  if (name.startsWith('.')) return [hostPattern(name.slice(1)), { name: `*${name}`, match: 'subdomains' }]
+  if (name.startsWith('*.')) return [{ name, match: 'subdomains' }]
+  return [name.endsWith('.*') ? { name, match: 'prefix' } : hostPattern(name)]
+}
+
+/** Whether a pattern matches a lower-case host. `unclaimed` matches every host. */
+export function matchesHost(pattern: NamePattern, host: string): boolean {
+  if (pattern.match === 'regex') return compilePattern(pattern.name.slice(1), true)?.test(host) ?? false
+  return pattern.match === 'unclaimed' || mayOverlap(pattern, { name: host, match: 'exact' })
+}
+
+/** Whether some host may match both. A tenant's regex is not run: only the text that it ends with counts. */
+export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
+  if (a.match === 'unclaimed' || b.match === 'unclaimed') return a.match === b.match
+  if (b.match === 'exact') return mayMatch(a, b.name)
+  if (a.match === 'exact') return mayMatch(b, a.name)
+  return mayContain(a, b) || mayContain(b, a)
+}
+
+/** Creates a test of whether a name overlaps one of many patterns. An exact name costs only a few lookups. */
+export function createOverlapTest(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
+  const isIndexed = ({ match }: NamePattern): boolean => match !== 'regex' && match !== 'prefix'
+  const byName = groupBy(patterns.filter(isIndexed), ({ name }) => name)
+  const others = patterns.filter((one) => !isIndexed(one))
+  return (one) => {
+    const near =
+      one.match === 'exact' ? coveringHostnames(one.name).flatMap((name) => byName.get(name) ?? []) : patterns
+    return near.some((pattern) => mayOverlap(pattern, one)) || others.some((pattern) => mayOverlap(pattern, one))
+  }
+}
+
+/** A wildcard or regex as a regex of `server_name`. That of an Ingress rule captures its label. */
+export function patternRegex({ match, name }: NamePattern): string {
+  if (match === 'regex') return name
+  const any = match === 'one-label' ? '(?<subdomain>[\\w-]+)' : '.+'
+  return `~^${name.replaceAll(/[^\w*-]/g, '\\$&').replaceAll('*', any)}$`
+}
+
+function mayMatch(pattern: NamePattern, host: string): boolean {
+  const { match, name } = pattern
+  if (match === 'exact') return name === host
+  if (match === 'prefix') return host.startsWith(name.slice(0, -1))
+  return match === 'one-label' ? host.replace(/^[^.]+/, '*') === name : host.endsWith(endOf(pattern))
+}
+
+function mayContain(outer: NamePattern, inner: NamePattern): boolean {
+  const [end, longer] = [endOf(outer), endOf(inner)]
+  return longer.endsWith(end) && !(outer.match === 'one-label' && longer.slice(0, -end.length).includes('.'))
+}
+
+/** The text that every host of a wildcard or regex ends with. */
+const endOf = oncePerObject(({ match, name }: NamePattern): string => {
+  if (match === 'regex') return literalEnd(name.slice(1))
+  return match === 'prefix' ? '' : name.slice(1)
+})

@@ -1,0 +1,296 @@
+import { printProblem, snapshotOf } from '@kubewire/kube-model'
+import { describe, expect, it } from 'vitest'
+import { admitIngress } from '../../control/admission/admit-ingress.ts'
+import { admitRoute } from '../../control/admission/admit-route.ts'
+import { claimantsOf, translateIngresses } from '../../generate/translate-ingresses.ts'
+import { simulatedOptions } from '../../testing/sync-cluster.ts'
+import { around, gateway, httpRoute, site } from '../../testing/sync-objects.ts'
+import { decideOwnership, whyNotAdmitted } from './ownership.ts'
+
+const options = { ...simulatedOptions, hostOwnership: true }
+const at = (key, host, annotations = {}, more = {}) => site(key, annotations, { host, ...more })
+const routeAt = (key, ...hostnames) => httpRoute(key, { hostnames })
+const share = (others) => ({ 'kubewire/share-hosts-with': others })
+const byAge = (objects) =>
+  objects.map((one, minute) => ({
+    ...one,
+    metadata: { ...one.metadata, creationTimestamp: `2026-01-01T00:0${minute}:00Z` },
+  }))
+const snapshot = (objects) => snapshotOf([...around, ...byAge(objects)])
+const translated = (objects, flags = options) => translateIngresses(snapshot(objects), flags)
+const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
+const withDefault = (one, rules = one.spec.rules) => ({ ...one, spec: { rules, defaultBackend } })
+
+describe('with --host-ownership, of objects from oldest to newest', () => {
+  it.each([
+    [
+      'a host of another namespace',
+      [at('a/a', 'x.example'), at('b/b', 'X.example'), at('a/c', 'x.example')],
+      ['b/b x.example'],
+    ],
+    ['a host under a wildcard', [at('a/a', '*.example'), at('b/b', ['x.example', 'x.y.example'])], ['b/b x.example']],
+    [
+      'a wildcard over a host',
+      [at('a/a', 'x.example'), at('a/b', 'y.example'), at('b/b', ['*.example', '*.x.example'])],
+      ['b/b *.example'],
+    ],
+    [
+      'but not what only a rejected claim covers',
+      [at('a/a', 'x.example'), at('b/b', '*.example'), at('c/c', 'y.example')],
+      ['b/b *.example'],
+    ],
+    [
+      'a host under the wider of two equal wildcards',
+      [at('a/a', '*.example'), routeAt('a/r', '*.example'), at('b/b', 'x.y.example')],
+      ['b/b x.y.example'],
+    ],
+    [
+      'a second Ingress without a host',
+      [at('a/a', ''), withDefault(site('b/b'), []), routeAt('c/r'), at('d/d', 'x.example')],
+      ['b/b _', 'c/r _'],
+    ],
+    [
+      'an alias',
+      [at('a/a', 'x.example'), at('b/b', 'b.test', { 'server-alias': '.x.example,*.example' })],
+      ['b/b x.example', 'b/b *.example'],
+    ],
+    [
+      'a host under an alias',
+      [at('a/a', 'a.test', { 'server-alias': '*.example' }), at('b/b', 'x.y.example')],
+      ['b/b x.y.example'],
+    ],
+    [
+      'a regex or prefix alias only for its own text',
+      [
+        at('a/a', 'a.test', { 'server-alias': '~.+.example,x.*' }),
+        at('b/b', ['x.example', '*.example'], { 'server-alias': '~.+.example,x.*,~.' }),
+      ],
+      ['b/b ~.+.example', 'b/b x.*'],
+    ],
+    [
+      'a redirect',
+      [at('a/a', 'x.example'), at('b/b', 'www.x.example', { 'from-to-www-redirect': 'true' })],
+      ['b/b x.example'],
+    ],
+    [
+      'a canary, also an older one',
+      [at('b/b', 'x.example', { canary: 'true' }), at('a/a', 'x.example')],
+      ['b/b x.example'],
+    ],
+    [
+      'a TLS name, also an older one',
+      [{ ...site('b/b'), spec: { tls: [{ hosts: ['x.example'] }] } }, at('a/a', 'x.example')],
+      ['b/b x.example'],
+    ],
+    [
+      'nothing among canaries alone',
+      [at('a/a', 'x.example', { canary: 'true' }), at('b/b', 'x.example', { canary: 'true' })],
+      [],
+    ],
+    [
+      'a route and an Ingress',
+      [routeAt('a/r', 'x.example'), at('b/b', ['x.example', 'y.example']), routeAt('a/s', 'y.example')],
+      ['b/b x.example', 'a/s y.example'],
+    ],
+    [
+      'what is not shared',
+      [
+        at('a/a', 'x.example'),
+        at('a/s', 'x.example', share('b, c')),
+        at('a/y', 'y.example'),
+        at('c/c', ['x.example', 'y.example']),
+        at('d/d', 'x.example'),
+      ],
+      ['c/c y.example', 'd/d x.example'],
+    ],
+    [
+      'what a guest shares',
+      [
+        at('a/a', 'x.example', share('b')),
+        at('b/b', 'x.example', share('c')),
+        at('c/c', 'x.example'),
+        at('a/more', 'x.example'),
+      ],
+      ['c/c x.example'],
+    ],
+    [
+      'nothing that is shared with all',
+      [at('a/a', '*.example', share('*')), at('b/b', 'x.example'), at('c/c', 'y.example')],
+      [],
+    ],
+  ])('rejects %s', (_, objects, rejected) => {
+    const found = [...decideOwnership(claimantsOf(snapshot(objects), options)).rejected]
+    expect(found.flatMap(([object, claims]) => claims.map(({ name }) => `${object.split(' ')[1]} ${name}`))).toEqual(
+      rejected,
+    )
+  })
+
+  it('the order of the input does not matter, and an object without an age is the newest', () => {
+    const [a, b, c] = ['a/a', 'b/b', 'c/c'].map((key) => at(key, 'x.example'))
+    delete c.metadata.creationTimestamp
+    for (const objects of [
+      [a, b, c],
+      [c, b, a],
+    ])
+      expect([...decideOwnership(claimantsOf(snapshotOf(objects), options)).rejected.keys()]).toEqual([
+        'Ingress a/a',
+        'Ingress c/c',
+      ])
+  })
+})
+
+describe('a rejected claim has no effect', () => {
+  const owner = at('a/a', ['x.example', ''])
+  const servedBy = ({ servers, wwwRedirects }) => [
+    ...servers.flatMap(({ host, aliases, locations }) =>
+      locations.some(({ route }) => route.ingress?.namespace === 'b') ? [host, ...aliases] : [],
+    ),
+    ...wwwRedirects.map(({ from }) => from),
+  ]
+
+  it.each([
+    [
+      'a rule',
+      at(
+        'b/b',
+        ['x.example', 'b.example'],
+        { 'server-alias': 'c.example,d.example', 'from-to-www-redirect': 'true' },
+        { path: '/b' },
+      ),
+      ['b.example', 'c.example', 'd.example', 'www.b.example'],
+    ],
+    ['an alias', at('b/b', 'b.test', { 'server-alias': '*.example,c.test' }), ['b.test', 'c.test']],
+    ['the only alias', at('b/b', 'b.test', { 'server-alias': '*.example' }), ['b.test']],
+    ['the last rule, whose default backend gets nothing', withDefault(at('b/b', 'x.example')), []],
+    ['a default backend', withDefault(site('b/b'), []), []],
+  ])('for %s', (_, object, names) => {
+    const { value, problems, accepted } = translated([owner, object])
+    expect([servedBy(value), accepted.length]).toEqual([names, names.length === 0 ? 1 : 2])
+    const told = problems.filter(({ code }) => code !== 'NGX_BACKEND')
+    expect(told.map(printProblem)).toEqual([
+      expect.stringMatching(/^warning: Ingress b\/b .* to namespace a.*NGX_HOST_OWNED/),
+    ])
+  })
+
+  it('for a redirect from a name of a route', () => {
+    const redirecting = at('b/b', 'www.x.example', { 'from-to-www-redirect': 'true' })
+    expect(servedBy(translated([routeAt('a/r', 'x.example'), redirecting]).value)).toEqual(['www.x.example'])
+  })
+
+  it('for a canary, by its rule or by its default backend', () => {
+    const canary = withDefault(at('b/b', ['x.example', 'b.example'], { canary: 'true' }))
+    const { backends } = translated([owner, canary, at('b/main', 'b.example', {}, { to: 'main' })]).value
+    expect(backends.filter(({ alternatives }) => alternatives.length > 0).map(({ name }) => name)).toEqual([
+      'b-main-80',
+    ])
+  })
+
+  it('and leaves the default backend of the other hosts', () => {
+    const { servers } = translated([owner, withDefault(at('b/b', ['', 'b.example'], {}, { path: '/b' }))]).value
+    expect(servers.find(({ host }) => host === 'b.example').locations.at(-1).route.backend).toBe('b-tea-80')
+  })
+
+  it.each([
+    [['x.example', 'b.example'], ['b.example'], ['Accepted True', 'ResolvedRefs False', 'kubewire/HostnameOwned True']],
+    [['*.example', 'x.example'], [], ['Accepted False', 'ResolvedRefs False']],
+    [[], [], ['Accepted False', 'ResolvedRefs False']],
+  ])('for a route with %j', (hostnames, kept, conditions) => {
+    const [route] = translated([owner, routeAt('b/r', ...hostnames)]).value.gateway.resolution.routes
+    expect([route.hostnames, route.parents[0].conditions.map(({ type, status }) => `${type} ${status}`)]).toEqual([
+      kept,
+      conditions,
+    ])
+    expect(route.parents[0].conditions.map(({ reason }) => reason)).toContain('HostnameOwned')
+  })
+
+  it('for a route that gets the name from its listener', () => {
+    const route = httpRoute('b/r', { hostnames: ['*.example', 'b.test'], parentRefs: [{ name: 'edge' }] })
+    const { routes } = translated([
+      owner,
+      gateway('b/edge', [{ hostname: 'x.example' }, { hostname: 'b.test' }]),
+      route,
+    ]).value.gateway.resolution
+    expect(routes[0].hostnames).toEqual(['b.test'])
+  })
+})
+
+it('a namespace keeps its rank for a name, whatever a guest claims in between', () => {
+  const [guest, ...owned] = [at('b/b', 'x.example'), at('a/a', 'x.example', share('b')), at('a/c', 'x.example')]
+  const { seniority } = decideOwnership(claimantsOf(snapshot([owned[0], guest, owned[1]]), options))
+  const later = claimantsOf(snapshot([guest, at('a/a', 'x.example')]), options)
+  expect([...decideOwnership(later, seniority).rejected.keys()]).toEqual(['Ingress b/b'])
+})
+
+describe('without the flag', () => {
+  const aliased = (key, host) => at(key, host, { 'server-alias': 'x.example' })
+  const aliases = (objects) =>
+    translated(objects, simulatedOptions).value.servers.flatMap(({ host, aliases }) =>
+      aliases.map((alias) => `${alias} of ${host}`),
+    )
+
+  it.each([
+    [
+      'an older alias of another namespace',
+      [aliased('a/a', 'z.test'), aliased('b/b', 'b.test')],
+      ['x.example of z.test'],
+    ],
+    ['an older route of another namespace', [routeAt('a/r', 'x.example'), aliased('b/b', 'b.test')], []],
+    [
+      'no TLS name',
+      [{ ...site('a/a'), spec: { tls: [{ hosts: ['x.example'] }] } }, aliased('b/b', 'b.test')],
+      ['x.example of b.test'],
+    ],
+    ['any host', [aliased('b/b', 'b.test'), at('a/a', 'x.example')], []],
+    ['no newer route', [aliased('b/b', 'b.test'), routeAt('a/r', 'x.example')], ['x.example of b.test']],
+    [
+      'no wildcard, which is less specific',
+      [at('a/a', '*.example'), routeAt('a/r', '*.example'), aliased('b/b', 'b.test')],
+      ['x.example of b.test'],
+    ],
+  ])('an alias gives way to %s', (_, objects, kept) => {
+    expect(aliases(objects)).toEqual(kept)
+  })
+
+  it('hosts and routes give way to nothing', () => {
+    const { value, accepted } = translated(
+      [aliased('a/a', 'a.test'), routeAt('b/r', 'x.example'), at('c/c', 'x.example')],
+      simulatedOptions,
+    )
+    expect([accepted.length, value.gateway.resolution.routes[0].hostnames]).toEqual([2, ['x.example']])
+  })
+})
+
+describe('the webhook', () => {
+  const uid = '0e0e0e0e-0e0e-0e0e-0e0e-0e0e0e0e0e0e'
+  const owner = at('a/a', 'x.example', share('guest'), { uid })
+  const cluster = snapshot([
+    at('old/old', 'old.example'),
+    owner,
+    at('guest/g', 'x.example', {}, { path: '/g' }),
+    at('b/b', 'x.example', {}, { path: '/b' }),
+  ])
+
+  it.each([
+    ['a claim of another namespace', at('c/c', 'x.example', {}, { path: '/c', uid }), false],
+    ['an older Ingress that adds the host', at('old/old', 'x.example', {}, { path: '/c', uid }), false],
+    ['the owner, beside a guest and a rejected claim', owner, true],
+    ['a guest', at('guest/h', 'x.example', {}, { path: '/h', uid }), true],
+  ])('answers %s', (_, object, isAllowed) => {
+    expect(admitIngress(cluster, object, options)).toMatchObject({
+      isAllowed,
+      message: expect.stringMatching(isAllowed ? /^$/ : /^spec.rules\[0\].host: x.example/),
+    })
+    expect(admitIngress(cluster, object, simulatedOptions).isAllowed).toBe(true)
+  })
+
+  it('answers routes', () => {
+    const whyForeign = (claimant) => whyNotAdmitted(claimant, claimantsOf(cluster, options))
+    const answers = ['x.example', 'free.example'].map((name) =>
+      admitRoute(cluster, routeAt('c/r', name), options, whyForeign),
+    )
+    expect(answers).toMatchObject([
+      { isAllowed: false, message: expect.stringMatching(/^spec.hostnames/) },
+      { isAllowed: true },
+    ])
+  })
+})

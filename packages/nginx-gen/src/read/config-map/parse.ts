@@ -1,0 +1,148 @@
+// ConfigMap data → settings. A value that does not parse leaves its key at the default, with a problem; unknown keys
+// are ignored, as the original does, but said.
+
+import {
+  nearestWord,
+  type ObjectRef,
+  type Problem,
+  quoteFound,
+  sortedEntries,
+  type WithProblems,
+  withProblems,
+} from '@kubewire/kube-model'
+import { missingCoreRules, unreadFallback, whyUnread } from '../../language/values/core-rules.ts'
+import { enforcesRules } from '../../language/values/modsecurity-rules.ts'
+import { flag, parseValue } from '../../language/values/values.ts'
+import type { NginxProblemCode } from '../../problem-codes.ts'
+import {
+  hasModule,
+  type InstalledModules,
+  noOptionalModules,
+  type OptionalModule,
+  whatIsNeeded,
+} from '../flags/optional-modules.ts'
+import type { Setting } from './define.ts'
+import { type Settings, settings } from './registry.ts'
+
+/** What holds without any ConfigMap. */
+export const defaultSettings: Settings = Object.fromEntries(
+  Object.entries(settings).map(([key, setting]) => [key, (setting as Setting<unknown>).fallback]),
+) as unknown as Settings
+
+/**
+ * Reads the main ConfigMap.
+ *
+ * @param data - its `data`; absent means no ConfigMap
+ * @param modules - keys that need another one are reported
+ * @param object - named by problems (`NGX_SETTING_VALUE`, `NGX_SETTING_UNAVAILABLE`)
+ */
+export function parseSettings(
+  data: { readonly [key: string]: string } | undefined,
+  object: ObjectRef = { kind: 'ConfigMap', name: 'nginx-configuration' },
+  modules: InstalledModules = noOptionalModules,
+): WithProblems<Settings> {
+  const values: Record<string, unknown> = { ...defaultSettings }
+  const problems: Problem[] = []
+  for (const [key, text] of sortedEntries(data)) {
+    const setting = settingOf(key)
+    if (setting === undefined) {
+      problems.push(unknown(object, key))
+      continue
+    }
+    const value = parseSetting(setting, String(text))
+    if (value === undefined) {
+      const rest = setting.invalid?.(String(text))
+      const isEmpty = rest === undefined || (Array.isArray(rest) && rest.length === 0)
+      const isDenied = isEmpty && setting.protective === true && isInUse(key, data)
+      const used = rest === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(rest)
+      problems.push({
+        code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
+        severity: isDenied ? 'error' : 'warning',
+        object,
+        path: `data["${key}"]`,
+        message:
+          text === rejectedValue
+            ? 'nginx rejected the value'
+            : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
+        fallback: isDenied ? deniedFallback : `${used} is used`,
+      })
+      if (rest !== undefined) values[key] = rest
+      continue
+    }
+    values[key] = value
+    if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
+      const wouldBlock = key === 'enable-modsecurity' && enforcesRules(data?.['modsecurity-snippet'] ?? '')
+      const problem = unavailable(object, key, setting.module)
+      problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
+    }
+  }
+  if (values['enable-owasp-modsecurity-crs'] && modules.modsecurity && modules.modsecurity.coreRules === undefined) {
+    const wouldBlock = values['enable-modsecurity'] && enforcesRules(data?.['modsecurity-snippet'] ?? '')
+    const problem = { ...unavailable(object, 'enable-owasp-modsecurity-crs', 'modsecurity'), message: missingCoreRules }
+    problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
+  }
+  const unread = whyUnread(String(values['modsecurity-snippet']), modules.modsecurity?.coreRulesVersion)
+  if (unread !== undefined)
+    problems.push({
+      ...unavailable(object, 'modsecurity-snippet', 'modsecurity'),
+      message: unread,
+      fallback: unreadFallback,
+    })
+  return withProblems(values as unknown as Settings, problems)
+}
+
+const deniedFallback = 'the Ingresses that it protects answer 503'
+
+/** Takes the place of a protective value that nginx rejected; no key accepts it. */
+export const rejectedValue = '\0'
+
+/** The protective keys that `parseSettings` could not apply, from its problems. */
+export function unappliedKeys(problems: readonly Problem[]): readonly string[] {
+  return problems.filter(({ severity }) => severity === 'error').map(({ path }) => path.slice('data["'.length, -2))
+}
+
+/** The definition of a key; `undefined` for an unknown one. */
+export function settingOf(key: string): Setting<unknown> | undefined {
+  return Object.hasOwn(settings, key) ? (settings[key as keyof Settings] as Setting<unknown>) : undefined
+}
+
+/** False for a key that only configures a feature which is off. */
+function isInUse(key: string, data: { readonly [key: string]: string } = {}): boolean {
+  const isOn = (other: string): boolean => flag.parse(String(data[other]).trim()) === true
+  if (key.startsWith('global-auth-')) return Boolean(data['global-auth-url'])
+  if (key === 'forwarded-for-header') return isOn('use-forwarded-headers') || isOn('enable-real-ip')
+  return key === 'modsecurity-snippet' ? isOn('enable-modsecurity') : true
+}
+
+/** The value of one key; `undefined` when the text is invalid. */
+export function parseSetting(setting: Setting<unknown>, text: string): unknown {
+  if (text.includes(rejectedValue)) return undefined
+  if (setting.value.multiline) return setting.value.parse(text)
+  const trimmed = text.trim()
+  // COMPAT: an empty text is no default: of a flag it is false (mapstructure, weakly typed).
+  if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
+  return parseValue(setting.value, trimmed, false)
+}
+
+function unknown(object: ObjectRef, key: string): Problem {
+  const meant = nearestWord(key, Object.keys(settings))
+  return {
+    code: 'NGX_SETTING_UNKNOWN' satisfies NginxProblemCode,
+    severity: 'warning',
+    object,
+    path: `data["${key}"]`,
+    message: `expected a key of ingress-nginx, got ${quoteFound(key)}${meant === undefined ? '' : `, did you mean ${meant}?`}`,
+    fallback: 'the key is ignored',
+  }
+}
+
+function unavailable(object: ObjectRef, key: string, module: OptionalModule): Problem {
+  return {
+    code: 'NGX_SETTING_UNAVAILABLE' satisfies NginxProblemCode,
+    severity: 'warning',
+    object,
+    path: `data["${key}"]`,
+    message: whatIsNeeded[module],
+    fallback: 'the key has no effect',
+  }
+}

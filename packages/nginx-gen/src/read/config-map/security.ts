@@ -1,0 +1,72 @@
+// Keys that decide what tenants may do, and lists that bar clients.
+// Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
+
+import { argument, cidr, flag, oneOf, type ValueParser } from '../../language/values/values.ts'
+import type { SettingTable } from './define.ts'
+import { allowList, anyList, denyList, plain, protective, textOrExpression } from './values.ts'
+
+/** How much an annotation may change: the risk of each stands in its definition. */
+export type RiskLevel = 'Low' | 'Medium' | 'High' | 'Critical'
+
+export interface SecuritySettings {
+  readonly 'allow-snippet-annotations': boolean
+  readonly 'allow-cross-namespace-resources': boolean
+  readonly 'annotations-risk-level': RiskLevel
+  readonly 'annotation-value-word-blocklist': readonly string[]
+  readonly 'strict-validate-path-type': boolean
+  readonly 'global-allowed-response-headers': readonly string[]
+  readonly 'block-cidrs': readonly string[]
+  readonly 'block-user-agents': readonly string[]
+  readonly 'block-referers': readonly string[]
+  readonly 'denylist-source-range': readonly string[]
+  readonly 'whitelist-source-range': readonly string[]
+}
+
+/** COMPAT: ingress-nginx writes each item unquoted, so users quote those with spaces. */
+const mapPattern: ValueParser<string> = {
+  ...textOrExpression,
+  parse: (text) => textOrExpression.parse(argument.parse(text) ?? text),
+}
+
+/** The keys of this area. */
+export const securitySettings: SettingTable<SecuritySettings> = {
+  'allow-snippet-annotations': plain(flag, false, 'lets annotations hold raw nginx configuration'),
+  'allow-cross-namespace-resources': plain(
+    flag,
+    false,
+    'lets annotations name Secrets and ConfigMaps of other namespaces',
+  ),
+  'annotations-risk-level': {
+    value: riskLevel(),
+    fallback: 'High',
+    summary: 'highest risk of an annotation that is accepted',
+    // COMPAT: an unknown word is the lowest level (ingress-nginx config.go StringRiskToRisk).
+    invalid: () => 'Low',
+    protective: true,
+  },
+  'annotation-value-word-blocklist': protective(plain(anyList, [], 'texts that no annotation value may contain')),
+  'strict-validate-path-type': plain(
+    flag,
+    true,
+    'the admission webhook rejects regex characters in Exact and Prefix paths',
+  ),
+  'global-allowed-response-headers': plain(anyList, [], 'header names that custom-headers may set'),
+  'block-cidrs': denyList(cidr, 'client CIDRs that get 403 on every host'),
+  'block-user-agents': denyList(mapPattern, 'user agents that get 403; ~ begins a regex'),
+  'block-referers': denyList(mapPattern, 'referers that get 403; ~ begins a regex'),
+  'denylist-source-range': denyList(cidr, 'client CIDRs that get 403; the annotation overrides it'),
+  'whitelist-source-range': allowList(
+    cidr,
+    [],
+    '0.0.0.0/32',
+    'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
+  ),
+}
+
+function riskLevel(): ReturnType<typeof oneOf<RiskLevel>> {
+  return oneOf(['Low', 'Medium', 'High', 'Critical'], { ignoreCase: true })
+}
+
+/** Matches a snippet that may be a protection. */
+export const restrictsAccess: RegExp =
+  /\b(?:deny|internal|include|auth_\w+|limit_(?:except|req|conn)|\w*ssl_verify\w*|modsecurity\w*|access_by_lua\w*|return\s+[45]\d\d)\b/

@@ -1,0 +1,42 @@
+// Where a tenant's object may send traffic. Endpoints, ExternalNames, error backends, stream targets, mirrors and auth
+// URLs all ask here, with the address and port that nginx would connect to.
+
+import { parseIp } from '@kubewire/kube-model'
+import type { ControllerOptions } from '../flags/controller-options.ts'
+import { gatewayPortRange } from '../flags/gateway-options.ts'
+
+/** What a connection is for. */
+export type DestinationUse = 'endpoint' | 'mirror' | 'auth'
+
+/** An address and port that nginx would connect to. */
+export interface Destination {
+  readonly address: string
+  readonly port: number
+  readonly use: DestinationUse
+}
+
+/** Loopback, unspecified and link-local addresses. The last hold the metadata services of clouds. */
+const localAddress = /^(?:127\.|0\.|169\.254\.|::1?$|fe[89ab][0-9a-f]:)/
+
+/** Why a destination is forbidden; `undefined` if it is allowed. */
+export function whyForbidden({ address, port, use }: Destination, options: ControllerOptions): string | undefined {
+  // This also rejects IPv4-mapped addresses and leading zeros, which would be other spellings of loopback.
+  const ip = parseIp(address)?.text
+  if (ip === undefined) return `${address} is not an IP address in standard form`
+  if (options.allowedLocalPorts?.includes(String(port))) return undefined
+  if (localAddress.test(ip)) return `${ip} is a loopback or link-local address (see --allow-local-ports)`
+  return options.host?.addresses.includes(ip) && isOwnPort(port, use, options)
+    ? `port ${port} of ${ip} belongs to the controller (see --allow-local-ports)`
+    : undefined
+}
+
+function isOwnPort(port: number, use: DestinationUse, options: ControllerOptions): boolean {
+  // On the host network, the usual `auth-url: https://$host/oauth2/auth` resolves to the node itself.
+  if (port === options.httpPort || port === options.httpsPort) return use !== 'auth'
+  return (
+    port === options.healthzPort ||
+    port === options.host?.webhookPort ||
+    (options.sslPassthrough && port === options.passthroughProxyPort) ||
+    (options.gateway?.serviceType !== undefined && port >= gatewayPortRange.first && port <= gatewayPortRange.last)
+  )
+}

@@ -1,0 +1,98 @@
+// The one mapping from controller flags to `ControllerOptions`, shared by the daemon, the scenario runner and the CLI.
+
+import { flag, integer } from '../../language/values/values.ts'
+import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
+import { type IngressFlags, ingressFlags } from './flags.ts'
+import type { GatewayOptions } from './gateway-options.ts'
+
+const optionOfFlag: { readonly [N in keyof IngressFlags]?: keyof ControllerOptions } = {
+  'ingress-class': 'ingressClass',
+  'controller-class': 'controllerClass',
+  'watch-ingress-without-class': 'watchWithoutClass',
+  'ingress-class-by-name': 'classByName',
+  'watch-namespace': 'watchNamespace',
+  'watch-namespace-selector': 'watchNamespaceSelector',
+  configmap: 'configMap',
+  'tcp-services-configmap': 'tcpServices',
+  'udp-services-configmap': 'udpServices',
+  'default-backend-service': 'defaultBackendService',
+  'default-ssl-certificate': 'defaultCertificate',
+  'disable-catch-all': 'disableCatchAll',
+  'disable-svc-external-name': 'disableExternalName',
+  'annotations-prefix': 'annotationsPrefix',
+  'enable-annotation-validation': 'validatesAnnotations',
+  'allow-unsafe-snippet-directives': 'allowsUnsafeSnippets',
+  'allow-local-ports': 'allowedLocalPorts',
+  'host-ownership': 'hostOwnership',
+  'max-server-blocks': 'maxServerBlocks',
+  'max-password-cost': 'maxPasswordCost',
+  'deep-inspect': 'deepInspect',
+  'enable-ssl-passthrough': 'sslPassthrough',
+  'enable-topology-aware-routing': 'topologyAwareRouting',
+  'http-port': 'httpPort',
+  'https-port': 'httpsPort',
+  'ssl-passthrough-proxy-port': 'passthroughProxyPort',
+  'default-server-port': 'defaultServerPort',
+  'status-port': 'statusPort',
+  'stream-port': 'streamPort',
+  'healthz-port': 'healthzPort',
+  'profiler-port': 'profilerPort',
+  'health-check-path': 'healthCheckPath',
+  'enable-metrics': 'metrics',
+}
+
+/** Names of the flags that affect the rendered configuration. */
+export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
+  ...(Object.keys(optionOfFlag) as (keyof IngressFlags)[]),
+  'v',
+  'dynamic',
+]
+
+/**
+ * The options that the given flags set. An absent flag sets nothing, and neither does an empty object reference.
+ *
+ * @example
+ * translateIngresses(snapshot, toControllerOptions({ 'default-ssl-certificate': 'edge/wildcard' }))
+ */
+export function toControllerOptions(flags: Partial<IngressFlags>): Partial<ControllerOptions> {
+  const entries = Object.entries(optionOfFlag).flatMap(([name, option]) => {
+    const value = flags[name as keyof IngressFlags]
+    const isUnset = value === undefined || (String(value) === '' && defaultControllerOptions[option] === undefined)
+    return isUnset ? [] : [[option, value] as const]
+  })
+  return {
+    ...Object.fromEntries(entries),
+    ...(flags.v === undefined ? {} : { debugLog: flags.v >= 5 }),
+    ...(flags.dynamic === undefined ? {} : { balancing: flags.dynamic ? 'dynamic' : 'static' }),
+  }
+}
+
+/** The Gateway API options of a controller that runs in `namespace`; `undefined` where it is off. */
+export function toGatewayOptions(flags: IngressFlags, namespace: string): GatewayOptions | undefined {
+  if (!flags['enable-gateway-api']) return undefined
+  return {
+    controllerName: flags['gateway-controller-name'],
+    shared: flags['shared-gateways'],
+    serviceType: flags['gateway-service-type'] || undefined,
+    portsConfigMap: `${namespace}/${flags['election-id']}-gateway-ports`,
+  }
+}
+
+/**
+ * The options that a controller's `args` set, written `--name=value` or `--name value`. Other arguments and invalid
+ * values are skipped: the controller reports those at startup.
+ */
+export function controllerOptionsOfArgs(args: readonly string[]): Partial<ControllerOptions> {
+  const flags: Record<string, unknown> = {}
+  for (const [at, arg] of args.entries()) {
+    const [, written, inline] = /^--?([\w-]+)(?:=(.*))?$/s.exec(arg) ?? []
+    const name = controllerOptionFlags.find((known) => known === written)
+    if (name === undefined) continue
+    const { kind } = ingressFlags[name]
+    const text = inline ?? args[at + 1] ?? ''
+    if (kind === 'bool') flags[name] = flag.parse(inline ?? 'true')
+    else if (kind === 'list') flags[name] = text.split(',')
+    else flags[name] = kind === 'int' ? integer.parse(text) : text
+  }
+  return toControllerOptions(flags)
+}

@@ -1,0 +1,228 @@
+// The backends that Ingresses mention. The first Ingress (by age) that mentions one fixes its balancing.
+// Source: ingress-nginx 1.15 controller.go createUpstreams; reference: building the model, upstreams.
+
+import {
+  type IngressBackend,
+  type ObjectRef,
+  type Problem,
+  refOf,
+  type Service,
+  type ServicePort,
+} from '@kubewire/kube-model'
+import { balancing } from '../annotations/balancing.ts'
+import { canary } from '../annotations/canary.ts'
+import type { ControllerOptions } from '../flags/controller-options.ts'
+import { featureOf } from '../model/annotation.ts'
+import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import { addAuthBackends } from './auth-backends.ts'
+import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
+import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './endpoints.ts'
+import { defaultBackendField, portText } from './rule-parts.ts'
+
+/** The backends that Ingresses mention by name, after `fallback`, the default backend. */
+export function collectBackends(
+  ingresses: readonly ReadIngress[],
+  fallback: Backend,
+  context: ReadContext,
+  slicesOf: SlicesOf,
+  problems: Problem[],
+): Map<string, BackendDraft> {
+  const drafts = new Map<string, BackendDraft>()
+  drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
+  const claims = defaultBackendClaims(ingresses)
+  for (const one of ingresses) {
+    for (const { backend, path, name } of one.mentions) {
+      if (name === undefined) {
+        problems.push(backendProblem(one, path, 'the backend is not a Service', 'the path is ignored'))
+        continue
+      }
+      const claim = claims.get(name)
+      const field = claim === undefined ? path : defaultBackendField
+      const draft = drafts.get(name) ?? newDraft(name, backend, claim ?? one, context, slicesOf, field, problems)
+      drafts.set(name, draft)
+      if (one.isCanary && (claim === undefined || claim === one)) draft.canary ??= featureOf(one.features, canary)
+    }
+  }
+  addAuthBackends(ingresses, context, drafts)
+  return drafts
+}
+
+/**
+ * COMPAT: `spec.defaultBackend` makes its backend anew, whoever mentioned it before: its balancing and whether a canary
+ * owns it are those of the last such Ingress (controller.go createUpstreams). A canary takes nothing from ordinary ones.
+ */
+function defaultBackendClaims(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
+  const claims = new Map<string, ReadIngress>()
+  for (const one of ingresses) {
+    const first = one.mentions[0]
+    if (first?.name === undefined || first.path !== defaultBackendField) continue
+    const { name } = first
+    if (!one.isCanary || !ingresses.some((other) => !other.isCanary && other.mentions.some((it) => it.name === name)))
+      claims.set(name, one)
+  }
+  return claims
+}
+
+/** The backend that a draft has become. */
+export function finishBackend(draft: BackendDraft): Backend {
+  const { affinity, affinityMode } = draft
+  return {
+    name: draft.name,
+    service: draft.service,
+    port: draft.port,
+    endpoints: draft.endpoints,
+    balancing: draft.balancing,
+    affinity: affinity === undefined ? undefined : { ...affinity, mode: affinityMode ?? 'balanced' },
+    canary: draft.canary,
+    alternatives: draft.alternatives,
+  }
+}
+
+const refOfService = oncePerObject((service: Service) => refOf(service, 'Service'))
+
+function newDraft(
+  name: string,
+  backend: IngressBackend,
+  one: ReadIngress,
+  context: ReadContext,
+  slicesOf: SlicesOf,
+  path: string,
+  problems: Problem[],
+): BackendDraft {
+  const service = context.snapshot.services.get(backend.service?.name ?? '', one.namespace)
+  const wish = featureOf(one.features, balancing)
+  if (service === undefined) {
+    problems.push(backendProblem(one, path, 'the Service does not exist', 'its requests are answered 503'))
+  }
+  const port = portText(backend)
+  const clusterIp = service !== undefined && wish.usesClusterIp ? clusterEndpoint(service, port) : undefined
+  return {
+    name,
+    service: service === undefined ? undefined : refOfService(service),
+    port,
+    endpoints: clusterIp ?? (service === undefined ? [] : serviceEndpoints(service, port, slicesOf, context.options)),
+    balancing: wish.balancing,
+    affinity: undefined,
+    affinityMode: undefined,
+    canary: undefined,
+    alternatives: [],
+    isOrdinary: !one.isCanary,
+    origin: { ingress: one.ingress, isClaim: path === defaultBackendField },
+  }
+}
+
+function clusterEndpoint(service: Service, port: string): readonly BackendEndpoint[] | undefined {
+  const address = service.spec?.clusterIP
+  if (address === undefined || address === '' || address === 'None') return undefined
+  const number = /^[0-9]+$/.test(port) ? Number(port) : service.spec?.ports?.find((p) => p.name === port)?.port
+  return number === undefined ? undefined : [{ address, port: number }]
+}
+
+/** Endpoints of the Service port that an Ingress backend means. */
+function serviceEndpoints(
+  service: Service,
+  port: string,
+  slicesOf: SlicesOf,
+  options: ControllerOptions,
+): readonly BackendEndpoint[] {
+  if (service.spec?.type === 'ExternalName') {
+    if (options.disableExternalName) return []
+    const found = externalPort(service, port)
+    return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
+  }
+  const found = findServicePort(service, port)
+  return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
+}
+
+/** An ExternalName Service need not list the port. */
+function externalPort(service: Service, port: string): ServicePort | undefined {
+  const number = Number(port)
+  return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
+}
+
+/** What the backend points to if its Service is an ExternalName, before forbidden addresses are removed. */
+export function externalTargets(
+  backend: Backend,
+  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
+): readonly BackendEndpoint[] {
+  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
+  if (service?.spec?.type !== 'ExternalName' || options.disableExternalName) return []
+  if (backend.endpoints.length > 0) return backend.endpoints
+  // A default backend uses the first port.
+  const port = backend.servicePort ?? externalPort(service, backend.port) ?? service.spec.ports?.[0]
+  return port === undefined ? [] : externalTarget(service, port)
+}
+
+/** The backend with the endpoints that its Service has now. */
+export function withEndpoints(
+  backend: Backend,
+  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
+  slicesOf: SlicesOf,
+): Backend {
+  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
+  if (service === undefined) return backend
+  if (backend.servicePort !== undefined)
+    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, options) }
+  // With service-upstream the cluster IP is the endpoint, whatever the slices say.
+  const [first] = backend.endpoints
+  if (first !== undefined && first.address === service.spec?.clusterIP) return backend
+  return { ...backend, endpoints: serviceEndpoints(service, backend.port, slicesOf, options) }
+}
+
+/** Endpoints of exactly this port of a Service. */
+function portEndpoints(
+  service: Service,
+  port: ServicePort,
+  slicesOf: SlicesOf,
+  options: ControllerOptions,
+): readonly BackendEndpoint[] {
+  return service.spec?.type === 'ExternalName' && options.disableExternalName
+    ? []
+    : endpointsOf(service, port, 'TCP', slicesOf, options)
+}
+
+/** Endpoints of the first port of a Service; empty when there is none. */
+export function firstPortEndpoints(
+  service: Service | undefined,
+  slicesOf: SlicesOf,
+  options: ControllerOptions,
+): readonly BackendEndpoint[] {
+  const port = service?.spec?.ports?.[0]
+  return service === undefined || port === undefined ? [] : endpointsOf(service, port, 'TCP', slicesOf, options)
+}
+
+/** The backend of requests that no rule takes. */
+export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Problem[]): Backend {
+  const { options, snapshot } = context
+  const [namespace = '', name = ''] = (options.defaultBackendService ?? '').split('/')
+  const service = name === '' ? undefined : snapshot.services.get(name, namespace)
+  const endpoints = firstPortEndpoints(service, slicesOf, options)
+  if (name !== '' && endpoints.length === 0) {
+    const object: ObjectRef = { kind: 'Service', namespace, name }
+    problems.push({
+      code: 'NGX_BACKEND',
+      severity: 'warning',
+      object,
+      path: '',
+      message:
+        service === undefined ? 'the default backend does not exist' : 'the default backend has no ready endpoint',
+      fallback: 'the built-in 404 answers',
+    })
+  }
+  return {
+    name: defaultBackendName,
+    service: service === undefined ? undefined : refOf(service, 'Service'),
+    port: '',
+    endpoints: endpoints.length > 0 ? endpoints : [{ address: '127.0.0.1', port: options.defaultServerPort }],
+    balancing: { kind: 'round-robin' },
+    affinity: undefined,
+    canary: undefined,
+    alternatives: [],
+  }
+}
+
+function backendProblem(one: ReadIngress, path: string, message: string, fallback: string): Problem {
+  const object = one.ref
+  return { code: 'NGX_BACKEND', severity: 'warning', object, path, message, fallback }
+}

@@ -1,0 +1,46 @@
+// The budget of server blocks. Each one lengthens every reload, so a namespace gets only so many.
+
+import { captureNames } from '../annotations/captures.ts'
+import { clientCertificates } from '../annotations/client-certificates.ts'
+import { serverWishes } from '../annotations/server.ts'
+import { aliasPatterns } from '../claims/name-pattern.ts'
+import { budgets } from '../flags/budgets.ts'
+import type { ControllerOptions } from '../flags/controller-options.ts'
+import { featureOf } from '../model/annotation.ts'
+import type { ReadIngress } from './drafts.ts'
+import { compareIngresses } from './select.ts'
+
+/** Whether an Ingress gives its hosts server blocks (generate/routing/plan-hosts.ts). Snippets are free: they are an administrator's. */
+export function wantsBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
+  const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverWishes)
+  const isCostly = ([key, text]: readonly [string, string]): boolean => {
+    const name = key.startsWith(`${prefix}/`) ? key.slice(prefix.length + 1) : '-snippet'
+    if (/^enable-(?:modsecurity|owasp-core-rules)$/.test(name)) return true
+    return /\$\{?[1-9]/.test(text) && !/-snippet$|^(?:rewrite-target|x-forwarded-prefix)$/.test(name)
+  }
+  return (
+    !isCanary &&
+    ((featureOf(features, clientCertificates) ?? ciphers ?? prefersServerCiphers) !== undefined ||
+      aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact') ||
+      captureNames(ingress, prefix).size > 0 ||
+      Object.entries(ingress.metadata?.annotations ?? {}).some(isCostly))
+  )
+}
+
+/** The limit for each namespace. */
+export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace }: ControllerOptions): number {
+  return maxServerBlocks
+}
+
+/** Of the Ingresses of one namespace that want server blocks, those that do not fit. Older ones come first. */
+export function overBlockBudget(wanting: readonly ReadIngress[], limit: number): readonly ReadIngress[] {
+  const hosts = new Set<string>()
+  return wanting
+    .toSorted((a, b) => compareIngresses(a.ingress, b.ingress))
+    .filter((one) => {
+      const more = new Set(one.hosts.filter((host) => !hosts.has(host)))
+      if (hosts.size + more.size > limit) return true
+      for (const host of more) hosts.add(host)
+      return false
+    })
+}

@@ -1,0 +1,117 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { describe, expect, it } from 'vitest'
+import { renderConfig } from '../../generate/nginx-conf/render.ts'
+import { renderRouted } from '../../generate/routing/render-routed.ts'
+import { translateIngresses } from '../../generate/translate-ingresses.ts'
+import { simulateRequest } from '../../simulate/run.ts'
+import { secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { simulatedOptions } from '../../testing/sync-cluster.ts'
+import { around, settings, site } from '../../testing/sync-objects.ts'
+
+const translated = (objects, options = {}) =>
+  translateIngresses(snapshotOf([...around, ...objects]), { ...simulatedOptions, ...options })
+
+function statusOf({ value }, path, host = 'a.example.org') {
+  const { outcome } = simulateRequest(renderConfig(value), { host, path })
+  return outcome.status ?? (outcome.upstream === 'upstream-default-backend' ? 404 : 200)
+}
+
+it.each([
+  [{ 'auth-url': 'http://auth.example/' }, {}, '/admin', 503, 200],
+  [{ 'denylist-source-range': '192.0.2.0/24', 'use-regex': 'true' }, {}, '/[a-z]dmin', 503, 200],
+  [{ 'auth-type': 'basic', 'rewrite-target': '/' }, {}, '/adm(', 503, 200],
+  [{ 'configuration-snippet': 'deny all;' }, {}, '/admin', 503, 200],
+  [{ 'auth-tls-secret': 'shop/ca' }, {}, '/admin', 403, 403],
+  [{}, { 'global-auth-url': 'http://auth.example/' }, '/admin', 503, 200],
+  [{ 'enable-global-auth': 'false' }, { 'global-auth-url': 'http://auth.example/' }, '/admin', 200, 200],
+  [{ 'configuration-snippet': 'add_header a b;' }, {}, '/admin', 200, 200],
+  [{ 'auth-type': 'basic', canary: 'true' }, {}, '/admin', 200, 200],
+])(
+  'a rejected Ingress with %j under %j leaves %s with %i, and the rest of the host with %i',
+  (annotations, data, path, ...statuses) => {
+    const rejected = site('admin', { ...annotations, 'limit-rps': 'many' }, { host: 'a.example.org', path })
+    const translation = translated([site('a', { 'enable-global-auth': 'false' }), rejected, settings(data)])
+    expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual(statuses)
+    expect([translation.accepted, translation.refused]).toMatchObject([[{ name: 'a' }], [{ name: 'admin' }]])
+  },
+)
+
+it('a denial omits the hosts and paths that got its Ingress rejected', () => {
+  const one = site('a', { 'auth-type': 'basic' }, { host: ['a.example.org', 'a;b'], tls: 'x\ny' })
+  one.spec.rules[0].http.paths.push({ path: '/\n' })
+  expect(translated([one]).value.servers.map(({ host, locations }) => [host, locations.length])).toEqual([
+    ['_', 1],
+    ['a.example.org', 1],
+  ])
+})
+
+describe('an Ingress with access rules that is above a budget denies its paths, and no others', () => {
+  const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
+  const long = (at) => `/${at}${'x'.repeat(1000)}`
+  const addPaths = (paths) => (spec) => {
+    const [first] = spec.rules[0].http.paths
+    spec.rules[0].http.paths.push(...paths.map((path) => ({ ...first, path })))
+  }
+  const addCertificates = (spec) => {
+    spec.rules.push(...times(400, (at) => ({ host: `h${at}.example.org` })))
+    spec.tls = times(400, (at) => ({ secretName: `s${at}` }))
+  }
+
+  it.each([
+    ['paths', {}, '/admin', addPaths(times(2400, long))],
+    ['certificates', {}, '/admin', addCertificates],
+    ['capture groups', { 'use-regex': 'true' }, `/admin${times(33, (at) => `(?<g${at}>x?)`).join('')}`, () => {}],
+  ])('too many %s', (_, annotations, path, grow) => {
+    const large = site(
+      'admin',
+      { ...annotations, 'auth-url': 'http://auth.example/' },
+      { host: 'a.example.org', path, minute: 5 },
+    )
+    grow(large.spec)
+    const translation = translated([site('a'), large])
+    expect(translation.problems).toContainEqual(expect.objectContaining({ code: 'NGX_BUDGET' }))
+    expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual([503, 200])
+    expect(translation.refused).toMatchObject([{ name: 'admin' }])
+  })
+
+  it('no server block for a named capture group', () => {
+    const annotations = { 'auth-url': 'http://auth.example/', 'use-regex': 'true' }
+    const late = site('admin', annotations, { host: 'a.example.org', path: '/admin/(?<rest>.*)', minute: 5 })
+    const translation = translated([site('a'), late], { maxServerBlocks: 0 })
+    expect([statusOf(translation, '/admin/x'), statusOf(translation, '/shop')]).toEqual([503, 200])
+  })
+})
+
+describe('the budget of server blocks', () => {
+  const ca = secret('shop/ca', { 'ca.crt': pem.certificate })
+  const blocks = ({ value }) => renderRouted(value).hosts.filter(({ kind }) => kind === 'static').length
+
+  it.each([
+    [{ 'auth-tls-secret': 'shop/ca' }, '/'],
+    [{ 'ssl-ciphers': 'HIGH' }, '/'],
+    [{ 'ssl-prefer-server-ciphers': 'false' }, '/'],
+    [{ 'server-alias': '*.a.example' }, '/'],
+    [{ 'use-regex': 'true', 'auth-type': 'basic' }, '/(?<rest>.*)'],
+    [{ 'use-regex': 'true', 'upstream-vhost': '$1' }, '/(.*)'],
+  ])('counts %j with the path %s', (annotations, path) => {
+    const objects = [ca, site('a', annotations, { path })]
+    expect([
+      blocks(translated(objects, { maxServerBlocks: 1 })),
+      blocks(translated(objects, { maxServerBlocks: 0 })),
+    ]).toEqual([1, 0])
+  })
+
+  it('goes to the older Ingresses of each namespace, and one over it denies', () => {
+    const tls = { 'auth-tls-secret': 'shop/ca' }
+    const objects = [
+      site('a', tls, { minute: 2 }),
+      site('b', tls),
+      site('same-host', tls, { host: 'b.example.org', path: '/x', minute: 3 }),
+      site('routed', { 'rewrite-target': '/$1', 'server-alias': 'x.example' }, { minute: 3 }),
+      site('bar/c', { 'ssl-ciphers': 'HIGH' }, { minute: 3 }),
+    ]
+    const translation = translated([ca, ...objects], { maxServerBlocks: 1 })
+    expect([translation.refused, statusOf(translation, '/')]).toMatchObject([[{ name: 'a' }], 503])
+  })
+})

@@ -1,0 +1,169 @@
+// ExtensionRef filters: a ConfigMap whose keys are annotation names, read by the code that reads annotations.
+
+import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
+import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
+import { basicAuth } from '../annotations/basic-auth.ts'
+import { externalAuth } from '../annotations/external-auth.ts'
+import { proxy } from '../annotations/proxy.ts'
+import { rateLimit } from '../annotations/rate-limit.ts'
+import { sourceRanges } from '../annotations/source-ranges.ts'
+import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
+import { versionKey } from '../flags/gateway-options.ts'
+import { type Family, featureOf } from '../model/annotation.ts'
+import { givenKeys } from '../model/gateway.ts'
+import type { FeatureValues } from '../model/location.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import type { ConfigFile } from '../model/tls.ts'
+import type { ReadContext } from './drafts.ts'
+import type { IngressReader } from './read-ingress.ts'
+
+const namesOf = ({ annotations }: Family<unknown>): readonly string[] => annotations.flatMap(({ names }) => names)
+
+/** The annotations that decide who may pass. A Gateway can set them too. */
+export const accessAnnotations: readonly string[] = [externalAuth, basicAuth, sourceRanges]
+  .flatMap(namesOf)
+  .filter((name) => !/^auth-(snippet|keepalive)/.test(name))
+
+/** Together they ask for TLS without verification. */
+const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
+
+/** The annotations that an ExtensionRef can carry. */
+export const extensionAnnotations: readonly string[] = [
+  ...accessAnnotations,
+  ...namesOf(rateLimit),
+  ...unverifiedKeys,
+  ...[
+    'proxy-body-size',
+    'client-body-buffer-size',
+    'proxy-request-buffering',
+    'proxy-buffering',
+    'proxy-buffer-size',
+    'proxy-buffers-number',
+  ],
+  ...['proxy-connect-timeout', 'proxy-read-timeout', 'proxy-send-timeout', 'rewrite-target', 'x-forwarded-prefix'],
+]
+
+/** What some ExtensionRef filters amount to. */
+export interface RouteExtension {
+  readonly features: FeatureValues
+  readonly files: readonly ConfigFile[]
+  readonly configMaps: readonly ConfigMap[]
+  readonly skipsVerification: boolean
+}
+
+const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
+
+/** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no key may be skipped. */
+export function readExtension(
+  context: ReadContext,
+  reader: IngressReader,
+  namespace: string,
+  references: readonly GatewayReference[],
+): RouteExtension | Fault {
+  const values = new Map<string, string>()
+  const configMaps: ConfigMap[] = []
+  for (const { group, kind, name } of references) {
+    if (group || kind !== 'ConfigMap')
+      return { reason: 'InvalidKind', message: `an ExtensionRef must name a ConfigMap (group ""), not ${kind} ${name}` }
+    const label = `ConfigMap ${namespace}/${name}`
+    const configMap = context.snapshot.configMaps.get(name, namespace)
+    if (configMap === undefined)
+      return { reason: 'BackendNotFound', message: `${label} does not exist`, isMissing: true }
+    const rejection = rejectionOf(context, versionKey(configMap))
+    if (rejection !== undefined) return invalid(`${label}: ${rejection}`)
+    const entries = Object.entries(configMap.data ?? {})
+    if (entries.length === 0) return invalid(`${label} has no data`)
+    for (const [key, value] of entries) {
+      if (!extensionAnnotations.includes(key))
+        return invalid(`${label}: the key ${quoteFound(key)} is not supported in an ExtensionRef`)
+      if (values.has(key)) return invalid(`${label}: another ExtensionRef of the rule sets ${key} too`)
+      values.set(key, String(value))
+    }
+    configMaps.push(configMap)
+  }
+  const names = references.map(({ name }) => name).join()
+  const [protocol, verify] = unverifiedKeys.map((key) => values.get(key)?.trim())
+  const skipsVerification = (protocol ?? verify) !== undefined
+  if (skipsVerification && !(/^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')))
+    return invalid(
+      `ConfigMap ${namespace}/${names}: TLS without verification needs both backend-protocol: HTTPS (or GRPCS) and proxy-ssl-verify: "off"; to verify, use a BackendTLSPolicy`,
+    )
+  for (const key of unverifiedKeys) values.delete(key)
+  const read = readAnnotations(context, reader, namespace, names, values)
+  return isFault(read) ? read : { ...read, configMaps, skipsVerification }
+}
+
+/** Reads the entries of the ConfigMaps with these `names` as annotations. */
+export function readAnnotations(
+  { options }: ReadContext,
+  reader: IngressReader,
+  namespace: string,
+  names: string,
+  values: ReadonlyMap<string, string>,
+): Pick<RouteExtension, 'features' | 'files'> | Fault {
+  const label = `ConfigMap ${namespace}/${names}`
+  const [empty] = [...values].find(([, value]) => value.trim() === '') ?? []
+  if (empty !== undefined) return invalid(`${label}: ${empty} is empty`)
+  const prefix = `${options.annotationsPrefix}/`
+  const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
+  // The name identifies rate-limit zones; no Ingress has a colon in its name.
+  const {
+    features,
+    files,
+    problems: [problem],
+  } = reader({ metadata: { namespace, name: `extension:${names}`, annotations } })
+  if (problem !== undefined)
+    return {
+      ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
+      isMissing: problem.message.includes('does not exist'),
+    }
+  const lacking = lackingKey(values)
+  if (lacking !== undefined) return invalid(`${label}: authentication needs the key ${lacking}`)
+  return { features: withGivenKeys(withRouteDefaults(features, values), values), files }
+}
+
+function withGivenKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
+  const keys = accessAnnotations.filter((key) => values.has(key))
+  const variant = `given ${keys}`
+  const marked = variantsOf(features).get(variant) ?? { ...features, [givenKeys]: keys }
+  variantsOf(features).set(variant, marked)
+  return marked
+}
+
+/** Why nginx rejected a Secret, a ConfigMap or a regex. */
+export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: string): string | undefined {
+  return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
+}
+
+function lackingKey(values: ReadonlyMap<string, string>): string | undefined {
+  const uses = ({ annotations }: Family<unknown>): boolean =>
+    annotations.some(({ names: [name] }) => name.startsWith('auth-') && values.has(name))
+  return [...(uses(basicAuth) ? ['auth-type', 'auth-secret'] : []), ...(uses(externalAuth) ? ['auth-url'] : [])].find(
+    (key) => !values.has(key),
+  )
+}
+
+/** Without what only Ingresses imply: the HTTPS redirect and a body limit. An unlimited body is streamed, not stored. */
+export function withRouteDefaults(
+  features: FeatureValues,
+  given: ReadonlyMap<string, string> = new Map(),
+): FeatureValues {
+  // Equal settings stay one object, so that they are rendered once.
+  const variant = `${given.has('proxy-request-buffering')} ${given.has('proxy-body-size')}`
+  const known = variantsOf(features).get(variant)
+  if (known !== undefined) return known
+  const transport = featureOf(features, proxy)
+  const unlimited = {
+    bodySize: '0',
+    requestBuffering: given.has('proxy-request-buffering') ? transport.requestBuffering : 'off',
+  }
+  const created = {
+    ...features,
+    [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
+    [proxy.name]: { ...transport, redirectFrom: 'off', ...(given.has('proxy-body-size') ? {} : unlimited) },
+  }
+  variantsOf(features).set(variant, created)
+  return created
+}
+
+const variantsOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())

@@ -1,0 +1,172 @@
+// The ConfigMaps that `parametersRef` of a GatewayClass and of a Gateway name. The class decides what a Gateway may set.
+// What a Gateway sets for its routes is in gateway-policy.ts.
+
+import { parseCidr, quoteFound } from '@kubewire/kube-model'
+import {
+  type Fault,
+  type Gateway,
+  type GatewayClass,
+  type GatewayReference,
+  type GatewaySnapshot,
+  isFault,
+} from '@kubewire/kube-model/gateway'
+import { ownSocket } from '@kubewire/kube-model/internal/gateway'
+import { type GatewayOptions, portsConfigMapOf } from '../flags/gateway-options.ts'
+import type { GatewayParameters } from '../model/gateway.ts'
+import { isPolicyKey } from './gateway-policy.ts'
+
+const areCidrs = (items: readonly string[]): boolean => items.every((item) => parseCidr(item) !== undefined)
+const oneOf = (...words: readonly string[]) =>
+  [
+    words.join(' or '),
+    ([item = '', ...rest]: readonly string[]): boolean => words.includes(item) && rest.length === 0,
+  ] as const
+
+/** Each key, with what it expects. */
+const keys: Readonly<Record<string, readonly [expected: string, holds: (items: readonly string[]) => boolean]>> = {
+  'service-type': oneOf('ClusterIP', 'NodePort', 'LoadBalancer'),
+  'external-traffic-policy': oneOf('Local', 'Cluster'),
+  'ip-family-policy': oneOf('SingleStack', 'PreferDualStack', 'RequireDualStack'),
+  'ip-families': ['IPv4, IPv6 or both', (items) => items.length <= 2 && items.every((item) => /^IPv[46]$/.test(item))],
+  'load-balancer-source-ranges': ['CIDRs', areCidrs],
+  'trusted-proxies': ['CIDRs', areCidrs],
+  'use-proxy-protocol': oneOf('true', 'false'),
+}
+
+/** A Gateway may set these unless its class does. The others change who reaches it, or which address its clients have. */
+const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
+
+const untrusted = 'use-proxy-protocol needs trusted-proxies'
+
+/** The valid entries of a ConfigMap, and its first mistake. */
+interface Entries {
+  readonly values: ReadonlyMap<string, readonly string[]>
+  readonly fault: Fault | undefined
+  /** Whether a restriction of who may connect is among the invalid entries. */
+  readonly lacksRanges?: boolean
+}
+
+/** The parameters of a class, or those of one of its Gateways. */
+export function readParameters(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gatewayClass: GatewayClass | undefined,
+  gateway?: Gateway,
+): GatewayParameters | Fault {
+  const { values: ofClass, fault, isUsable } = classEntries(snapshot, options, gatewayClass)
+  if (fault !== undefined && !(isUsable && gateway !== undefined && isRunning(snapshot, options, gateway))) return fault
+  const path = 'spec.infrastructure.parametersRef'
+  const reference = gateway?.spec?.infrastructure?.parametersRef
+  const { values: own, fault: ownFault } = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, path)
+  if (ownFault !== undefined) return ownFault
+  const allowed = ofClass.get('gateway-keys') ?? openKeys.filter((key) => !ofClass.has(key))
+  const isNarrower = (key: string): boolean => key === 'service-type' && own.get(key)?.[0] === 'ClusterIP'
+  const forbidden = [...own.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
+  if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
+  const get = (key: string): readonly string[] | undefined => own.get(key) ?? ofClass.get(key)
+  const usesProxyProtocol = get('use-proxy-protocol')?.[0]
+  if (usesProxyProtocol === 'true' && get('trusted-proxies') === undefined) return invalid(path, untrusted)
+  const type = get('service-type')?.[0]
+  if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
+    return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
+  return {
+    serviceType: type,
+    externalTrafficPolicy: get('external-traffic-policy')?.[0],
+    ipFamilyPolicy: get('ip-family-policy')?.[0],
+    ipFamilies: get('ip-families'),
+    sourceRanges: get('load-balancer-source-ranges'),
+    trustedProxies: get('trusted-proxies'),
+    usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
+  }
+}
+
+/** The parameters of a Gateway that was accepted. */
+export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): GatewayParameters {
+  const gatewayClass = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')
+  const found = readParameters(snapshot, options, gatewayClass, gateway)
+  return isFault(found) ? {} : found
+}
+
+/** The entry that keeps the last good parameters of a class in the record of ports, for all replicas and across restarts. */
+export function lastGoodEntry(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gatewayClass: GatewayClass,
+): readonly (readonly [string, string])[] {
+  const { values, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const lines = [...values].map(([key, items]) => `${key} ${items.join()}\n`)
+  return isUsable ? [[lastGoodKey(gatewayClass), lines.sort().join('')]] : []
+}
+
+function lastGoodKey({ metadata }: GatewayClass): string {
+  return `class.${metadata?.name}`.slice(0, 253)
+}
+
+/** After a mistake, the valid entries apply over the last good ones. Source ranges that never applied deny. */
+function classEntries(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gatewayClass: GatewayClass = {},
+): Entries & { readonly isUsable: boolean } {
+  const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
+  const read = readConfigMap(snapshot, reference, reference?.namespace, path)
+  const isUntrusted = ({ values }: Pick<Entries, 'values'>): boolean =>
+    values.get('use-proxy-protocol')?.[0] === 'true' && !values.has('trusted-proxies')
+  const fault = read.fault ?? (isUntrusted(read) ? invalid(path, untrusted) : undefined)
+  const text = fault && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
+  if (text === undefined) return { ...read, fault, isUsable: fault === undefined }
+  const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
+  const values = new Map([...lastGood, ...read.values])
+  if (isUntrusted({ values })) values.delete('use-proxy-protocol')
+  return { values, fault, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
+}
+
+/** A new Gateway does not start with parameters that its class no longer states. */
+function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
+  const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
+  return gateway.spec?.listeners.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
+}
+
+function readConfigMap(
+  { configMaps }: GatewaySnapshot,
+  reference: GatewayReference | undefined,
+  namespace: string | undefined,
+  path: string,
+): Entries {
+  const values = new Map<string, readonly string[]>()
+  if (reference === undefined) return { values, fault: undefined }
+  if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined) {
+    const message = `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`
+    return { values, fault: invalid(path, message) }
+  }
+  const label = `ConfigMap ${namespace}/${reference.name}`
+  const configMap = configMaps.get(reference.name, namespace)
+  if (configMap === undefined)
+    return { values, fault: { ...invalid(path, `${label} does not exist`), isMissing: true } }
+  const data = configMap.data ?? {}
+  let fault: Fault | undefined
+  for (const [key, text] of Object.entries(data)) {
+    if (path !== 'spec.parametersRef' && isPolicyKey(key)) continue
+    const items = itemsOf(String(text))
+    const isList = key === 'gateway-keys' && path === 'spec.parametersRef'
+    const [expected, holds] = Object.hasOwn(keys, key) ? (keys[key] ?? []) : []
+    if (isList ? items.some((item) => !Object.hasOwn(keys, item)) : holds === undefined)
+      fault ??= invalid(
+        path,
+        `${label}: ${key}: the known keys are ${Object.keys(keys).join(', ')}, and for a Gateway those of authentication, source ranges and compression`,
+      )
+    else if (holds !== undefined && (items.length === 0 || items.length > 256 || !holds(items)))
+      fault ??= invalid(path, `${label}: ${key}: expected ${expected}, found ${quoteFound(text)}`)
+    else values.set(key, items)
+  }
+  // A misspelled key counts too.
+  return { values, fault, lacksRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)) }
+}
+
+function itemsOf(text: string): readonly string[] {
+  return text.split(/[\s,]+/).filter(Boolean)
+}
+
+function invalid(path: string, message: string): Fault {
+  return { reason: 'InvalidParameters', path, message }
+}

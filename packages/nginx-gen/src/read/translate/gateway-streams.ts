@@ -1,0 +1,166 @@
+// The TLS, TCP and UDP ports of Gateways, and the route that gets the connections of each server name.
+
+import { compareText, parseIp, refOf } from '@kubewire/kube-model'
+import {
+  coveringHostnames,
+  type Fault,
+  type Gateway,
+  type Listener,
+  type ResolvedGateway,
+  type ResolvedListener,
+  type ResolvedRoute,
+  type ServiceBackend,
+  servedHostnames,
+} from '@kubewire/kube-model/gateway'
+import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { sourceRanges } from '../annotations/source-ranges.ts'
+import type { GatewayOptions } from '../flags/gateway-options.ts'
+import { featureOf } from '../model/annotation.ts'
+import type { GatewayPassthrough, GatewayStream } from '../model/gateway.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import type { StreamBackend, StreamTarget } from '../model/stream.ts'
+import { endpointsOf, type SlicesOf } from './endpoints.ts'
+import { parametersOf } from './gateway-parameters.ts'
+import { acceptedPolicy, authenticates } from './gateway-policy.ts'
+import { type PlacedSocket, passthroughSocket, placedSockets } from './gateway-ports.ts'
+import type { Base } from './model-parts.ts'
+import { streamBackend } from './stream-backend.ts'
+
+/** Gives the routes of a listener in order of precedence. */
+type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
+
+type StreamsBase = Pick<Base, 'context' | 'reader'>
+
+/** Why a TLS, TCP or UDP listener cannot be served under the parameters of its Gateway. */
+export function streamListenerFault(
+  { context, reader }: StreamsBase,
+  gateway: Gateway,
+  listener: Listener,
+): Fault | undefined {
+  if (!isStreamListener(listener)) return undefined
+  const { policy } = acceptedPolicy(context, reader, gateway) ?? {}
+  if (policy !== undefined && authenticates(policy)) {
+    const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
+    return { reason: 'UnsupportedProtocol', message }
+  }
+  const { snapshot, options, settings } = context
+  const { trustedProxies, usesProxyProtocol = settings['use-proxy-protocol'] } = parametersOf(
+    snapshot,
+    options.gateway as GatewayOptions,
+    gateway,
+  )
+  const isBesideHttps =
+    listener.protocol === 'TLS' &&
+    gateway.spec?.listeners.some(({ protocol, port }) => protocol === 'HTTPS' && port === listener.port)
+  if (!isBesideHttps || trustedProxies === undefined || usesProxyProtocol) return undefined
+  const message = 'a port with both TLS and HTTPS reads no X-Forwarded-For, so trusted-proxies needs use-proxy-protocol'
+  return { reason: 'UnsupportedValue', message }
+}
+
+/** The ports that nginx serves, but for those that have HTTPS too. */
+export function gatewayStreams(
+  gateways: readonly ResolvedGateway[],
+  base: StreamsBase,
+  slicesOf: SlicesOf,
+  routesOf: RoutesOf,
+): readonly GatewayStream[] {
+  const { context } = base
+  return placedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions).flatMap((placed) => {
+    const { accepted, localPort } = placed
+    if (localPort === undefined || !isStreamListener(accepted[0].object) || isPassthrough(placed)) return []
+    const protocol = accepted[0].object.protocol === 'UDP' ? 'UDP' : 'TCP'
+    const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
+      streamBackend(service, port, protocol, slicesOf, context)
+    return { ...streamOf(placed, base, routesByName(accepted, routesOf), backendOf), localPort }
+  })
+}
+
+/** The TLS listeners on HTTPS ports. On the shared address, they get no name for which `isTaken` holds. */
+export function gatewayPassthrough(
+  gateways: readonly ResolvedGateway[],
+  base: StreamsBase,
+  slicesOf: SlicesOf,
+  routesOf: RoutesOf,
+  isTaken: (hostname: string) => boolean,
+): readonly GatewayPassthrough[] {
+  const { snapshot, options } = base.context
+  // The addresses stand in nginx.conf, and a cluster IP does not change with the endpoints.
+  const backendOf = ({ service, port }: ServiceBackend): StreamBackend => {
+    const { clusterIP = '' } = service.spec ?? {}
+    const endpoints =
+      parseIp(clusterIP) === undefined
+        ? endpointsOf(service, port, 'TCP', slicesOf, options)
+        : [{ address: clusterIP, port: port.port }]
+    return { service: refOf(service, 'Service'), protocol: 'TCP', port: port.port, targetPorts: [], endpoints }
+  }
+  const all = placedSockets(gateways, snapshot, options.gateway as GatewayOptions)
+  return all.filter(isPassthrough).flatMap((placed) => {
+    const { accepted, localPort } = placed
+    if (localPort === undefined) {
+      const named = [...routesByName(accepted, routesOf)].filter(
+        ([name, route]) => route !== undefined && !isTaken(name),
+      )
+      return named.length === 0 ? [] : streamOf(placed, base, new Map(named), backendOf)
+    }
+    const https = all.find(({ socket }) => socket === accepted[0].socket)
+    if (https?.localPort === undefined) return []
+    const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
+    const own = { localPort, httpsPort: https.localPort, httpsHostnames }
+    return { ...streamOf(placed, base, routesByName(accepted, routesOf, httpsHostnames), backendOf), own }
+  })
+}
+
+function isPassthrough({ socket, accepted }: PlacedSocket): boolean {
+  return socket === passthroughSocket(accepted[0].socket)
+}
+
+function streamOf(
+  { gateway, accepted }: PlacedSocket,
+  { context, reader }: StreamsBase,
+  routes: ReadonlyMap<string, ResolvedRoute | undefined>,
+  backendOf: (backend: ServiceBackend) => StreamBackend,
+): Omit<GatewayStream, 'localPort'> {
+  const { port, protocol } = accepted[0].object
+  const targetsOf = oncePerObject(({ rules }: ResolvedRoute): readonly StreamTarget[] =>
+    rules
+      .flatMap(({ targets }) => targets)
+      .map(({ weight, backend }) => ({ weight, ...(backend && { backend: backendOf(backend) }) })),
+  )
+  const { policy } = acceptedPolicy(context, reader, gateway.object) ?? {}
+  return {
+    ...{ gateway: gateway.ref, port, protocol },
+    parameters: parametersOf(context.snapshot, context.options.gateway as GatewayOptions, gateway.object),
+    ...(policy && { sourceRanges: featureOf(policy.features, sourceRanges) }),
+    hosts: [...routes]
+      .sort(([a], [b]) => compareText(a, b))
+      .map(([hostname, route]) => ({
+        hostname,
+        ...(route && { route: route.ref }),
+        targets: route ? targetsOf(route) : [],
+      })),
+  }
+}
+
+/** A name belongs to its most specific listener, and there to the most specific hostname of the oldest route. */
+function routesByName(
+  listeners: readonly ResolvedListener[],
+  routesOf: RoutesOf,
+  httpsHostnames: readonly string[] = [],
+): ReadonlyMap<string, ResolvedRoute | undefined> {
+  const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
+  const own = new Set(listeners.map(hostnameOf))
+  const found = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
+  const all = new Set([...own, ...httpsHostnames])
+  const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)
+  for (const listener of listeners) {
+    const hostname = hostnameOf(listener)
+    const claims = routesOf(listener).flatMap((route) =>
+      (listener.object.protocol === 'TLS' ? route.hostnames : ['*']).map((name) => ({ route, name })),
+    )
+    for (const { route, name } of claims.sort((a, b) => specificity(b.name) - specificity(a.name)))
+      for (const served of servedHostnames([name], hostname))
+        if (found.get(served) === undefined && coveringHostnames(served).find((one) => all.has(one)) === hostname)
+          found.set(served, route)
+  }
+  return found
+}

@@ -1,0 +1,263 @@
+// Adds Gateway API to a translation: resolves the objects with what nginx can do, and collects what their routes need.
+
+import {
+  type ConfigMap,
+  compareText,
+  groupBy,
+  type KubeObject,
+  quoteFound,
+  refOf,
+  type Secret,
+} from '@kubewire/kube-model'
+import {
+  type Fault,
+  type Gateway,
+  type GatewayReference,
+  type GatewayResolution,
+  type GatewaySnapshot,
+  gatewayKinds,
+  isFault,
+  type ResolvedRoute,
+  type ResolveOptions,
+  resolveGateways,
+  type ServiceBackend,
+} from '@kubewire/kube-model/gateway'
+import { isWholeBundle, readCertificate } from '../../language/encoding/certificate.ts'
+import { compiles } from '../../language/values/compiles.ts'
+import { balancing } from '../annotations/balancing.ts'
+import { rewrite } from '../annotations/rewrite.ts'
+import { type Claimant, routeClaimant } from '../claims/claims.ts'
+import { type GatewayOptions, sharesAddress, versionKey } from '../flags/gateway-options.ts'
+import { featureOf } from '../model/annotation.ts'
+import type { Backend } from '../model/backend.ts'
+import {
+  caBundleFile,
+  extensionKey,
+  type GatewayModel,
+  type GatewayPolicy,
+  gatewayBackendName,
+  retryCodes,
+  wholeMatch,
+} from '../model/gateway.ts'
+import type { FeatureValues } from '../model/location.ts'
+import type { Model } from '../model/model.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import type { Certificate, ConfigFile } from '../model/tls.ts'
+import type { ReadContext } from './drafts.ts'
+import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
+import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
+import { readParameters } from './gateway-parameters.ts'
+import { acceptedPolicy, readPolicy } from './gateway-policy.ts'
+import { listenerSocket, type PortResources } from './gateway-ports.ts'
+import { streamListenerFault } from './gateway-streams.ts'
+import type { IngressReader } from './read-ingress.ts'
+import { watchedNamespace } from './select.ts'
+import { createCertificateStore } from './tls.ts'
+
+/** ExtensionRef filters that were read, by `extensionKey`. */
+export type Extensions = Map<string, RouteExtension | Fault>
+
+/** Whether Gateway API is on and one of its kinds exists. */
+export function servesGateways({ options, snapshot }: ReadContext): boolean {
+  const kinds: GatewaySnapshot = snapshot
+  return options.gateway !== undefined && Object.values(gatewayKinds).some((name) => kinds[name] !== undefined)
+}
+
+/** The Gateway API objects of a snapshot, before the owners of their hostnames are known. */
+export interface ReadGateways {
+  readonly resolution: GatewayResolution
+  readonly extensions: Extensions
+  /** The routes on the address of the Ingresses. */
+  readonly claimants: readonly Claimant[]
+}
+
+/** Resolves the objects; `undefined` where Gateway API is off or has no objects. */
+export function readGateways(context: ReadContext, reader: IngressReader): ReadGateways | undefined {
+  const {
+    snapshot,
+    options: { gateway: options },
+  } = context
+  if (options === undefined || !servesGateways(context)) return undefined
+  const extensions: Extensions = new Map()
+  const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
+  const uses = resolution.gateways
+    .filter(({ object }) => sharesAddress(options, object))
+    .flatMap(({ listeners }) => listeners)
+    .flatMap(({ hostname, routes }) => routes.map((route) => ({ route, hostname })))
+  const claimants = Array.from(
+    groupBy(uses, ({ route }) => route),
+    ([route, listeners]) => routeClaimant(route, listeners),
+  )
+  return { resolution, extensions, claimants }
+}
+
+/** The model with Gateways, and with the backends, files and certificates that they use. */
+export function withGatewayParts(
+  model: Model,
+  gateway: GatewayModel,
+  { backends, files, certificates }: Pick<Model, 'backends' | 'files'> & Pick<Model['tls'], 'certificates'>,
+): Model {
+  return {
+    ...model,
+    gateway,
+    backends: sortedUnion(model.backends, backends, ({ name }) => name),
+    files: sortedUnion(model.files, files, ({ name }) => name),
+    tls: { ...model.tls, certificates: sortedUnion(model.tls.certificates, certificates, ({ id }) => id) },
+  }
+}
+
+/** What nginx can do, for the resolver. The ExtensionRef filters that it reads are added to `extensions`. */
+export function resolveOptions(context: ReadContext, reader: IngressReader, extensions: Extensions): ResolveOptions {
+  const gatewayOptions = context.options.gateway as GatewayOptions
+  const { controllerName, assumedClasses, assumesCertificates } = gatewayOptions
+  const extensionOf = (namespace: string, references: readonly GatewayReference[]): RouteExtension | Fault => {
+    const key = extensionKey(namespace, references)
+    const isCacheable = references.every(({ group, kind }) => !group && kind === 'ConfigMap')
+    const read = (isCacheable && extensions.get(key)) || readExtension(context, reader, namespace, references)
+    if (isCacheable) extensions.set(key, read)
+    return read
+  }
+  return {
+    controllerName,
+    assumedClasses,
+    assumesCertificates,
+    retryCodes,
+    servesStreams: true,
+    mixesTlsAndHttps: true,
+    asksExternalAuth: true,
+    checkParameters: (gatewayClass, gateway) => {
+      const found = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
+      if (isFault(found)) return found
+      const policy = gateway && readPolicy(context, reader, gateway)
+      if (isFault(policy)) return policy
+      const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
+      return gateway !== undefined && sharesAddress(gatewayOptions, gateway) && Object.values(found).some(Boolean)
+        ? { reason: 'InvalidParameters', path: 'spec', message }
+        : undefined
+    },
+    checkSize: ({ namespace }, rules, copies) =>
+      whyRouteTooLarge(rules, copies, (filters) => {
+        const read = extensions.get(extensionKey(namespace, filters.extensions))
+        const isRewritten =
+          read !== undefined && !isFault(read) && featureOf(read.features, rewrite).target !== undefined
+        return isRewritten ? settingsBytes(read.features) : 0
+      }),
+    checkExtensions: (namespace, references) => {
+      const read = extensionOf(namespace, references)
+      return isFault(read) ? read : undefined
+    },
+    skipsVerification: (namespace, references) => {
+      const read = extensionOf(namespace, references)
+      return !isFault(read) && read.skipsVerification
+    },
+    watches: watchedNamespace(context.snapshot, context.options),
+    socketOf: (gateway, listener) =>
+      streamListenerFault({ context, reader }, gateway, listener) ??
+      listenerSocket(context.options, gatewayOptions, gateway, listener),
+    checkCertificate: (secret) => {
+      const found = readSecret(context, secret)
+      return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))
+    },
+    checkCaBundle: (configMap) =>
+      hasCertificate(configMap) ? rejectionOf(context, versionKey(configMap)) : 'ca.crt is not a valid PEM certificate',
+    checkRegex: (pattern) =>
+      compiles(pattern) && compiles(wholeMatch(pattern))
+        ? rejectionOf(context, wholeMatch(pattern))
+        : `${quoteFound(pattern)} is not a valid regular expression`,
+  }
+}
+
+const hasCertificate = oncePerObject(
+  ({ data }: ConfigMap) =>
+    readCertificate(data?.['ca.crt'] ?? '') !== undefined && isWholeBundle(data?.['ca.crt'] ?? '', /CERTIFICATE$/),
+)
+
+function readSecret(context: ReadContext, { metadata }: Secret): Certificate | string {
+  return createCertificateStore(context).read(metadata?.namespace ?? '', metadata?.name ?? '')
+}
+
+/** Collects the certificates, files, backends and settings that ports and routes use. */
+export class Resources implements PortResources {
+  readonly certificates: Certificate[] = []
+  readonly files: ConfigFile[] = []
+  readonly loaded: Set<KubeObject> = new Set()
+  /** Without their endpoints. */
+  readonly backends: Map<string, Backend> = new Map()
+  readonly features: Record<string, FeatureValues>
+  readonly #context: ReadContext
+  readonly #reader: IngressReader
+  readonly #model: Model
+
+  constructor(context: ReadContext, reader: IngressReader, model: Model) {
+    this.#context = context
+    this.#reader = reader
+    this.#model = model
+    this.features = { '': withRouteDefaults(model.plain) }
+  }
+
+  addRoute({ ref, rules }: ResolvedRoute, extensions: Extensions): void {
+    for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
+      const ofFilters = [...filters.mirrors, filters.externalAuth ?? []].flat().map((one) => one.backend)
+      for (const one of [backend ?? [], ofFilters].flat()) {
+        if (one.tls?.caBundles.length) this.caFile(one.tls.caBundles)
+        this.backends.set(gatewayBackendName(one), serviceBackend(one, this.#model))
+      }
+      const key = extensionKey(ref.namespace, filters.extensions)
+      const extension = extensions.get(key)
+      if (extension === undefined || isFault(extension) || key in this.features) continue
+      this.#load(extension.configMaps, extension.files)
+      this.features[key] = extension.features
+    }
+  }
+
+  // The resolver passes on only Secrets that `checkCertificate` accepted.
+  readonly certificate = (secret: Secret): Certificate => {
+    const certificate = readSecret(this.#context, secret) as Certificate
+    this.certificates.push(certificate)
+    return certificate
+  }
+
+  caFile(bundles: readonly ConfigMap[]): string {
+    this.#load(bundles, [caBundleFile(bundles)])
+    return caBundleFile(bundles).name
+  }
+
+  pairFile(secret: Secret): string {
+    const { id, certificate, key } = readSecret(this.#context, secret) as Certificate
+    const name = `pair-${id}.pem`
+    this.#load([secret], [{ name, content: `${certificate.trim()}\n${key.trim()}\n`, isSecret: true }])
+    return name
+  }
+
+  policy(gateway: Gateway): GatewayPolicy | undefined {
+    const read = acceptedPolicy(this.#context, this.#reader, gateway)
+    if (read !== undefined) this.#load([read.configMap], read.files)
+    return read?.policy
+  }
+
+  #load(objects: readonly KubeObject[], files: readonly ConfigFile[]): void {
+    for (const object of objects) this.loaded.add(object)
+    this.files.push(...files)
+  }
+}
+
+function serviceBackend(backend: ServiceBackend, { plain }: Model): Backend {
+  const { service, port } = backend
+  return {
+    name: gatewayBackendName(backend),
+    service: refOf(service, 'Service'),
+    port: String(port.port),
+    servicePort: port,
+    endpoints: [],
+    balancing: featureOf(plain, balancing).balancing,
+    affinity: undefined,
+    canary: undefined,
+    alternatives: [],
+  }
+}
+
+function sortedUnion<T>(a: readonly T[], b: Iterable<T>, nameOf: (item: T) => string): readonly T[] {
+  return [...new Map([...a, ...b].map((item) => [nameOf(item), item])).values()].sort((x, y) =>
+    compareText(nameOf(x), nameOf(y)),
+  )
+}

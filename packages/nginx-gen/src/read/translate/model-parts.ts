@@ -1,0 +1,155 @@
+// The three steps of a translation: what holds for the whole cluster, the hosts and backends of some Ingresses, and the
+// model that joins them.
+
+import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-model'
+import { snippets } from '../annotations/snippets.ts'
+import { otherWwwForm } from '../claims/claims.ts'
+import { parseSettings, unappliedKeys } from '../config-map/parse.ts'
+import { featureOf } from '../model/annotation.ts'
+import type { Backend } from '../model/backend.ts'
+import type { ExtendedOptions } from '../model/extended-options.ts'
+import type { Model } from '../model/model.ts'
+import { catchAllHost, type WwwRedirect } from '../model/server.ts'
+import type { Certificate, ConfigFile, TlsModel } from '../model/tls.ts'
+import { withDistinctBackends } from './backend-identity.ts'
+import { collectBackends } from './backends.ts'
+import { attachCanaries } from './canary.ts'
+import { attachDefaultBackends } from './default-backend.ts'
+import type { BackendDraft, ReadContext, ReadIngress, ServerDraft } from './drafts.ts'
+import type { SlicesOf } from './endpoints.ts'
+import { type FinishedServer, finishServer } from './finish-server.ts'
+import { globalFeatures } from './global.ts'
+import { createIngressReader, type IngressReader } from './read-ingress.ts'
+import { buildServers } from './servers.ts'
+import { type CertificateStore, createCertificateStore, tlsModel } from './tls.ts'
+
+/** What follows from the flags and the main ConfigMap. */
+export interface Base {
+  readonly context: ReadContext
+  readonly reader: IngressReader
+  /** A model without hosts and backends. */
+  readonly model: Model
+  readonly settingProblems: readonly Problem[]
+  /** About the objects that flags and settings name. */
+  readonly referenceProblems: readonly Problem[]
+}
+
+/** Translates the main ConfigMap, whose `data` is given, and what it and the flags name. */
+export function translateBase(
+  snapshot: ClusterSnapshot,
+  options: ExtendedOptions,
+  data: { readonly [key: string]: string } | undefined,
+): Base {
+  const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
+  const { value: settings, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
+  const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
+  const reader = createIngressReader(context)
+  const referenceProblems: Problem[] = []
+  const tls = tlsModel([], [], defaultCertificate(context, createCertificateStore(context), referenceProblems))
+  const { global, files } = globalFeatures(context, referenceProblems)
+  const features = { defaults: reader(undefined).features, plain: reader({}).features }
+  const lists = { servers: [], wwwRedirects: [], backends: [], tls, stream: [], streamSnippets: [], files }
+  const model = { options, settings, global, ...features, ...lists }
+  return { context, reader, model, settingProblems: problems, referenceProblems }
+}
+
+/** The hosts of some Ingresses. */
+export interface Hosts {
+  readonly ingresses: readonly ReadIngress[]
+  readonly servers: readonly FinishedServer[]
+  readonly redirects: readonly {
+    readonly redirect: WwwRedirect
+    readonly certificate: Certificate | string | undefined
+  }[]
+}
+
+/** Translates accepted Ingresses, oldest first. The catch-all server and `fallback`, the default backend, are always there. */
+export function translateHosts(
+  accepted: readonly ReadIngress[],
+  { context, reader }: Base,
+  { fallback, slicesOf }: { readonly fallback: Backend; readonly slicesOf: SlicesOf },
+  problems: Problem[],
+): Hosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
+  const ingresses = withDistinctBackends(accepted)
+  const backends = collectBackends(ingresses, fallback, context, slicesOf, problems)
+  const drafts = buildServers(ingresses, backends, reader(undefined), problems)
+  attachCanaries(ingresses, backends, drafts, problems)
+  attachDefaultBackends(ingresses, drafts, backends, context, slicesOf)
+  const servers = [...drafts.values()]
+    .sort((a, b) => compareText(a.host, b.host))
+    .map((draft) => finishServer(draft, drafts, backends, context, problems))
+  const redirects = wwwRedirects(drafts, servers)
+  return { ingresses, servers: withDistinctAliases(servers, redirects), redirects, backends }
+}
+
+/** A name that redirects is no alias, and an alias of several hosts stays with the first. */
+function withDistinctAliases(
+  servers: readonly FinishedServer[],
+  redirects: Hosts['redirects'],
+): readonly FinishedServer[] {
+  const taken = new Set(redirects.map(({ redirect }) => redirect.from))
+  return servers.map((one) => {
+    const aliases = one.server.aliases.filter((alias) => !taken.has(alias) && taken.add(alias))
+    return aliases.length === one.server.aliases.length ? one : { ...one, server: { ...one.server, aliases } }
+  })
+}
+
+/** The model of these hosts, which must be in order. */
+export function modelOf({ model, context }: Base, { ingresses, servers, redirects }: Hosts): Model {
+  const tls = tlsModel(servers, redirects, model.tls.defaultCertificate)
+  return {
+    ...model,
+    servers: servers.map(({ server }) => server),
+    wwwRedirects: redirects.map(({ redirect }) => redirect),
+    tls,
+    streamSnippets: ingresses.flatMap((one) => featureOf(one.features, snippets).stream ?? []),
+    files: uniqueFiles([...model.files, ...certificateFiles(tls, context), ...ingresses.flatMap((one) => one.files)]),
+  }
+}
+
+function wwwRedirects(
+  drafts: ReadonlyMap<string, ServerDraft>,
+  servers: readonly FinishedServer[],
+): { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[] {
+  return servers
+    .filter(({ server }) => server.redirectsFromWww && server.host !== catchAllHost && !server.host.startsWith('*'))
+    .map(({ server, certificate }) => {
+      const from = otherWwwForm(server.host)
+      return { redirect: { from, to: server.host, certificate: server.certificate }, certificate }
+    })
+    .filter(({ redirect }) => !drafts.has(redirect.from))
+}
+
+function defaultCertificate(
+  { options }: ReadContext,
+  store: CertificateStore,
+  problems: Problem[],
+): Certificate | undefined {
+  const [namespace = '', name = ''] = (options.defaultCertificate ?? '').split('/')
+  if (name === '') return undefined
+  const found = store.read(namespace, name)
+  if (typeof found !== 'string') return found
+  problems.push({
+    code: 'NGX_CERTIFICATE',
+    severity: 'warning',
+    object: { kind: 'Secret', namespace, name },
+    path: '',
+    message: `the default certificate cannot be used: ${found}`,
+    fallback: 'a self-signed certificate is served',
+  })
+  return undefined
+}
+
+/** Without Lua certificates are read from disk. */
+function certificateFiles({ certificates }: TlsModel, { options }: ReadContext): readonly ConfigFile[] {
+  if (options.balancing === 'dynamic') return []
+  return certificates.map(({ id, certificate, key }) => {
+    const content = `${certificate.trimEnd()}\n${key.trimEnd()}\n`
+    return { name: `pair-${id}.pem`, content, isSecret: true }
+  })
+}
+
+function uniqueFiles(files: readonly ConfigFile[]): readonly ConfigFile[] {
+  const byName = new Map(files.map((file) => [file.name, file]))
+  return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
