@@ -63,7 +63,11 @@ async function runCommandLine(
     }
     const isVerbose = parsed.given.has('verbose')
     return await command.run({
-      values: parsed.values as never,
+      // `--allow-downloads=false` forbids what `-k` does by default.
+      values: {
+        ...parsed.values,
+        ...(!parsed.given.has('allow-downloads') && { 'allow-downloads': undefined }),
+      } as never,
       given: parsed.given,
       args: parsed.args,
       output: isVerbose ? { ...output, isVerbose } : output,

@@ -130,8 +130,8 @@ describe('a kustomization that is named', () => {
   const files = { 'app/kustomization.yaml': 'resources: [../a.yaml, example.test/base]', 'a.yaml': service('a') }
   const named = { filename: [], kustomize: ['app'] }
 
-  it('is rendered without its remote parts', () => {
-    expect(find(files, named)).toMatchObject({
+  it('is rendered without its remote parts if downloads are forbidden', () => {
+    expect(find(files, { ...named, 'allow-downloads': false })).toMatchObject({
       services: 'a',
       files: [{ name: 'app/(rendered)' }],
       skipped: [{ name: 'example.test/base in app', id: 'example.test/base', reason: 'remote' }],
@@ -139,10 +139,10 @@ describe('a kustomization that is named', () => {
     })
   })
 
-  it('gets them if downloads are allowed', () => {
+  it('gets them otherwise', () => {
     const found = find(
       { ...files, 'app/kustomization.yaml': 'helmCharts: [{name: a, repo: "https://charts.test"}]' },
-      { ...named, 'allow-downloads': true },
+      named,
     )
     expect([found.skips, found.runs[0].fields.helmCharts.length]).toEqual([[], 1])
   })

@@ -23,7 +23,8 @@ export interface FileValues extends ChartValues {
   readonly kustomize?: readonly string[]
   readonly recursive: boolean
   readonly exclude?: readonly string[]
-  readonly 'allow-downloads'?: boolean
+  /** If absent, only the remote parts of `kustomize` are fetched, as kubectl does. */
+  readonly 'allow-downloads'?: boolean | undefined
   readonly variables?: { readonly [name: string]: string }
 }
 
@@ -77,7 +78,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
       const { text, omitted } = createKustomizer(
         workspace,
         repositoryRoot(path),
-        values['allow-downloads'] === true,
+        values['allow-downloads'] !== false,
       ).start(path)
       add({ name: join(path, '(rendered)'), text: text() })
       for (const { part, digest } of omitted)

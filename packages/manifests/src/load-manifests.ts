@@ -32,6 +32,11 @@ export interface ManifestOptions {
  * const { findings } = lint(loadManifests('k8s/overlays/production'))
  */
 export function loadManifests(paths: string | URL | readonly (string | URL)[], options: ManifestOptions = {}): Input {
+  return loadPaths(paths, { ...options, allowsDownloads: options.allowsDownloads === true })
+}
+
+/** As `loadManifests`, but a kustomization that is named fetches its remote parts unless `allowsDownloads` is false. */
+export function loadPaths(paths: string | URL | readonly (string | URL)[], options: ManifestOptions): Input {
   const all = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
   const kustomize = all.filter((path) => kustomizationFile(path) !== undefined)
   return loadFiles({
@@ -39,6 +44,6 @@ export function loadManifests(paths: string | URL | readonly (string | URL)[], o
     filename: all.filter((path) => !kustomize.includes(path)),
     kustomize,
     recursive: true,
-    'allow-downloads': options.allowsDownloads === true,
+    'allow-downloads': options.allowsDownloads,
   })
 }

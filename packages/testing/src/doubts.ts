@@ -1,4 +1,4 @@
-// Where the simulators answer from what the files lack. A matcher throws there, with and without `.not`.
+// Where the simulators answer from what the files lack. `.not` never passes there.
 
 import type { ExplainOptions, Input } from '@kubewire/analysis'
 import { isDeniedByGateway, plainListener, requestDoubt, startClusterDns } from '@kubewire/analysis/internal'
@@ -32,15 +32,19 @@ export async function answerDoubt(
   corefile: string,
   isComplete: boolean,
   question: string,
+  { isMet, namesObject }: { readonly isMet?: boolean; readonly namesObject?: boolean } = {},
 ): Promise<string | undefined> {
   const [name = '', type = 'A'] = question.trim().split(/\s+/)
   const [, service = '', namespace = ''] = /([^.]+)\.([^.]+)\.svc\./.exec(name) ?? []
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
-    return isHeadless && !isComplete ? absentPods(input, { kind: 'Service', namespace, name: service }) : undefined
+    return isHeadless && !isComplete && !isMet
+      ? absentPods(input, { kind: 'Service', namespace, name: service })
+      : undefined
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
-  if (outcome === 'forwarded') return 'the query is forwarded to a server outside the cluster'
+  // The addresses of Services and Pods come from the cluster's own zone.
+  if (outcome === 'forwarded') return namesObject ? undefined : 'the query is forwarded to a server outside the cluster'
   return steps.some(isDeniedByGateway) && lacksStatus(input)
     ? 'k8s_gateway takes addresses from the status of objects, which the files lack'
     : undefined

@@ -91,7 +91,28 @@ it.each([
     'HelmRelease',
   ],
   ["a backend with an operator's Pods", [service('c'), ingress('c')], 'toServe', [url, 'svc/c:80'], 'isComplete'],
-  ["a Service with an operator's Pods", service('c'), 'toDeliver', ['deploy/a', 'svc/c:80', 'rejected'], 'isComplete'],
+  ["a Service with an operator's Pods", service('c'), 'toDeliver', ['deploy/a', 'svc/c:80', 'deploy/b'], 'isComplete'],
+  [
+    'a client that may be a Pod',
+    balancer(['198.51.100.0/24']),
+    'toDeliver',
+    ['10.42.0.9', 'svc/c:80', 'dropped'],
+    'podCidr',
+  ],
+  [
+    'the source of a client that may be a Pod',
+    [],
+    'toDeliver',
+    ['10.42.0.9', 'svc/a:80', 'deploy/a', { isSourceRewritten: false }],
+    'podCidr',
+  ],
+  [
+    "another class's backend for a shared host",
+    [ingress('a'), ingress('b', {}, 'internal')],
+    'toServe',
+    [url, 'svc/b:80'],
+    'class internal',
+  ],
   [
     'a local Service with unplaced Pods',
     [workload('c'), service('c', { internalTrafficPolicy: 'Local' })],
@@ -103,7 +124,7 @@ it.each([
     "a headless Service with an operator's Pods",
     service('c', { clusterIP: 'None' }),
     'toAnswer',
-    ['c.default.svc.cluster.local. A', 'NXDOMAIN'],
+    ['c.default.svc.cluster.local. A', 'NOERROR'],
     'isComplete',
   ],
   ['a name that is forwarded', [], 'toAnswer', ['example.test. A', 'NXDOMAIN'], 'forwarded'],
@@ -127,6 +148,27 @@ it.each([
     {},
     'toServe',
     [url, 'svc/a:80'],
+  ],
+  ['a cloud Ingress in front', [ingress('a'), ingress('b', {}, 'alb', '*.test')], {}, 'toServe', [url, 'svc/a:80']],
+  ['a host that another class shares', [ingress('a'), ingress('b', {}, 'internal')], {}, 'toServe', [url, 'svc/a:80']],
+  ['a Service that is said to have no Pods', service('c'), {}, 'toDeliver', ['deploy/a', 'svc/c:80', 'rejected']],
+  ...[
+    [{}, 'deploy/c:80'],
+    [{ podCidr: '10.42.0.0/16' }, 'deploy/c:80'],
+    [{ podCidr: '10.1.0.0/16,fd00::/48' }, 'dropped'],
+  ].map(([options, end]) => [
+    `a private address with ${JSON.stringify(options)}`,
+    balancer(['198.51.100.0/24']),
+    options,
+    'toDeliver',
+    ['10.42.0.9', 'svc/c:80', end],
+  ]),
+  [
+    'a named Pod in another Pod network',
+    [],
+    { podCidr: '10.42.0.0/16' },
+    'toDeliver',
+    ['deploy/b', 'svc/a:80', 'deploy/a', { isSourceRewritten: false }],
   ],
   ['a route of ingress-ts', route({}), {}, 'toServe', [url, 'svc/a:80']],
   ['complete files', service('c'), { isComplete: true }, 'toDeliver', ['deploy/a', 'svc/c:80', 'rejected']],
@@ -238,3 +280,5 @@ it('does not take a hostname for absent because its Ingress has no status yet', 
   const published = { ...web, status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } }
   await assertThat(loadCluster([published], options)).toAnswer('other.example.org A', 'NXDOMAIN')
 })
+
+it('knows that a forwarded name is not a Service', () => assertThat(load([])).not.toAnswer('example.test. A', 'svc/a'))

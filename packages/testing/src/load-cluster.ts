@@ -14,8 +14,8 @@ import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type AnyObject, type KubeObject, printProblem, sortedObjects } from '@kubewire/kube-model'
 import { receivedObjects } from '@kubewire/kube-model/internal'
-import { loadManifests, type ManifestOptions } from '@kubewire/manifests'
-import { validateObject } from '@kubewire/manifests/internal'
+import type { ManifestOptions } from '@kubewire/manifests'
+import { loadPaths, validateObject } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
 import { answerDoubt, servingDoubt } from './doubts.ts'
 import { printNginx, printRules, printZones } from './snapshots.ts'
@@ -32,7 +32,7 @@ export interface LoadOptions {
   readonly set?: readonly string[]
   /** The release name of a Helm chart; default `release-name`. */
   readonly release?: string
-  /** Fetch remote charts and kustomize bases; otherwise they are skipped. */
+  /** Whether to fetch remote charts and kustomize bases or skip them; default: only for a kustomization that is named. */
   readonly allowsDownloads?: boolean
   /** Flux variables that the repository does not define, such as those of a Secret. */
   readonly variables?: { readonly [name: string]: string }
@@ -40,6 +40,8 @@ export interface LoadOptions {
   readonly isComplete?: boolean
   /** The node whose Service rules are tested; default: the first Node in the files, else `node-1`. */
   readonly node?: string
+  /** The Pod network, such as `10.42.0.0/16`; two families are separated by a comma. It says which client addresses are Pods. */
+  readonly podCidr?: string
   /** The text of a Corefile; default: ConfigMap `kube-system/coredns` in the files, else that of kubeadm. */
   readonly corefile?: string
   /** The flags of the ingress controller, such as `{ ingressClass: 'internal' }`; default: those of its workload. */
@@ -101,10 +103,11 @@ export function loadCluster(
     ...dnsOf(objects, { corefile }),
     ...front,
     doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
-    doubtAbout: (question) => answerDoubt(input, corefile, isComplete, question),
+    doubtAbout: (question, assertion) => answerDoubt(input, corefile, isComplete, question, assertion),
     input,
     objects,
     node,
+    ...(options.podCidr !== undefined && { podCidr: options.podCidr }),
     isComplete,
     explainOptions: {
       isComplete,
@@ -122,7 +125,7 @@ export function loadCluster(
 function read(source: Parameters<typeof loadCluster>[0], options: ManifestOptions): Input {
   const items: readonly unknown[] = [source].flat()
   const isPath = (item: unknown): item is string | URL => typeof item === 'string' || item instanceof URL
-  if (items.every(isPath)) return loadManifests(items, options)
+  if (items.every(isPath)) return loadPaths(items, options)
   const { objects, problems } = receivedObjects(items as readonly AnyObject[])
   if (problems.length > 0) throw new InputError(problems.map(printProblem).join('\n'))
   // As text, they are checked like files, and client-node's dates become strings. Its list items have no apiVersion.

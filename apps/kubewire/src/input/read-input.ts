@@ -5,7 +5,7 @@ import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/int
 import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import { type FileValues, isDirectory, loadFiles } from '@kubewire/manifests/internal'
-import { UsageError } from '../exit-code.ts'
+import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
 import { readText } from './read-text.ts'
@@ -18,7 +18,11 @@ export const directoryFlags = {
     help: 'also read subdirectories, and render the kustomizations, charts and Flux and Argo CD objects in them',
     shorthand: 'R',
   },
-  'allow-downloads': { kind: 'bool', default: false, help: 'let kubectl and helm fetch remote charts and bases' },
+  'allow-downloads': {
+    kind: 'bool',
+    default: false,
+    help: 'let kubectl and helm fetch remote charts and bases; -k does unless this is set to false',
+  },
   exclude: {
     kind: 'array',
     default: [],
@@ -105,10 +109,14 @@ export async function readFiles(
   })
   const texts = new Map<string, string>()
   for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
-  return loadFiles(
+  const input = loadFiles(
     { ...values, variables: Object.fromEntries(pairs) },
     { texts, progress: (text, isSlow) => output.progress?.(text, isSlow) },
   )
+  const remote = input.skipped?.find(({ reason }) => reason === 'remote')
+  if (remote !== undefined && values['allow-downloads'] === false && values.kustomize?.length)
+    throw new InputError(`cannot render ${remote.name}: --allow-downloads=false forbids fetching it`)
+  return input
 }
 
 // A kind that another group also has is named with its version, so that it is not taken for the one that is read.

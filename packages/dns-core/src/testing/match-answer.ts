@@ -21,8 +21,11 @@ export interface DnsUnderTest {
    * @throws Error when there is no such object
    */
   addressesOf?(name: string): readonly string[]
-  /** Why the reply to a query may not be the one that a cluster gives. */
-  doubtAbout?(question: string): Promise<string | undefined>
+  /** Why the reply to a query may not be the one that a cluster gives, as far as that matters to an assertion. */
+  doubtAbout?(
+    question: string,
+    assertion?: { readonly isMet: boolean; readonly namesObject: boolean },
+  ): Promise<string | undefined>
 }
 
 type Expected = string | readonly string[] | ExpectedReply
@@ -34,9 +37,13 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
   if (typeof dns?.ask !== 'function') throw new Error('expected the result of dnsOf or loadCluster')
   const compare = comparison(dns, expected)
   const seen = await dns.ask(question)
-  const doubt = await dns.doubtAbout?.(question)
-  if (doubt !== undefined) throw new Error(`the answer to ${question} is not known: ${doubt}`)
   const differences = compare(seen)
+  const doubt = await dns.doubtAbout?.(question, {
+    isMet: differences.length === 0,
+    namesObject: namesObject(expected),
+  })
+  if (doubt !== undefined) throw new Error(`the answer to ${question} is not known: ${doubt}`)
+
   const found =
     seen === undefined ? 'no reply' : [seen.rcode, ...seen.answer.map((record) => printRecord(record))].join('\n  ')
   return {
@@ -49,7 +56,7 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
 }
 
 function comparison(dns: DnsUnderTest, expected: Expected): (seen: SeenReply | undefined) => readonly string[] {
-  if (typeof expected === 'string' && expected.includes('/') && dns.addressesOf !== undefined) {
+  if (namesObject(expected) && dns.addressesOf !== undefined) {
     const wanted = dns.addressesOf(expected)
     return (seen) => {
       const records = (seen?.answer ?? []).map((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
@@ -95,4 +102,8 @@ function checked(reply: ExpectedReply): ExpectedReply {
 
 function isRecords(expected: readonly string[] | ExpectedReply): expected is readonly string[] {
   return Array.isArray(expected)
+}
+
+function namesObject(expected: Expected): expected is `${string}/${string}` {
+  return typeof expected === 'string' && expected.includes('/')
 }

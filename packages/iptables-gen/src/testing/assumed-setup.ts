@@ -13,7 +13,7 @@ import {
   type Service,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import type { PacketSetup } from './packet-setup.ts'
+import { type PacketSetup, podNetworks } from './packet-setup.ts'
 
 /** A DaemonSet has a Pod on the node under test, also if the objects have no Node. */
 export function withNode(objects: readonly KubeObject[], name: string): readonly KubeObject[] {
@@ -23,16 +23,35 @@ export function withNode(objects: readonly KubeObject[], name: string): readonly
     : objects
 }
 
-/** A client outside the Pod network meets the source ranges of a Service: the Service with a load balancer address. */
+// RFC 1918, RFC 6598, RFC 2544 and the reserved block, which GKE offers. IPv6 Pods may have any address.
+const possiblePodNetworks = [
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '198.18.0.0/15',
+  '240.0.0.0/4',
+  '::/0',
+]
+
+/** Whether an address belongs to a Pod; `undefined` if neither the test nor the objects say. */
+export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: ClusterSnapshot): boolean | undefined {
+  const isIn = (texts: readonly string[]): boolean =>
+    texts.flatMap((text) => parseCidr(text) ?? []).some((network) => contains(network, client))
+  if (podNetworks(setup).some((network) => contains(network, client))) return true
+  if (setup.podCidr !== undefined) return false
+  if (isIn([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? []))) return true
+  if ([...pods].some(({ spec, status }) => !spec?.hostNetwork && status?.podIP === client.text)) return true
+  return isIn(possiblePodNetworks) && !isIn(['2001:db8::/32']) ? undefined : false
+}
+
+/** A Service with source ranges, with the load balancer address at which a client outside the cluster meets them. */
 export function throughBalancer(
   service: Service | undefined,
   client: Ip,
-  { podCidr = '10.244.0.0/16' }: PacketSetup,
 ): { readonly service: Service; readonly ip: Ip } | undefined {
   const { type, loadBalancerSourceRanges = [] } = service?.spec ?? {}
-  const pods = parseCidr(podCidr)
-  if (type !== 'LoadBalancer' || loadBalancerSourceRanges.length === 0 || (pods && contains(pods, client)))
-    return undefined
+  if (type !== 'LoadBalancer' || loadBalancerSourceRanges.length === 0) return undefined
   const ip = parseIp(client.family === 4 ? '192.0.2.254' : '2001:db8::fe')
   return ip && { ip, service: { ...service, status: { loadBalancer: { ingress: [{ ip: ip.text }] } } } }
 }

@@ -5,9 +5,10 @@ import {
   contains,
   type Explanation,
   familyBits,
+  type Ip,
   joinHostPort,
   type KubeObject,
-  parseCidr,
+  type Problem,
   parseIp,
   printExplanation,
   printProblem,
@@ -21,14 +22,21 @@ import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
-import { throughBalancer, whyNotKnown, withNode } from './assumed-setup.ts'
-import { localPrefixes, optionsOf, type PacketSetup } from './packet-setup.ts'
+import { isPodAddress, throughBalancer, whyNotKnown, withNode } from './assumed-setup.ts'
+import { localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
 interface Expectation {
   readonly from: string
   readonly to: string
   readonly landsOn: string
   readonly isSourceRewritten: boolean | undefined
+}
+
+interface Client {
+  readonly source: Ip
+  readonly isPod: boolean
+  /** It knows a Service with source ranges by its load balancer. */
+  readonly usesBalancer: boolean
 }
 
 interface Objects {
@@ -65,11 +73,29 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const input = { objects, snapshot }
   const source = placeOf(from.replace(/^node( +|$)/, '') || (setup.nodeAddresses?.[0] ?? '192.0.2.11'), input).ip
   if (/^(?:svc|services?)\//i.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
+  const match = (client: Client): MatchResult => matchFrom(client, setup, { ...input, problems }, expectation, rules)
+  if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
+  const isPod = isPodAddress(source, setup, snapshot)
+  if (isPod !== undefined) return match({ source, isPod, usesBalancer: !isPod })
+  // What happens at the cluster IP holds for any client. That it does not happen must hold for a Pod and an outsider.
+  const result = match({ source, isPod: false, usesBalancer: false })
+  if (!result.pass && [true, false].some((isPod) => match({ source, isPod, usesBalancer: !isPod }).pass))
+    throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
+  return result
+}
+
+function matchFrom(
+  { source, isPod, usesBalancer }: Client,
+  setup: PacketSetup,
+  input: Objects & { readonly problems: readonly Problem[] },
+  { from, to, landsOn, isSourceRewritten }: Expectation,
+  rules: Ruleset | undefined,
+): MatchResult {
+  const { snapshot, problems } = input
   const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
   const place = placeOf(target, input)
   const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(place.ip.text))
-  const balanced =
-    /^(?:svc|services?)\//i.test(target) && parseIp(from) ? throughBalancer(service, source, setup) : undefined
+  const balanced = /^(?:svc|services?)\//i.test(target) && usesBalancer ? throughBalancer(service, source) : undefined
   const destination = balanced ? { ...place, ip: balanced.ip } : place
   const { services } = balanced ? snapshotOf([...snapshot.services, balanced.service]) : snapshot
   if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
@@ -80,11 +106,11 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     .split(/\s+/)
     .map((word) => landingOf(word, input))
   // A Pod that is named is in the Pod network, whichever address it has.
-  const network = parseCidr('10.244.0.0/16')
-  const isPodElsewhere = /^(?!node)\w+\//.test(from) && network !== undefined && !contains(network, source)
+  const isPodElsewhere =
+    isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
   const podCidr = isPodElsewhere ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
   const trace = simulatePacket(
-    rules ?? buildRuleset({ ...snapshot, services }, optionsOf({ ...podCidr, ...setup }, source.family)).ruleset,
+    rules ?? buildRuleset({ ...snapshot, services }, optionsOf({ ...setup, ...podCidr }, source.family)).ruleset,
     {
       entry: from.startsWith('node') ? 'local' : 'arriving',
       protocol: protocol?.toLowerCase() ?? destination.protocol ?? 'tcp',
@@ -101,17 +127,18 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
   })
   const found = [...new Set(ends)].sort()
-  const lost = found.some((end) => end === 'dropped' || end === 'rejected')
-  const doubt =
-    lost && rules === undefined && service
-      ? whyNotKnown(service, snapshot, problems, setup, balanced !== undefined)
-      : undefined
-  if (doubt !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${doubt}`)
   const rewritten = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
   const pass =
     found.every((end) => wanted.some((fits) => fits(end))) &&
     wanted.every((fits) => found.some(fits)) &&
     rewritten === (isSourceRewritten ?? rewritten)
+  // To assert `rejected` is to say that the Service has no Pods.
+  const isLost = found.includes('dropped') || (found.includes('rejected') && !pass)
+  const doubt =
+    isLost && rules === undefined && service
+      ? whyNotKnown(service, snapshot, problems, setup, balanced !== undefined)
+      : undefined
+  if (doubt !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${doubt}`)
   const message = (): string => {
     const steps = serviceSteps(explainPacket(trace))
     const about = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))

@@ -1,6 +1,15 @@
 // The node of a packet test, with the defaults of a small cluster.
 
-import { type AnyObject, type Cidr, familyBits, type Node, parseCidr, parseIp, zoneLabel } from '@kubewire/kube-model'
+import {
+  type AnyObject,
+  type Cidr,
+  familyBits,
+  type Node,
+  parseCidr,
+  parseIp,
+  quoteFound,
+  zoneLabel,
+} from '@kubewire/kube-model'
 import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
 
 /** The objects of a packet test, and the node whose rules are tested. */
@@ -12,14 +21,23 @@ export interface PacketSetup {
   readonly nodeAddresses?: readonly string[]
   /** The Pod network, as kube-proxy's `clusterCIDR`; default `10.244.0.0/16`, empty for none. */
   readonly podCidr?: string
-  /** If `false`, a Service may have Pods that the objects lack, so a packet to one without any has no known end. */
+  /** If `false`, a Service may have Pods that the objects lack, so `.not` throws for a packet to one without any. */
   readonly isComplete?: boolean
   readonly options?: Partial<ProxyOptions>
 }
 
+/** The Pod network of each family. */
+export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: PacketSetup): readonly Cidr[] {
+  return (podCidr === '' ? [] : podCidr.split(',')).map((text) => {
+    const network = parseCidr(text.trim())
+    if (network === undefined) throw new Error(`expected a podCidr such as 10.42.0.0/16, found ${quoteFound(podCidr)}`)
+    return network
+  })
+}
+
 /** The options of the node's proxy. */
 export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
-  const detector = parseCidr(setup.podCidr ?? (family === 4 ? '10.244.0.0/16' : '2001:db8:244::/48'))
+  const detector = podNetworks(setup).find((network) => network.family === family)
   const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
     | Node
     | undefined
@@ -30,7 +48,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   return proxyOptions({
     family,
     nodeName: setup.node,
-    ...(detector === undefined || setup.podCidr === '' ? {} : { detector: { kind: 'cidr', cidr: detector } }),
+    ...(detector === undefined ? {} : { detector: { kind: 'cidr', cidr: detector } }),
     ...(zone === undefined ? {} : { zone }),
     ...(nodeIp === undefined ? {} : { nodeIp }),
     ...setup.options,

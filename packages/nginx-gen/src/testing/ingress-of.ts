@@ -33,7 +33,7 @@ export interface IngressUnderTest {
 /**
  * Simulates an ingress controller with these objects. Endpoints and an IngressClass that they lack are inferred, as by the command line.
  *
- * @param isAlone - the test is about this controller alone; otherwise `toServe` throws for a host of another class
+ * @param isAlone - the test is about this controller alone; otherwise `.not.toServe` throws for a host of another class
  * @example
  * const trace = ingressOf(objects).request('GET https://shop.example.org/tea')
  */

@@ -28,9 +28,13 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
   const doubt = routed?.isUncertain
     ? 'a regular expression of a route could not be evaluated'
     : traces.map((trace) => front.doubt?.(request, trace, isServed)).find(Boolean)
-  if (doubt !== undefined) throw new Error(`the answer is not known: ${doubt}`)
+
   const found = traces.flatMap((trace) => spellings(front, request, trace))
   const pass = found.some((names) => names.includes(wanted))
+  // What this controller does with a request that it has a rule for holds whoever else serves the host.
+  const hasRule = isServed || !found.flat().some((name) => name === '404' || name === 'refused')
+  if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
+    throw new Error(`the answer is not known: ${doubt}`)
   const message = (): string => {
     const { steps = [] } = explainRequest(first)
     const { namespace, ingress_name: name } = first.variables
