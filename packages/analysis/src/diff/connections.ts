@@ -1,15 +1,8 @@
 // Connections inside the cluster that a change cuts or opens: by NetworkPolicy, or by what a Service leads to.
 
 import { deepEqual, groupBy, keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
-import {
-  type Access,
-  accessOf,
-  type Callee,
-  calleesOf,
-  clientsOf,
-  commonCallees,
-} from '../explain/reach/connections.ts'
-import { peerOf, type Scene, sceneOf } from '../explain/reach/scene.ts'
+import { type Access, accessOf, type Callee, calleesOf, clientsOf, commonCallees } from '../engine/connections.ts'
+import { peerOf, type Scene, sceneOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { slicesOf, usableEndpoints } from '../input/slices-of.ts'

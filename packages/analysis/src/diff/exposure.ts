@@ -3,7 +3,7 @@
 import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
-import { servedPaths } from '../explain/served-paths.ts'
+import { servedPaths } from '../engine/served-paths.ts'
 import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../input/access.ts'
 import { routesOf, servedRules, servedStreams, writtenRoute } from '../input/gateway-input.ts'
 import { hostPortsOf } from '../input/host-ports.ts'

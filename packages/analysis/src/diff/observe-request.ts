@@ -20,7 +20,7 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { type Protections, protectionsOf, simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { simulateIngress } from '../explain/simulate-ingress.ts'
+import { simulateIngress } from '../layers/simulate-ingress.ts'
 import { flattenValue } from './flatten-value.ts'
 import { type Side, unknownPortsLabel } from './gateway-sides.ts'
 import { admits, clientsAround, outsideClient } from './lost-protections.ts'

@@ -17,9 +17,9 @@ import {
   type Service,
   snapshotOf,
 } from '@kubewire/kube-model'
-import { summarizeOutcomes } from '../explain/packet-summary.ts'
 import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../input/proxy-input.ts'
 import { slicesOf, unknownTargets } from '../input/slices-of.ts'
+import { summarizeOutcomes } from '../layers/packet-summary.ts'
 import type { Effect } from './effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from './effect.ts'
 import { flattenValue, nothing } from './flatten-value.ts'

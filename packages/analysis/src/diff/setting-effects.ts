@@ -3,7 +3,7 @@
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
-import { explainCertificate } from '../explain/ingress-backend.ts'
+import { explainCertificate } from '../layers/ingress-backend.ts'
 import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-behind.ts'
 import type { Effect } from './effect.ts'
 import { leafEffects } from './effect.ts'

@@ -1,7 +1,7 @@
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { explainProxy } from '../explain/explain-proxy.ts'
 import { lint } from '../lint/lint.ts'
+import { explainProxy } from '../trace/explain-proxy.ts'
 import { clusterInput } from './to-input.ts'
 
 const placeholder = {

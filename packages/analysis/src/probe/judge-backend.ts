@@ -1,8 +1,8 @@
 // One backend: whether it listens, whether packets get to it, and what it makes of the request.
 
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
-import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
-import type { ResponseLimits } from '../explain/reach/plan.ts'
+import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
+import type { ResponseLimits } from '../engine/plan.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { type Check, checkSeconds } from './commands.ts'
 import type { BackendSeen } from './observe.ts'

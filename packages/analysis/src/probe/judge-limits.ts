@@ -1,9 +1,9 @@
 // A 502 or 504 of a controller, for a backend that answers when it is asked directly.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { fails, type Hop } from '../explain/reach/hop.ts'
-import { nginx } from '../explain/reach/ingress-rules.ts'
-import type { ResponseLimits } from '../explain/reach/plan.ts'
+import { fails, type Hop } from '../engine/hop.ts'
+import { nginx } from '../engine/ingress-rules.ts'
+import type { ResponseLimits } from '../engine/plan.ts'
 import { checkSeconds } from './commands.ts'
 import type { Reply } from './read-output.ts'
 

@@ -1,8 +1,8 @@
 // The name, as the client resolves it.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
-import { fails, type Hop, passes, unknown } from '../explain/reach/hop.ts'
-import type { Scene } from '../explain/reach/scene.ts'
+import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
+import type { Scene } from '../engine/scene.ts'
 import type { WaySeen } from './observe.ts'
 import { isConnected, isGood } from './read-output.ts'
 

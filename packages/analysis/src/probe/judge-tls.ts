@@ -1,9 +1,9 @@
 // The handshake of a client: the name that it sent, and the certificate that it got.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { missingTlsSecret, otherServerName } from '../explain/reach/handshake.ts'
-import { fails, type Hop, unknown } from '../explain/reach/hop.ts'
-import type { Scene } from '../explain/reach/scene.ts'
+import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
+import { fails, type Hop, unknown } from '../engine/hop.ts'
+import type { Scene } from '../engine/scene.ts'
 import { hostNameOf } from './commands.ts'
 import type { Exchange } from './observe.ts'
 

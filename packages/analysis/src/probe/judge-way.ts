@@ -1,9 +1,9 @@
 // One client's connection: what it saw at the destination, and whether a backend accounts for that.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
-import { fails, type Hop, shared, unknown, verdictOf } from '../explain/reach/hop.ts'
-import { stateOf } from '../explain/reach/no-backend.ts'
-import type { Scene } from '../explain/reach/scene.ts'
+import { fails, type Hop, shared, unknown, verdictOf } from '../engine/hop.ts'
+import { stateOf } from '../engine/no-backend.ts'
+import type { Scene } from '../engine/scene.ts'
 import type { Check } from './commands.ts'
 import { judgeBackend, judgeReply, type Suspects } from './judge-backend.ts'
 import { judgeLimits, type OwnAnswer } from './judge-limits.ts'

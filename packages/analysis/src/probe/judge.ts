@@ -10,8 +10,8 @@ import {
   type UntriedHop,
   unknown,
   verdictOf,
-} from '../explain/reach/hop.ts'
-import { printDiagnosis } from '../explain/reach/print-diagnosis.ts'
+} from '../engine/hop.ts'
+import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { Suspects } from './judge-backend.ts'
 import { judgeWay, printCheck } from './judge-way.ts'
 import type { Seen } from './observe.ts'

@@ -1,6 +1,6 @@
 // `explain --probe`: checks a prediction on the cluster. This directory decides what to run and what it means.
 
-import type { Diagnosis } from '../explain/reach/hop.ts'
+import type { Diagnosis } from '../engine/hop.ts'
 import { judge, type Probed } from './judge.ts'
 import { observe } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'

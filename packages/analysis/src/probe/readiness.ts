@@ -1,7 +1,7 @@
 // Why a running Pod is not ready: the request of its readiness probe, and what the answer to it shows.
 
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
-import { fails, type Hop, unknown } from '../explain/reach/hop.ts'
+import { fails, type Hop, unknown } from '../engine/hop.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { type Check, checkSeconds } from './commands.ts'
 import { isGood, printReply, type Reply, type Socket } from './read-output.ts'

@@ -1,7 +1,7 @@
 // Who may call whom, as text for a snapshot.
 import { compareText } from '@kubewire/kube-model'
-import { type Access, accessOf, calleesOf, clientsOf } from '../explain/reach/connections.ts'
-import { type ExplainOptions, peerOf, sceneOf } from '../explain/reach/scene.ts'
+import { type Access, accessOf, calleesOf, clientsOf } from '../engine/connections.ts'
+import { type ExplainOptions, peerOf, sceneOf } from '../engine/scene.ts'
 import type { Input } from '../input/input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 

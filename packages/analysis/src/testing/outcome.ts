@@ -1,7 +1,7 @@
 // A diagnosis in one line, for tables.
 import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
-import type { Diagnosis } from '../explain/reach/hop.ts'
+import type { Diagnosis } from '../engine/hop.ts'
 import type { Input } from '../input/input.ts'
 import { clusterInput } from '../input/to-input.ts'
 

@@ -1,7 +1,7 @@
 // A cluster for the tests of the probe: its objects, and a stand-in for kubectl that answers from a description.
 import type { KubeObject } from '@kubewire/kube-model'
-import { explain } from '../diagnose/explain.ts'
-import type { Question } from '../explain/reach/read-question.ts'
+import type { Question } from '../engine/read-question.ts'
+import { explain } from '../explain/explain.ts'
 import type { Input } from '../input/input.ts'
 import { type Command, type CommandResult, hostNameOf, type ProbeOptions } from '../probe/commands.ts'
 import type { Probed } from '../probe/judge.ts'

@@ -3,9 +3,9 @@
 
 import type { ClusterSnapshot, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { podResolver } from '../../explain/pod-resolver.ts'
-import { searchNames } from '../../explain/search-list.ts'
 import { isReadKind } from '../../input/api-versions.ts'
+import { podResolver } from '../../layers/pod-resolver.ts'
+import { searchNames } from '../../layers/search-list.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 /** The rule. */

@@ -1,7 +1,7 @@
 // Egress rules that allow connections, but not the DNS queries that come before them.
 
 import { printRef } from '@kubewire/kube-model'
-import { peerOf } from '../../explain/reach/scene.ts'
+import { peerOf } from '../../engine/scene.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { type NetworkPolicy, type PolicyRule, rulesOf, usualDnsPod } from '../../policy/network-policy.ts'
 import { policyIndex } from '../../policy/policy-index.ts'

@@ -1,0 +1,67 @@
+// The Service port that an Ingress, a route or a ConfigMap names.
+
+import { isOneEditAway, keyOf, printRef } from '@kubewire/kube-model'
+import { nameOfObject } from '../input/environments.ts'
+import { type Edit, withField } from './edit.ts'
+import type { BackendReference } from './entrance.ts'
+import { fails } from './hop.ts'
+import { type Legs, next, type Plan } from './plan.ts'
+import { missing, type Scene } from './scene.ts'
+
+/** From a controller to the endpoints of a backend. */
+export function backendHop(scene: Scene, { from, reference }: Legs['backend']): Plan {
+  const { owner, field, service: ref, port, protocol = 'TCP' } = reference
+  const service = scene.snapshot.services.get(ref.name, ref.namespace)
+  if (service === undefined) {
+    const close = [...scene.snapshot.services].find(
+      ({ metadata }) => metadata?.namespace === ref.namespace && isOneEditAway(metadata?.name ?? '', ref.name),
+    )
+    const fix = close ? `name ${close.metadata?.name}` : 'correct the name, or create the Service'
+    return [
+      missing(
+        scene,
+        'service',
+        ref,
+        { object: owner, field, fix, edits: close ? editsOf(scene, reference, 'name', close.metadata?.name, fix) : [] },
+        close ? `; there is Service ${keyOf(close)}` : '',
+      ),
+    ]
+  }
+  const ports = (service.spec?.ports ?? []).filter((one) => (one.protocol ?? 'TCP') === protocol)
+  const found = ports.find((one) => (typeof port === 'string' ? one.name : one.port) === port)
+  if (found === undefined && service.spec?.type !== 'ExternalName') {
+    const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
+    return [
+      fails('service', {
+        what: `${printRef(ref)} has no ${protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `}port ${port}${known && `, only ${known}`}`,
+        object: owner,
+        field,
+        fix: "name one of the Service's ports, not its targetPort",
+        edits: ports
+          .filter(({ targetPort }) => targetPort === port || ports.length === 1)
+          .flatMap(({ port: number }) =>
+            editsOf(
+              scene,
+              reference,
+              'port',
+              owner.kind === 'Ingress' ? { number } : number,
+              `name the Service's port ${number}`,
+            ),
+          ),
+      }),
+    ]
+  }
+  return [next('service', { from, service, port: found?.port ?? Number(port), protocol, via: 'endpoints' })]
+}
+
+/** The owner of a reference with another value in it. An entry of a ConfigMap has no fields. */
+function editsOf(
+  { input }: Scene,
+  { owner, field }: BackendReference,
+  key: string,
+  value: unknown,
+  text: string,
+): readonly Edit[] {
+  const object = input.objects.findLast((one) => nameOfObject(one) === printRef(owner))
+  return object && field.startsWith('spec.') ? [{ text, object: withField(object, `${field}.${key}`, value) }] : []
+}

@@ -1,0 +1,87 @@
+// Who may call whom, for all pairs at once. It asks what the policy hop asks, about the endpoints that the Service hop
+// finds, and omits the rest of the path.
+import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
+import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import { allMatch, type Peer, usualDnsPod } from '../policy/network-policy.ts'
+import { peerOf, type Scene } from './scene.ts'
+import { endpointsOf, slicesFor } from './service-endpoints.ts'
+
+/** A port of a Service, the cluster's DNS or the internet. */
+export interface Callee {
+  readonly subject: string
+  /** Such as `TCP 80`. */
+  readonly name: string
+  readonly protocol: string
+  /** One for each workload behind it. */
+  readonly ends: readonly { readonly peer: Peer; readonly port: number }[]
+  readonly isExposed?: boolean
+}
+
+/** What NetworkPolicy says about a client and a callee. */
+export type Access = 'allowed' | 'denied' | 'partly allowed' | 'not known'
+
+/** Every egress rule is also tried against these. */
+export const commonCallees: ReadonlyMap<string, Callee> = new Map([
+  ['dns', { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', ends: [{ peer: peerOf(usualDnsPod), port: 53 }] }],
+  [
+    'internet',
+    { subject: 'the internet', name: 'TCP 443', protocol: 'TCP', ends: [{ peer: { kind: 'address' }, port: 443 }] },
+  ],
+])
+
+/** One Pod for each workload, by name. */
+export function clientsOf({ pods }: Scene): ReadonlyMap<string, KnownPod> {
+  return new Map(pods.all.map((pod) => [printRef(pod.ref), pod]))
+}
+
+/** The Service ports that lead to Pods, by subject and name, and the common callees. */
+export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
+  const callees = new Map<string, Callee>()
+  for (const service of sortedObjects(scene.snapshot.services)) {
+    const { ports = [], type } = service.spec ?? {}
+    for (const port of ports) {
+      const { protocol = 'TCP' } = port
+      const [subject, name] = [printRef(refOf(service, 'Service')), `${protocol} ${port.port}`]
+      const ends = endsOf(scene, service, port)
+      const isExposed = type === 'LoadBalancer' || type === 'NodePort'
+      if (ends.length > 0) callees.set(`${subject} ${name}`, { subject, name, protocol, ends, isExposed })
+    }
+  }
+  return new Map([...callees, ...commonCallees])
+}
+
+/** Whether the policies on both sides let a client call. */
+export function accessOf({ policies }: Scene, from: Peer, { ends, protocol }: Callee): Access {
+  const matches = ends.map(({ peer: to, port }) => {
+    const isElsewhere = to.kind === 'pod' && to.pod === usualDnsPod
+    const directions = isElsewhere ? (['egress'] as const) : (['egress', 'ingress'] as const)
+    return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
+  })
+  if (matches.includes(true) && matches.includes(false)) return 'partly allowed'
+  return matches.some((match) => typeof match === 'string') ? 'not known' : matches[0] ? 'allowed' : 'denied'
+}
+
+function endsOf(scene: Scene, service: Service, port: ServicePort): Callee['ends'] {
+  const ready = endpointsOf(scene, slicesFor(scene, service), port).filter(({ peer }) => peer.kind === 'pod')
+  const ends = ready.length > 0 ? ready : expectedEnds(scene, service, port)
+  const keyOf = ({ peer, port: number }: Callee['ends'][number]): string =>
+    peer.kind === 'pod' ? JSON.stringify([peer.pod.ref.kind === 'Pod' ? peer.pod.labels : peer.pod.ref, number]) : ''
+  return [...new Map(ends.map((end) => [keyOf(end), end])).values()]
+}
+
+/** Without a ready endpoint: the workloads that the selector matches, or a Pod with its labels, as an operator makes. */
+function expectedEnds({ pods }: Scene, service: Service, { port, targetPort = port }: ServicePort): Callee['ends'] {
+  const { selector: labels = {}, type } = service.spec ?? {}
+  if (Object.keys(labels).length === 0 || type === 'ExternalName') return []
+  const ref = refOf(service, 'Service')
+  const { namespace = 'default', name } = ref
+  const selected = pods.select(namespace, { matchLabels: labels })
+  const number = typeof targetPort === 'number' ? targetPort : port
+  const spec = { containers: [{ ports: [{ name: String(targetPort), containerPort: number }] }] }
+  const assumed: KnownPod = { ...usualDnsPod, ref, name, namespace, labels, spec }
+  return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
+    const found =
+      typeof targetPort === 'number' ? targetPort : declaredPorts(pod).find((one) => one.name === targetPort)?.port
+    return found === undefined ? [] : { peer: peerOf(pod), port: found }
+  })
+}

@@ -1,0 +1,200 @@
+// Who gets a connection to an address or name: a Service, a Gateway, an ingress controller, a Pod, or something outside.
+
+import { contains, joinHostPort, keyOf, parseCidr } from '@kubewire/kube-model'
+import { closestNamed } from '@kubewire/kube-model/internal'
+import { ArgumentError } from '../errors.ts'
+import { otherRoutes } from '../input/vendor-objects.ts'
+import { isRouted } from './dns-hop.ts'
+import { isHttp, type WebRequest } from './entrance.ts'
+import { gatewayOfService, unclaimed as noClaim } from './gateway-hop.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import type { Entrance, ServiceCall } from './plan.ts'
+import { after, type Legs, next, oneOf, type Plan, toEndpoint } from './plan.ts'
+import { requestTo, toService } from './proxy-service.ts'
+import { externalAddresses, isNode, missing, peerAt, portOf, publishedNames, type Scene, servicesAt } from './scene.ts'
+import { closerClaimHop, entrancesFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
+
+/** To `svc/NAMESPACE/NAME:PORT`, by the address that such a client would use. */
+export function namedServiceHop(scene: Scene, { from, target, namespace: preferred }: Legs['namedService']): Plan {
+  const { host, port, protocol } = target
+  const [name = '', written] = host.split('/').reverse()
+  const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
+  const namesakes =
+    written === undefined ? [...scene.snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  const service = scene.snapshot.services.get(name, namespace) ?? (namesakes.length === 1 ? namesakes[0] : undefined)
+  if (service === undefined) {
+    const close = closestNamed([...scene.snapshot.services], name, namespace)
+    return [
+      missing(
+        scene,
+        'service',
+        { kind: 'Service', namespace, name },
+        { fix: close ? `use svc/${keyOf(close)}` : 'create the Service, or correct the name' },
+        close ? `; there is Service ${keyOf(close)}` : '',
+      ),
+    ]
+  }
+  const { ports = [], type } = service.spec ?? {}
+  const found = ports.find(
+    (one) =>
+      (port === '' || one.name === port || String(one.port) === port) &&
+      (protocol ?? one.protocol ?? 'TCP') === (one.protocol ?? 'TCP'),
+  )
+  if (found === undefined && !/^\d+$/.test(port))
+    throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+  const via =
+    from.kind !== 'address' || isNode(scene, from)
+      ? 'clusterIP'
+      : type === 'LoadBalancer'
+        ? 'loadBalancer'
+        : type === 'NodePort'
+          ? 'nodePort'
+          : 'clusterIP'
+  return toService(scene, target, {
+    from,
+    service,
+    port: found?.port ?? Number(port),
+    protocol: protocol ?? found?.protocol ?? 'TCP',
+    via,
+  })
+}
+
+/** To the Service, node port, controller or Pod that has an address. */
+export function addressHop(scene: Scene, leg: Legs['address']): Plan {
+  const { from, target, ip, named } = leg
+  const isLoopback = ['127.0.0.0/8', '::1/128']
+    .flatMap((text) => parseCidr(text) ?? [])
+    .some((network) => contains(network, ip))
+  if (isLoopback && from.kind !== 'pod') return throughPortMapping(scene, leg)
+  const request = requestTo(from, target)
+  const { port, protocol } = request
+  const owners = servicesAt(scene, ip.text)
+  const listening = owners.find((one) => portOf(one, port, protocol))
+  const service = listening ?? owners[0]
+  const isInternal = service !== undefined && !externalAddresses(service).includes(ip.text)
+  const isOfNode = isNode(scene, { kind: 'address', ip })
+  const exposed = isOfNode && listening === undefined ? atNodePort(scene, request) : undefined
+  if (exposed !== undefined) return toService(scene, target, { from, ...exposed, ip })
+  const isOfGateway = service !== undefined && gatewayOfService(service) !== undefined
+  const byStatus =
+    isInternal || isOfGateway || scene.pods.at(ip.text) !== undefined
+      ? []
+      : atAddress(entrancesFor(scene, request), ip.text, port, listening !== undefined || isOfNode)
+  if (byStatus.length > 0 && (service === undefined || byStatus.every(({ pods }) => pods.length === 0)))
+    return [throughBest(byStatus, (entrance) => next('entrance', { from, entrance, request }))]
+  if (service !== undefined)
+    return toService(scene, target, {
+      from,
+      service,
+      port,
+      protocol,
+      ip,
+      via: isInternal ? 'clusterIP' : 'loadBalancer',
+    })
+  const to = isLoopback ? from : peerAt(scene, ip)
+  const flow = { from, to, port, protocol }
+  const headless = named && scene.snapshot.services.get(named.name, named.namespace)
+  if (headless === undefined) return toEndpoint(flow)
+  const way = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
+  const entry = portOf(headless, port, protocol)
+  const { targetPort = port } = entry ?? {}
+  if (entry === undefined || targetPort === port) return way
+  const unmapped = fails('backend', {
+    what: `a headless Service does not map ports, so the connection goes to ${joinHostPort(to.kind === 'pod' ? to.pod.name : ip.text, port)}, not to ${targetPort}`,
+    object: named,
+    field: `spec.ports[${headless.spec?.ports?.indexOf(entry)}]`,
+    fix: `connect to the Pod's port (${targetPort})`,
+  })
+  const isDoubted = ({ stage, verdict }: Hop): boolean => stage === 'backend' && verdict === 'unknown'
+  return [after(way, (hops) => hops.map((hop) => (isDoubted(hop) ? unmapped : hop)))]
+}
+
+/** A client's own loopback address leads to a cluster only by a port mapping, as with kind, which no object shows. */
+function throughPortMapping(scene: Scene, { from, target }: Legs['address']): Plan {
+  const request = requestTo(from, target)
+  const doubt = unknown('client', {
+    what: `${target.host} is the client's own machine; whether port ${request.port} is mapped to the cluster is not known`,
+    fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
+  })
+  const exposed = atNodePort(scene, request)
+  const entrances = entrancesFor(scene, request).filter(({ rank }) => rank < noClaim)
+  const way = exposed
+    ? toService(scene, target, { from, ...exposed })
+    : [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
+  return [doubt, oneOf([way, []], 'the port may be mapped elsewhere', doubt.fix ?? '')]
+}
+
+/** The Service port that has this node port. */
+function atNodePort({ snapshot }: Scene, { port, protocol }: WebRequest): Omit<ServiceCall, 'from'> | undefined {
+  for (const service of snapshot.services) {
+    const found = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
+    if (found !== undefined) return { service, port: found.port, protocol, via: 'nodePort' }
+  }
+  return undefined
+}
+
+/** Those with a listener on the port. Without any, those that lack one, unless something else may have the port. */
+function atAddress(
+  entrances: readonly Entrance[],
+  address: string,
+  port: number,
+  isShared: boolean,
+): readonly Entrance[] {
+  const addressed = entrances.filter(({ addresses }) => addresses.includes(address))
+  const listening = addressed.filter(({ carries, gateway }) =>
+    gateway ? carries !== undefined : port === 80 || port === 443,
+  )
+  return listening.length > 0 || isShared ? listening : addressed
+}
+
+/** To a name that the cluster's DNS does not answer. */
+export function publicNameHop(scene: Scene, { from, target, name }: Legs['publicName']): Plan {
+  const request = requestTo(from, target)
+  const { port, protocol } = request
+  const owners = [...scene.snapshot.services].filter((one) =>
+    [...externalAddresses(one), ...publishedNames(one.metadata?.annotations)].includes(name),
+  )
+  const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
+  const all = entrancesFor(scene, request)
+  const addressed = atAddress(all, name, port, published !== undefined)
+  // A rule without a host takes what is sent to the controller, which a Pod's request for just any name is not.
+  const isAnyName = from.kind === 'address' && published === undefined && addressed.length === 0
+  const entrances = all.filter((one) => one.rank < (isAnyName ? noClaim : 2) || addressed.includes(one))
+  if (
+    !isHttp(request) &&
+    addressed.length === 0 &&
+    entrances[0] &&
+    entrances.every(({ rank }) => rank >= 2) &&
+    isRouted(scene, name)
+  )
+    return [
+      unknown('route', {
+        what: `${entrances[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
+        object: entrances[0].gateway?.ref,
+        fix: "ask for the Gateway's address",
+      }),
+    ]
+  if (entrances.length > 0) {
+    scene.notes.add(`public DNS is assumed to point ${name} at the controller`)
+    const way = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
+    // Public DNS may as well point at the other product.
+    const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined
+    if (vendor) return [after(way, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
+    const closer = entrances.some(({ rank }) => rank === 0) ? undefined : closerClaimHop(scene, request.host)
+    return closer ? [closer] : way
+  }
+  if (published !== undefined)
+    return toService(scene, target, { from, service: published, port, protocol, via: 'loadBalancer' })
+  const unclaimed = isHttp(request) ? unclaimedHost(scene, request.host, from.kind === 'address') : undefined
+  const end =
+    unclaimed !== undefined && (from.kind === 'address' || unclaimed.cause?.object !== undefined)
+      ? unclaimed
+      : unknown('backend', {
+          what: `the connection leaves the cluster for ${name}; nothing in the input serves that name`,
+          fix: 'try the connection; the rest of the way is not in the input',
+        })
+  return [
+    next('policy', { flow: { from, to: { kind: 'address' }, port, protocol }, directions: ['egress'] }),
+    after([], () => [end]),
+  ]
+}

@@ -1,0 +1,84 @@
+// From a question to its hops, and from hops to the result that every tool reads.
+import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { type Input, isUnreadable } from '../input/input.ts'
+import { isVendorNetworking } from '../input/vendor-objects.ts'
+import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
+import { follow } from './hops.ts'
+import { lookUp } from './look-up.ts'
+import { type Leg, next, type Plan, split } from './plan.ts'
+import { type Question, readClients, readTarget } from './read-question.ts'
+import type { Scene } from './scene.ts'
+
+/** The hops of a question; several client Pods are followed one by one. */
+export async function followQuestion(
+  scene: Scene,
+  question: Question,
+  onLeg?: (leg: Leg) => void,
+): Promise<readonly Hop[]> {
+  const target = readTarget(question)
+  const clients = readClients(scene, question)
+  if ('stage' in clients) return [clients]
+  const namespace = question.namespace || 'default'
+  const plans: Plan[] = []
+  for (const from of clients) {
+    if (target.isService) plans.push([next('namedService', { from, target, namespace })])
+    else if (target.ip !== undefined) plans.push([next('address', { from, target, ip: target.ip })])
+    else plans.push([next('name', { from, target, lookup: await lookUp(scene, from, target.host, namespace) })])
+  }
+  return follow(scene, [split(plans, 'client Pods')], onLeg)
+}
+
+/** What could not be read or rendered may be the very policy or Service that decides. */
+export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
+  const doubted = (doubt: Hop): readonly Hop[] => [
+    doubt,
+    ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
+  ]
+  const namespaces = hops.flatMap(({ objects }) => objects.map(({ namespace }) => namespace))
+  const altering = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
+  if (altering !== undefined)
+    return doubted(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))
+  const problem = problems.find(isUnreadable)
+  if (problem === undefined) return hops
+  const doubt = unknown('client', {
+    what: `${printRef(problem.object)} cannot be read and may decide: ${problem.message}`,
+    object: problem.object,
+    field: problem.path,
+    fix: 'correct it, or leave it out with --exclude',
+  })
+  // The overlay may also repair what fails in its base.
+  if (problem.code === 'CLI_NOT_RENDERED') return doubted(doubt)
+  return verdictOf(hops) === 'reaches' ? [...hops, doubt] : hops
+}
+
+/** Sums hops up. */
+export function diagnosisOf({ input, notes, arrivals }: Scene, asked: string, path: readonly UntriedHop[]): Diagnosis {
+  const hops = path.map(({ edits: _, ...hop }): Hop => {
+    const { cause } = hop
+    const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
+    return cause && position ? { ...hop, cause: { ...cause, position } } : hop
+  })
+  const verdict = verdictOf(hops)
+  const deciding = decidingHop(hops)
+  const unrendered = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted')
+  const { cause, fix } = deciding ?? {}
+  const mesh = input.objects
+    .filter(isVendorNetworking)
+    .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
+    .map((object) => printRef(refOf(withDefaultNamespace(object))))
+  return {
+    verdict,
+    summary: `${asked}: ${(deciding ?? hops.at(-1))?.what}`,
+    ...(cause === undefined ? {} : { cause }),
+    ...(fix === undefined ? {} : { fix }),
+    hops,
+    backends: verdict === 'fails' ? [] : [...new Map(arrivals.map((one) => [JSON.stringify(one), one])).values()],
+    notes: [
+      ...notes,
+      ...(mesh.length > 0 ? [`not evaluated: ${mesh.length} service mesh objects, such as ${mesh[0]}`] : []),
+      ...(unrendered.length > 0
+        ? [`parts of the input that were not rendered or read, and are not considered: ${unrendered.length}`]
+        : []),
+    ],
+  }
+}

@@ -1,0 +1,283 @@
+// From a name to addresses: the way to the cluster's DNS Pods, the Pod's search list, and the Corefile.
+
+import { type Explanation, isOneEditAway, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { routesOf } from '../input/gateway-input.ts'
+import type { KnownPod } from '../input/pod-index.ts'
+import { slicesOf } from '../input/slices-of.ts'
+import { usesClusterDns } from '../layers/pod-resolver.ts'
+import { rulesOf, usualDnsPod } from '../policy/network-policy.ts'
+import { withField } from './edit.ts'
+import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from './hop.ts'
+import { whyNoBackend } from './no-backend.ts'
+import { after, type Legs, next, type Plan, split } from './plan.ts'
+import { isNode, isOutsider, isPrivate, missing, peerOf, type Scene } from './scene.ts'
+
+/** From a name to its addresses, or to the resolvers outside. */
+export function nameHop(scene: Scene, leg: Legs['name']): Plan {
+  const { from, target, lookup } = leg
+  const { host: name } = target
+  const pod = from.kind === 'pod' ? from.pod : undefined
+  const meant = serviceMeant(scene, name, lookup.namespace, lookup.zone)
+  const outside = next('publicName', { from, target, name })
+  const pinned = (
+    pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
+  )?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
+  const isLocal = name === 'localhost' && (pod !== undefined || !isRouted(scene, name))
+  const ip = parseIp(isLocal ? '127.0.0.1' : (pinned?.ip ?? ''))
+  if (ip !== undefined)
+    return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
+  const isFromNode = isNode(scene, from)
+  if (isFromNode || isOutsider(scene, from)) {
+    if (meant === undefined || isRouted(scene, name)) return [outside]
+    if (isFromNode) {
+      const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
+      return [unknown('dns', { what, object: meant, fix: 'use the cluster IP, or ask with --from a Pod' })]
+    }
+    return [
+      fails('dns', {
+        what: `${name} resolves only inside the cluster`,
+        object: meant,
+        fix: 'use the host of an Ingress or route, or ask with --from a Pod',
+      }),
+    ]
+  }
+  if (pod === undefined) return answered(scene, leg, meant)
+  if (!usesClusterDns(pod.spec, scene.snapshot))
+    return meant
+      ? [withoutClusterDns(pod)]
+      : [passes('dns', `${name} is left to resolvers outside the cluster`), outside]
+  return [...wayToDns(scene, pod), after([], () => answered(scene, leg, meant))]
+}
+
+/** What the answer of the cluster's DNS means. */
+function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: ObjectRef | undefined): Plan {
+  const { steps, addresses, found, openAlias, isForwarded, names, namespace, zone } = lookup
+  const { host: name } = target
+  const serviceOf = (full: string): ObjectRef | undefined => serviceMeant(scene, full, namespace, zone)
+  const done = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
+  const outside = (full: string): Plan => [next('publicName', { from, target, name: full.replace(/\.$/, '') })]
+  if (addresses.length > 0) {
+    const service = serviceOf(found)
+    const isAssumed = !scene.input.isCluster && service !== undefined
+    const result = isAssumed
+      ? printRef(service)
+      : addresses
+          .slice(0, 3)
+          .map(({ text }) => text)
+          .join(', ')
+    return done(
+      passes('dns', `${found.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
+      split(
+        addresses.map((ip) => [next('address', { from, target, ip, named: service })]),
+        'addresses',
+      ),
+    )
+  }
+  const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
+  const service = meant && scene.snapshot.services.get(meant.name, meant.namespace)
+  if (meant && service?.spec?.type === 'ExternalName') {
+    const { externalName = '' } = service.spec
+    const trouble = { object: meant, field: 'spec.externalName' }
+    if (parseIp(externalName) !== undefined)
+      return done(
+        fails('dns', {
+          ...trouble,
+          what: `${externalName} is an address, but an ExternalName must be a DNS name`,
+          fix: 'use a Service without a selector and an EndpointSlice',
+        }),
+      )
+    const inside = alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
+    if (inside === undefined)
+      return done(passes('dns', `${name} is an alias of ${externalName}`, [meant]), ...outside(externalName))
+    const real = scene.snapshot.services.get(inside.name, inside.namespace)
+    return done(
+      real
+        ? whyNoBackend(scene, real)
+        : missing(scene, 'dns', inside, {
+            ...trouble,
+            message: `it names ${printRef(inside)}, which does not exist`,
+            fix: 'correct the name',
+          }),
+    )
+  }
+  if (meant === undefined) {
+    if (isForwarded || openAlias !== undefined)
+      return done(passes('dns', `${name} is left to the upstream resolvers`), ...outside(openAlias ?? name))
+    const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
+    if (steps.some(isDeniedByGateway)) return done(withoutGatewayAddress(scene, name, object))
+    return done(
+      fails('dns', {
+        what: `the Corefile neither answers nor forwards ${name}`,
+        object,
+        field: 'data.Corefile',
+        fix: 'add the forward plugin, or correct the name',
+      }),
+    )
+  }
+  return done(whyNoRecord(scene, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
+}
+
+/** Whether k8s_gateway answered NXDOMAIN in this step. */
+export function isDeniedByGateway({ where, what, steps = [] }: Explanation): boolean {
+  return (where === 'plugin k8s_gateway' && what.startsWith('NXDOMAIN')) || steps.some(isDeniedByGateway)
+}
+
+/** Manifests have no status, which is where k8s_gateway finds addresses. */
+function withoutGatewayAddress({ input }: Scene, name: string, object: ObjectRef): Hop {
+  const trouble = { what: `k8s_gateway has no object with an address for ${name}`, object, field: 'data.Corefile' }
+  return input.isCluster
+    ? fails('dns', { ...trouble, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
+    : unknown('dns', { ...trouble, fix: 'read the objects from the cluster, which have a status' })
+}
+
+function whyNoRecord(
+  scene: Scene,
+  name: string,
+  meant: ObjectRef,
+  names: readonly string[],
+  zone: string,
+  pod: KnownPod | undefined,
+): Hop {
+  const service = scene.snapshot.services.get(meant.name, meant.namespace)
+  const full = `${meant.name}.${meant.namespace}.svc.${zone}`
+  if (service === undefined) {
+    const all = [...scene.snapshot.services]
+    const close =
+      all.find(({ metadata }) => metadata?.name === meant.name) ??
+      all.find(
+        ({ metadata }) => metadata?.namespace === meant.namespace && isOneEditAway(metadata?.name ?? '', meant.name),
+      )
+    const better = close && `${close.metadata?.name}.${close.metadata?.namespace}`
+    return missing(
+      scene,
+      'dns',
+      meant,
+      { fix: better ? `use the name ${better}` : 'create the Service, or correct the name' },
+      close ? `; there is Service ${keyOf(close)}` : '',
+    )
+  }
+  if (!names.some((one) => one === full || one.endsWith(`.${full}`)))
+    return fails('dns', {
+      what: `the search list does not complete ${name} to ${full}`,
+      object: pod?.ref,
+      field: 'spec.dnsConfig',
+      fix: `use the name ${full}`,
+    })
+  if (service.spec?.clusterIP === 'None') {
+    const ready = scene.pods
+      .select(meant.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
+      .filter(({ isReady }) => isReady)
+    if (names.includes(full) || ready.length === 0) return whyNoBackend(scene, service)
+    const what = `no Pod of the headless ${printRef(meant)} has the hostname ${name.split('.')[0]}`
+    return fails('dns', {
+      what,
+      object: ready[0]?.ref,
+      field: 'spec.serviceName',
+      fix: `check the replica number, and that serviceName or subdomain is ${meant.name}`,
+    })
+  }
+  if (!names.includes(full))
+    return fails('dns', {
+      what: `${name} does not resolve: only headless Services have names for their Pods`,
+      object: meant,
+      field: 'spec.clusterIP',
+      fix: 'use a Service with clusterIP: None',
+    })
+  const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
+  return fails('dns', {
+    what: `${printRef(meant)} exists, but the Corefile gives no address for it`,
+    object,
+    field: 'data.Corefile',
+    fix: 'check the kubernetes plugin and what comes before it',
+  })
+}
+
+/** The Service that a name is meant for; `undefined` for a name outside the cluster. */
+function serviceMeant(scene: Scene, name: string, namespace: string, zone: string): ObjectRef | undefined {
+  const { snapshot, pods } = scene
+  const bare = name.toLowerCase().replace(/\.$/, '')
+  const suffix = [`.svc.${zone.slice(0, -1)}`, '.svc'].find((one) => bare.endsWith(one))
+  const labels = bare.slice(0, bare.length - (suffix?.length ?? 0)).split('.')
+  const [last = '', before] = labels.toReversed()
+  const ref = (service: string, place: string): ObjectRef => ({ kind: 'Service', namespace: place, name: service })
+  if (before === undefined) return ref(last, namespace)
+  if (suffix !== undefined || (labels.length <= 3 && snapshot.services.get(before, last) !== undefined))
+    return ref(before, last)
+  if (labels.length > 2 || isRouted(scene, bare)) return undefined
+  if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
+  // The last label may be a top-level domain, even if a namespace has that name.
+  if (/^(?:com|org|net|dev|app|cloud|info|[a-z]{2})$/.test(last)) return undefined
+  const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
+  const isHidden = scene.input.partial?.['Namespace'] !== undefined
+  return isNamespace || isHidden || [...snapshot.services].some(({ metadata }) => metadata?.name === before)
+    ? ref(before, last)
+    : undefined
+}
+
+/** Whether an Ingress or route names this host. */
+export function isRouted({ snapshot }: Scene, host: string): boolean {
+  return (
+    [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
+    routesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))
+  )
+}
+
+function withoutClusterDns(pod: KnownPod): Hop {
+  const { dnsPolicy = 'ClusterFirst', hostNetwork } = pod.spec
+  const template = { Pod: 'spec', CronJob: 'spec.jobTemplate.spec.template.spec' }[pod.ref.kind] ?? 'spec.template.spec'
+  const field = `${template}.dnsPolicy`
+  const wanted = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
+  const fix = `set dnsPolicy: ${wanted}`
+  const trouble = {
+    what: `the Pod does not use the cluster's DNS: its dnsPolicy is ${dnsPolicy}${hostNetwork ? ' and it has hostNetwork' : ''}`,
+    object: pod.ref,
+    field,
+    fix,
+    edits: [{ text: fix, object: withField(pod.object, field, wanted) }],
+  }
+  // A private name server may be the cluster's own, at an address that the input does not show.
+  const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
+  return (dnsPolicy === 'None' && server !== undefined && isPrivate(server) ? unknown : fails)('dns', trouble)
+}
+
+/** One hop if queries may not get to the DNS Pods; else none. */
+function wayToDns(scene: Scene, pod: KnownPod): Plan {
+  const from = peerOf(pod)
+  const service = scene.snapshot.services.get('kube-dns', 'kube-system')
+  const isKnown =
+    service?.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP') &&
+    (scene.pods.select('kube-system', { matchLabels: service.spec.selector ?? { '': '' } }).length > 0 ||
+      (scene.input.isCluster &&
+        slicesOf(scene.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0) &&
+        scene.knows('Pod', 'kube-system')))
+  const flow = { from, to: peerOf(usualDnsPod), port: 53, protocol: 'UDP' }
+  const query =
+    service && isKnown
+      ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
+      : next('policy', { flow, directions: ['egress'] })
+  return [after([query], (hops) => queryHops(scene, pod, decidingHop(hops), isKnown === true))]
+}
+
+/** @param isKnown - the DNS Pods are in the input */
+function queryHops(scene: Scene, pod: KnownPod, hop: Hop | undefined, isKnown: boolean): readonly Hop[] {
+  if (hop === undefined) return []
+  const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
+  const doubt = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
+  if (
+    hop.verdict === 'fails' &&
+    scene.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0
+  )
+    return [doubt('NodeLocal DNSCache may answer it instead; try the lookup')]
+  if (isKnown || hop.verdict !== 'fails') return [lookup]
+  // A rule for port 53 of other peers may be right for this cluster's DNS.
+  const isElsewhere = scene.policies
+    .isolating(pod, 'egress')
+    .flatMap((policy) => rulesOf(policy, 'egress') ?? [])
+    .some(
+      ({ ports, peers }) =>
+        ports.some(({ port, protocol }) => protocol === 'UDP' && (port === 53 || port === 5353)) &&
+        peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
+    )
+  const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
+  return [isElsewhere ? doubt(fix) : lookup]
+}

@@ -1,0 +1,125 @@
+// The Pod or address that gets a connection: whether it is the end, and whether anything listens there.
+import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
+import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
+import { printLabels } from '../input/selector-miss.ts'
+import { type Flow, rulesOf } from '../policy/network-policy.ts'
+import { withField } from './edit.ts'
+import { type Hop, passes, type Trouble, unknown } from './hop.ts'
+import { stateOf } from './no-backend.ts'
+import type { Legs, Plan, ServiceCall } from './plan.ts'
+import { beyondEndpoint } from './proxy-service.ts'
+import { nameOf, portOf, type Scene } from './scene.ts'
+
+/** One Pod or address, after the policies. */
+export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Plan {
+  const { to, port, protocol } = flow
+  const pod = to.kind === 'pod' ? to.pod : undefined
+  const doubts = to.kind === 'unseen' && call ? unseenHops(scene, flow, call) : []
+  const onward = beyondEndpoint(scene, pod, call?.purpose)
+  if (onward !== undefined) return [...doubts, ...onward]
+  if (pod === undefined && call === undefined)
+    return [
+      unknown('backend', {
+        what: `no Service or Pod in the input has ${to.ip?.text ?? 'that name'}, so what answers on ${protocol} ${port} is not known`,
+        fix: 'try the connection; if it is served by this cluster, add its manifests to the input',
+      }),
+    ]
+  scene.arrivals.push({
+    ...(call && { service: refOf(call.service, 'Service') }),
+    ...(pod && { workload: pod.ref }),
+    port,
+  })
+  if (pod !== undefined) return [podHop(scene, pod, flow, call)]
+  return doubts.length > 0 ? doubts : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
+}
+
+/** A hop if a policy may select an endpoint whose Pod is not in the input. */
+function unseenHops(scene: Scene, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
+  const { namespace } = refOf(service)
+  const policy = scene.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
+  if (policy === undefined && (!scene.input.isCluster || scene.knows('NetworkPolicy', namespace))) return []
+  return [
+    unknown('ingress', {
+      what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${nameOf(to)}, whose labels are not known`,
+      object: policy && refOf(policy),
+      fix: `it needs the Pods and policies of namespace ${namespace}`,
+    }),
+  ]
+}
+
+function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, call: ServiceCall | undefined): Hop {
+  const name = printRef(pod.ref)
+  if (!pod.isReady && pod.ref.kind === 'Pod' && (call === undefined || call.service.spec?.publishNotReadyAddresses))
+    return unknown('backend', {
+      what: `${name} gets the connection but is not ready: ${stateOf(pod.object)}`,
+      object: pod.ref,
+      field: 'status',
+      fix: 'see its events and logs',
+    })
+  const isSelf = from.kind === 'pod' && from.pod === pod && call === undefined
+  if (isSelf && declaredPorts(pod).length === 0)
+    return unknown('backend', {
+      what: `the connection stays in ${name}, which declares no port`,
+      object: pod.ref,
+      fix: 'to call another Pod, use the name of its Service',
+    })
+  const binding = isSelf ? undefined : loopbackArgument(pod, port)
+  if (binding !== undefined)
+    return unknown('backend', {
+      what: `${name} is started with ${binding}, so it may listen on loopback only`,
+      object: pod.ref,
+      fix: 'make it listen on 0.0.0.0',
+    })
+  if (!lacksPort(pod, port)) {
+    if (!declaredPorts(pod).some((one) => one.port === port))
+      scene.notes.add(`${name} does not declare port ${port}; it is assumed to listen there`)
+    return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
+  }
+  const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
+  const entry = call && portOf(call.service, call.port, protocol)
+  return unknown('backend', {
+    what: `the connection goes to port ${port} of ${name}, which declares only ${declared}`,
+    ...(call && entry
+      ? {
+          object: refOf(call.service, 'Service'),
+          field: `spec.ports[${call.service.spec?.ports?.indexOf(entry)}].targetPort`,
+        }
+      : { object: pod.ref }),
+    fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
+    ...(call && wideSelector(scene, pod, port, call)),
+  })
+}
+
+/** If other selected Pods do have the port, the selector is at fault. */
+function wideSelector({ pods }: Scene, stray: KnownPod, port: number, { service }: ServiceCall): Partial<Trouble> {
+  const { selector = {} } = service.spec ?? {}
+  const selected = Object.keys(selector).length === 0 ? [] : pods.select(stray.namespace, { matchLabels: selector })
+  const meant = selected.filter((pod) => declaredPorts(pod).some((one) => one.port === port))
+  const [first] = meant
+  if (first === undefined) return {}
+  const narrower: readonly Labels[] = Object.entries(first.labels)
+    .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
+    .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))
+    .map(([key, value]) => ({ ...selector, [key]: value }))
+  return {
+    field: 'spec.selector',
+    message: `it selects ${printRef(stray.ref)} as well as ${printRef(first.ref)}, which has port ${port}`,
+    fix: `unless both listen on ${port}, select only ${printRef(first.ref)}`,
+    edits: narrower.map((labels) => ({
+      text: `unless both listen on ${port}, select ${printLabels(labels)}`,
+      object: withField(service, 'spec.selector', labels),
+    })),
+  }
+}
+
+/** The argument that binds the port to loopback, in the container that declares it or the only one. */
+function loopbackArgument({ spec: { containers = [] } }: KnownPod, port: number): string | undefined {
+  const owners = containers.filter(
+    ({ ports }) => containers.length === 1 || ports?.some((one) => one.containerPort === port),
+  )
+  const line = owners.flatMap(({ command = [], args = [] }) => [...command, ...args]).join(' ')
+  const flag = '--?(?:b|bind|bind[-_](?:ip|addr|address)|host|listen|listen[-_](?:addr|address)|addr|address|ip)'
+  return new RegExp(`(?<=^|\\s)${flag}[= ](?:127\\.0\\.0\\.1|localhost|\\[?::1\\]?)(?::${port})?(?=\\s|$)`).exec(
+    line,
+  )?.[0]
+}

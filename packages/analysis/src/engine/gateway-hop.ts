@@ -1,0 +1,204 @@
+// The Gateways that claim a connection: as ingress-ts serves them for its classes, and by the specification for all others.
+
+import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import {
+  anyHostname,
+  coveringHostnames,
+  type GatewayResolution,
+  type GatewaySnapshot,
+  parentKey,
+  type ResolvedListener,
+  type ResolvedRoute,
+} from '@kubewire/kube-model/gateway'
+import { isStreamKind, isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import type { Model } from '@kubewire/nginx-gen'
+import { resolveOtherGateways } from '../input/spec-gateways.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { isHttp, type WebRequest } from './entrance.ts'
+import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
+import { andThen } from './hop.ts'
+import { throughHttpRoutes } from './http-route-hop.ts'
+import type { Entrance, RouteResult } from './plan.ts'
+import { publishedNames, type Scene } from './scene.ts'
+import { throughStreamRoutes } from './stream-route-hop.ts'
+
+/** The rank of a Gateway that has no claim to the host, and gets the connection only at its own address. */
+export const unclaimed = 4
+
+/** The Gateway that a controller has created this Service for. */
+export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
+  const { labels = {}, namespace = '' } = metadata ?? {}
+  const name = nameLabels.map((key) => labels[key]).find(Boolean)
+  return name === undefined
+    ? undefined
+    : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
+}
+
+const nameLabels = ['gateway.networking.k8s.io/gateway-name', 'gateway.envoyproxy.io/owning-gateway-name']
+
+// ingress-ts keeps these labels if only its image was swapped in.
+const underUpstreamChart = {
+  matchLabels: { 'app.kubernetes.io/name': 'ingress-nginx' },
+  matchExpressions: [
+    { key: 'app.kubernetes.io/component', operator: 'NotIn', values: ['admission-webhook', 'default-backend'] },
+  ],
+}
+// Cilium, MetalLB and kube-vip assign the addresses that these name.
+const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
+
+/** One entrance for each Gateway. */
+export function gatewayEntrances(scene: Scene, model: Model, request: WebRequest): readonly Entrance[] {
+  const own = model.gateway?.resolution
+  const others = resolveOtherGateways(scene.snapshot, own)
+  const services = groupBy([...scene.snapshot.services], (service) => {
+    const gateway = gatewayOfService(service)
+    return gateway && printRef(gateway)
+  })
+  const entrances = (resolution: GatewayResolution | undefined): readonly Entrance[] => {
+    const byParent = groupBy(
+      (resolution?.routes ?? []).flatMap((route) =>
+        (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
+      ),
+      ({ key }) => key,
+    )
+    return (resolution?.gateways ?? []).map((gateway) => {
+      const uses = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
+      const parent = {
+        gateway,
+        routes: [...new Set(uses.map(({ route }) => route))],
+        model: resolution === own ? model : undefined,
+        isAssumed: others.assumed.has(keyOf(gateway.object)),
+      }
+      return entranceOf(scene, parent, services.get(printRef(gateway.ref)) ?? [], request)
+    })
+  }
+  return [...entrances(own), ...entrances(others.resolution)]
+}
+
+function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], request: WebRequest): Entrance {
+  const { gateway, model, isAssumed } = parent
+  const snapshot: GatewaySnapshot = scene.snapshot
+  const written = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const className = written?.spec?.gatewayClassName ?? ''
+  const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
+  // Traefik's listeners name the ports of its Pods, to which its chart's Service maps 80 and 443.
+  const atListener = (one: WebRequest): WebRequest =>
+    isTraefik && !gateway.listeners.some(({ object }) => object.port === one.port)
+      ? { ...one, port: { 80: 8000, 443: 8443 }[one.port] ?? one.port, publicPort: one.port }
+      : one
+  const { status } = (written ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
+  const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+  const selectors =
+    model !== undefined || isTraefik
+      ? [{ 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }]
+      : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
+  const pods = selectors.flatMap((matchLabels) => scene.pods.select(undefined, { matchLabels }))
+  const port = portUse(parent, atListener(request))
+  return {
+    name: `the controller of ${printRef(gateway.ref)}`,
+    isOther: model === undefined && !isAssumed,
+    isShared:
+      model !== undefined && services.length === 0 && !written?.spec?.addresses?.length && port.carries === 'requests',
+    rank: rankOf(parent, port, request),
+    pods: pods.length === 0 && model !== undefined ? scene.pods.select(undefined, underUpstreamChart) : pods,
+    addresses: [
+      ...[...(status?.addresses ?? []), ...(written?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
+      ...[written?.metadata, written?.spec?.infrastructure, ...streams.map(({ object }) => object.metadata)].flatMap(
+        (part) => publishedNames(part?.annotations),
+      ),
+      ...Object.entries(written?.spec?.infrastructure?.annotations ?? {})
+        .filter(([key]) => addressAnnotation.test(key))
+        .flatMap(([, value]) => String(value).split(/[\s,]+/)),
+    ],
+    gateway: { ref: gateway.ref, services },
+    carries: port.carries,
+    // After a redirect, the request is another one.
+    route: (from, next) => {
+      const access = sourceRangeHops(scene, parent, next, services.length > 0)
+      const result = throughListener(scene, parent, from, atListener(next))
+      return { ...result, hops: andThen(access, () => result.hops) }
+    },
+  }
+}
+
+function throughListener(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+  const { host, protocol, isOpaque } = request
+  const { carries, listener } = portUse(parent, request)
+  if (carries === 'streams') {
+    const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+    return { hops: throughStreamRoutes(scene, { ...parent, routes }, listener, from, request) }
+  }
+  if (carries === undefined && !isHttp(request))
+    return { hops: [noListener(scene, { ...parent, routes: [] }, request, protocol)] }
+  const web = claiming(parent, host, ['HTTPRoute', 'GRPCRoute'])
+  // A TLSRoute that did not attach may be why nothing serves the host.
+  const routes = web.length === 0 && request.scheme === 'https' ? claiming(parent, host, ['TLSRoute']) : web
+  const ofListener = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
+  const scheme = isOpaque && listener ? ofListener : request.scheme
+  return throughHttpRoutes(scene, { ...parent, routes }, from, { ...request, scheme })
+}
+
+interface PortUse {
+  readonly carries: Entrance['carries']
+  /** The one whose hostname fits best. */
+  readonly listener: ResolvedListener | undefined
+}
+
+function portUse({ gateway, isAssumed }: Parent, request: WebRequest): PortUse {
+  const { host, port, protocol, scheme, isOpaque } = request
+  const names = coveringHostnames(host)
+  const hasName = ({ routes }: ResolvedListener): boolean =>
+    routes.some(({ hostnames }) => hostnames.some((name) => name !== anyHostname && names.includes(name)))
+  const protocols = protocol === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [protocol]
+  const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
+  if (isAssumed) {
+    // Only the routes say something about the listeners of a Gateway that is not in the input.
+    const listener = usable.find((one) =>
+      one.object.protocol === 'TLS'
+        ? hasName(one) && (isOpaque || scheme === 'https')
+        : isStreamListener(one.object) &&
+          one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port)),
+    )
+    return { listener, carries: listener ? 'streams' : isHttp(request) ? 'requests' : undefined }
+  }
+  const onPort = usable.filter(({ object }) => object.port === port)
+  const [listener] = names.flatMap((name) =>
+    onPort
+      .filter(({ object, hostname }) => (object.protocol === protocol ? anyHostname : hostname) === name)
+      .sort((a, b) => Number(hasName(b)) - Number(hasName(a))),
+  )
+  const isStream = (listener ? [listener] : onPort).every(({ object }) => isStreamListener(object))
+  return { listener, carries: onPort.length === 0 ? undefined : isStream ? 'streams' : 'requests' }
+}
+
+/** The routes of these kinds that name the host. One without a hostname needs a listener for it. */
+function claiming({ gateway, routes }: Parent, host: string, kinds: readonly string[]): readonly ResolvedRoute[] {
+  const names = coveringHostnames(host)
+  const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
+  return routes.filter(
+    ({ ref, hostnames }) =>
+      kinds.includes(ref.kind) &&
+      hostnames.some((one) => names.includes(one)) &&
+      (hasListener || !hostnames.includes(anyHostname)),
+  )
+}
+
+function rankOf(parent: Parent, { carries, listener }: PortUse, request: WebRequest): number {
+  if (carries === undefined && !isHttp(request)) return unclaimed
+  const { host, protocol } = request
+  const names = coveringHostnames(host)
+  const ofListeners = parent.gateway.listeners.map(({ hostname }) => hostname).filter((one) => names.includes(one))
+  const rankBy = (...kinds: string[]): number => {
+    const named = claiming(parent, host, kinds).flatMap(({ hostnames }) =>
+      hostnames.filter((one) => names.includes(one)),
+    )
+    const all = named.includes(anyHostname) ? [...named, ...ofListeners] : named
+    return Math.min(...all.map((one) => (one === host ? 0 : one === anyHostname ? 2 : 1)))
+  }
+  const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
+  const byListener = ofListeners.includes(host) ? 1.5 : unclaimed
+  // A TCP or UDP listener takes every name that points at the Gateway.
+  if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, 2)
+  const [fitting, other] = carries === 'streams' ? [tls, web] : [web, tls]
+  return Math.min(fitting, other + 1.5, byListener)
+}

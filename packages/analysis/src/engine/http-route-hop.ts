@@ -1,0 +1,136 @@
+// A request through an HTTP or HTTPS listener and its routes.
+
+import { printRef } from '@kubewire/kube-model'
+import {
+  coveringHostnames,
+  type GatewayRoute,
+  type RequestRedirect,
+  type ResolvedRule,
+} from '@kubewire/kube-model/gateway'
+import { weighted, writtenRoute } from '../input/gateway-input.ts'
+import { howToKnow } from '../input/knows.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import type { WebRequest } from './entrance.ts'
+import {
+  authenticationHops,
+  listenerHops,
+  noListener,
+  notAttached,
+  type Parent,
+  reportedFault,
+  vendorPolicies,
+} from './gateway-checks.ts'
+import { andThen, fails, passes, unknown } from './hop.ts'
+import { chooseRule } from './http-route-match.ts'
+import type { RouteResult } from './plan.ts'
+import { printBackendRefs, toRouteBackends } from './route-backends.ts'
+import type { Scene } from './scene.ts'
+import { modifiedPath, sentByRule } from './sent-request.ts'
+
+/** The hops from the listener on. */
+export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, request: WebRequest): RouteResult {
+  const { gateway, routes, isAssumed, model } = parent
+  const object = gateway.ref
+  const names = coveringHostnames(request.host)
+  const onPort = gateway.listeners.filter(
+    (one) => one.object.port === request.port && one.object.protocol.toLowerCase() === request.scheme,
+  )
+  const listeners = isAssumed
+    ? gateway.listeners
+    : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
+  const [listener] = listeners
+  const [claim] = routes
+  if (listener === undefined) return { hops: [noListener(scene, parent, request, request.scheme.toUpperCase())] }
+  const before = listenerHops(scene, parent, listener)
+  if (before[0]?.verdict === 'fails') return { hops: before }
+  const winner = chooseRule(listeners, request, model, object)
+  if (winner === undefined) {
+    const unattached = routes.map((route) => notAttached(scene, parent, route)).find(Boolean)
+    if (unattached !== undefined) return { hops: [...before, unattached] }
+    const attached = routes.find((route) => listeners.some((one) => one.routes.includes(route)))
+    const trouble = attached
+      ? {
+          what: `no rule matches ${request.method ?? 'GET'} ${request.path}, so the answer is 404`,
+          object: attached.ref,
+          field: 'spec.rules',
+          fix: 'add a rule for it',
+        }
+      : {
+          what: `no route for ${request.host} is attached to listener ${listener.object.name} of ${printRef(object)}`,
+          object: claim?.ref ?? object,
+          field: claim ? 'spec.parentRefs' : '',
+          fix: 'attach a route to that listener, or use another scheme',
+        }
+    // A catch-all route, such as a redirect to HTTPS, usually lives with the Gateway.
+    const isCertain = attached !== undefined || scene.knows('HTTPRoute')
+    return {
+      hops: [
+        ...before,
+        isCertain
+          ? fails('route', trouble)
+          : unknown('route', { ...trouble, fix: `${trouble.fix}; or ${howToKnow(scene.input, 'HTTPRoute')}` }),
+      ],
+    }
+  }
+  const { route, rule, isRegex } = winner
+  const field = `spec.rules[${rule.index}]`
+  const original = writtenRoute(scene.snapshot, route.ref)
+  const written = original?.spec?.rules?.[rule.index] ?? {}
+  const doubts = [
+    ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
+    ...vendorFilters(written),
+  ].map((what) =>
+    unknown('route', {
+      what: `not evaluated: ${what}`,
+      object: route.ref,
+      field,
+      fix: "see the implementation's documentation, or try the request",
+    }),
+  )
+  const checks = [
+    ...before,
+    ...reportedFault(original, object),
+    ...doubts,
+    ...vendorPolicies(scene, [route.ref, object]),
+  ]
+  const redirect = rule.targets[0]?.filters.redirect
+  if (redirect !== undefined) {
+    const { statusCode = 302 } = redirect
+    const location = locationOf(redirect, rule, request)
+    return {
+      hops: [passes('route', `${printRef(route.ref)} answers ${statusCode} to ${location}`, [route.ref]), ...checks],
+      location,
+    }
+  }
+  const references = weighted(written.backendRefs)
+  const matched = passes(
+    'route',
+    `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(written.backendRefs)}`,
+    [object, route.ref],
+  )
+  return {
+    hops: andThen([matched, ...checks, ...authenticationHops(scene, parent)], () =>
+      references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
+    ),
+    sends: (service) => sentByRule(rule, written, service, request),
+  }
+}
+
+/** Source: the field documentation of HTTPRequestRedirectFilter. Without a scheme, the port stays too. */
+function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
+  const { scheme = request.scheme, hostname = request.host } = redirect
+  const usual = scheme === 'https' ? 443 : 80
+  const { port = redirect.scheme === undefined ? (request.publicPort ?? request.port) : usual } = redirect
+  return `${scheme}://${hostname}${port === usual ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
+}
+
+function vendorFilters({
+  filters = [],
+  backendRefs = [],
+}: NonNullable<NonNullable<GatewayRoute['spec']>['rules']>[number]): readonly string[] {
+  return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
+    .filter(({ type }) => type === 'ExtensionRef' || type === 'ExternalAuth')
+    .map(({ type, extensionRef }) =>
+      extensionRef ? `the filter ${extensionRef.kind} ${extensionRef.name}` : `the filter ${type}`,
+    )
+}

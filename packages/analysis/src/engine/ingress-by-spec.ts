@@ -1,0 +1,96 @@
+// A request to an Ingress of another controller, by what the specification guarantees.
+
+import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import type { WebRequest } from './entrance.ts'
+import { andThen, passes, unknown } from './hop.ts'
+import { hostRank, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
+import type { RouteResult } from './plan.ts'
+import type { Scene } from './scene.ts'
+
+/** Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress. */
+export function bySpecification(
+  scene: Scene,
+  ingresses: readonly Ingress[],
+  first: Ingress,
+  from: Peer,
+  request: WebRequest,
+): RouteResult {
+  const [path = '/'] = request.path.split('?')
+  const rules = rulesIn(ingresses).filter(({ host }) => hostRank(host, request.host) !== undefined)
+  const isUnder = (prefix: string): boolean => `${path}/`.startsWith(`${prefix.replace(/\/$/, '')}/`)
+  const literal = (rule: Rule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
+  // Under a vendor's annotation a path may be a pattern, whatever its type.
+  const isOpen = (rule: Rule): boolean =>
+    rule.path !== path &&
+    rule.pathType !== 'default' &&
+    (rule.pathType === 'ImplementationSpecific' || /[*(]/.test(rule.path))
+  const [rule] = rules
+    .filter((one) =>
+      isOpen(one)
+        ? `${path}/`.startsWith(literal(one))
+        : one.pathType === 'Exact'
+          ? one.path === path
+          : isUnder(one.path),
+    )
+    .sort(
+      (a, b) =>
+        Number(a.pathType === 'default') - Number(b.pathType === 'default') ||
+        (hostRank(a.host, request.host) ?? 0) - (hostRank(b.host, request.host) ?? 0) ||
+        literal(b).length - literal(a).length ||
+        Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact'),
+    )
+  const ingress = rule?.ingress ?? first
+  const object = refOf(ingress)
+  const annotations = vendorAnnotations(ingress)
+  if (annotations.length > 0)
+    scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
+  if (rule === undefined) {
+    const hop = noPath(first, rules, request)
+    // Traefik, for one, matches a Prefix as a string.
+    const mayMatch =
+      rules.some((one) => one.pathType !== 'Exact' && path.startsWith(one.path)) ||
+      annotations.some((key) => /regex|matcher|app-root|redirect-|conditions/.test(key))
+    return {
+      hops: [
+        mayMatch
+          ? {
+              ...hop,
+              verdict: 'unknown',
+              fix: 'the specification says 404, but this controller may differ; try the request',
+            }
+          : hop,
+      ],
+    }
+  }
+  const guard = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
+  const doubts = [
+    ...(isOpen(rule)
+      ? [
+          unknown('route', {
+            what: `the controller decides whether ${rule.path} matches ${path}`,
+            object,
+            field: `${rule.field}.pathType`,
+            fix: 'use pathType Prefix or Exact',
+          }),
+        ]
+      : []),
+    ...(guard
+      ? [
+          unknown('route', {
+            what: `the annotation ${guard} is not evaluated`,
+            object,
+            field: `metadata.annotations["${guard}"]`,
+            fix: "see the controller's documentation, or try the request",
+          }),
+        ]
+      : []),
+  ]
+  const matched = passes(
+    'route',
+    `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name ?? '(none)'}`,
+    [object],
+  )
+  return { hops: andThen([matched, ...doubts], () => toBackend(from, rule)) }
+}

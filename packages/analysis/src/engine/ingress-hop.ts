@@ -1,0 +1,164 @@
+// The Ingress classes that claim a host, and the controller of each.
+
+import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
+import { classOf } from '@kubewire/kube-model/infer'
+import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
+import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
+import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import { vendorAnnotations } from '../input/vendor-objects.ts'
+import { withField } from './edit.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import { throughNginx } from './ingress-by-nginx.ts'
+import { bySpecification } from './ingress-by-spec.ts'
+import { nginx } from './ingress-rules.ts'
+import { withOwnDefaults } from './older-nginx.ts'
+import type { Entrance } from './plan.ts'
+import type { Scene } from './scene.ts'
+
+/** One entrance for each class that has an Ingress for the host. */
+export function ingressEntrances(scene: Scene, main: Controller, host: string): readonly Entrance[] {
+  const claims = sortedObjects(scene.snapshot.ingresses).filter((ingress) => rankOf(ingress, host) !== undefined)
+  return [...groupBy(claims, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
+    const controller = nginxController(scene, main, name, ingresses)
+    const pods = controllerPods(scene, name, controller !== undefined)
+    const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
+    const first = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
+    return {
+      name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
+      isOther: name !== '' && controller !== main,
+      isShared: controller === main,
+      rank,
+      pods,
+      carries: 'requests',
+      addresses: ingresses.flatMap(({ status }) =>
+        (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
+      ),
+      route: (from, request) => {
+        const unserved = [...classHop(scene, name, first, main), ...statusHop(scene, name, first, pods)].slice(0, 1)
+        if (unserved[0]?.verdict === 'fails') return { hops: unserved }
+        const result = controller
+          ? throughNginx(scene, withOwnDefaults(scene, controller, pods), ingresses, first, from, request)
+          : bySpecification(scene, ingresses, first, from, request)
+        return { ...result, hops: [...unserved, ...result.hops] }
+      },
+    }
+  })
+}
+
+/** 0 for an exact name, 1 for a wildcard or regex, 2 for an Ingress without a host. A TLS entry alone takes no request. */
+function rankOf(ingress: Ingress, host: string): number | undefined {
+  const ranks = claimsOf(ingress)
+    .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
+    .map(({ match }) => (match === 'exact' ? 0 : match === 'unclaimed' ? 2 : 1))
+  return ranks.length === 0 ? undefined : Math.min(...ranks)
+}
+
+function nginxController(
+  scene: Scene,
+  main: Controller,
+  name: string,
+  ingresses: readonly Ingress[],
+): Controller | undefined {
+  const names = new Set(main.others.map((one) => printRef(refOf(one))))
+  if (ingresses.some((one) => !names.has(printRef(refOf(one))))) return main
+  if (nginxClasses(main).includes(name))
+    return findController(scene.input, { ...scene.options.ingress, ingressClass: name })
+  const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginx)))
+  return name === '' && isAnnotated
+    ? findController(scene.input, { ...scene.options.ingress, watchWithoutClass: true })
+    : undefined
+}
+
+function controllerPods({ pods, snapshot }: Scene, name: string, isNginx: boolean): readonly KnownPod[] {
+  const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
+  const candidates = pods.all.filter(
+    ({ ref, labels }) =>
+      !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? ''),
+  )
+  if (!isNginx) {
+    const product = /traefik|haproxy|kong|apisix/.exec(
+      `${snapshot.ingressClasses.get(name)?.spec?.controller} ${name}`,
+    )?.[0]
+    return product === undefined
+      ? []
+      : candidates.filter((pod) => new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
+  }
+  const all = candidates.filter(
+    (pod) =>
+      /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
+      wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
+  )
+  const controller = snapshot.ingressClasses.get(name)?.spec?.controller
+  const flag = (pod: KnownPod, prefix: string): string | undefined =>
+    wordsOf(pod)
+      .find((word) => word.startsWith(prefix))
+      ?.slice(prefix.length)
+  return all.filter(
+    (pod) =>
+      (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
+      (flag(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
+  )
+}
+
+/** A hop if the cluster shows neither an address for the Ingress nor a controller that would give it one. */
+function statusHop(scene: Scene, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
+  if (!scene.input.isCluster || pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length) return []
+  const isMentioned = (pod: KnownPod): boolean => [pod.name, ...wordsOf(pod)].some((word) => word.includes(name))
+  // The controllers of GKE run outside the cluster, and have no IngressClass.
+  const isCertain =
+    scene.knows('Pod') &&
+    scene.knows('IngressClass') &&
+    !scene.snapshot.ingressClasses.get(name) &&
+    !name.startsWith('gce') &&
+    !scene.pods.all.some(isMentioned)
+  const object = refOf(ingress)
+  return [
+    (isCertain ? fails : unknown)('route', {
+      what: `${printRef(object)} has no address in its status, and no controller for ${name ? `class ${name}` : 'it'} was found`,
+      object,
+      field: 'status.loadBalancer',
+      fix: "check the class and the controller's logs, or install a controller",
+    }),
+  ]
+}
+
+/** A hop if no controller may take the Ingress. */
+function classHop(scene: Scene, name: string, ingress: Ingress, main: Controller): readonly Hop[] {
+  const classes = scene.input.objects
+    .filter(({ kind }) => kind === 'IngressClass')
+    .map(({ metadata }) => metadata?.name)
+  const isTaken = ingress.status?.loadBalancer?.ingress?.length || !main.others.includes(ingress)
+  if (isTaken || classes.includes(name) || ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined)
+    return []
+  if (!scene.knows('IngressClass') || (classes.length === 0 && !scene.input.isCluster)) {
+    scene.notes.add(
+      name === ''
+        ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`
+        : `a controller for class ${name} is assumed`,
+    )
+    return []
+  }
+  const trouble = {
+    object: refOf(ingress),
+    field: 'spec.ingressClassName',
+    fix: classes.length > 0 ? `use the class ${classes.join(' or ')}` : 'install an ingress controller',
+    edits: classes.map((one) => ({
+      text: `use the class ${one}`,
+      object: withField(ingress, 'spec.ingressClassName', one),
+    })),
+  }
+  if (name !== '')
+    return [
+      fails('route', { ...trouble, what: `IngressClass ${name} does not exist, so no controller serves the Ingress` }),
+    ]
+  const isOnlyNginx = [...scene.snapshot.ingressClasses].every(
+    ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
+  )
+  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(scene, 'nginx', true).length > 0)
+  return [
+    (isIgnored ? fails : unknown)('route', {
+      ...trouble,
+      what: 'the Ingress has no class, and only some controllers serve such Ingresses',
+    }),
+  ]
+}

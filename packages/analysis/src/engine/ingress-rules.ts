@@ -1,0 +1,90 @@
+// The paths of Ingresses, and the way from one to its backend.
+
+import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
+import type { Peer } from '../policy/network-policy.ts'
+import type { WebRequest } from './entrance.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import { next, type Plan } from './plan.ts'
+
+/** The prefix of ingress-nginx's annotations. */
+export const nginx = 'nginx.ingress.kubernetes.io/'
+
+/** A path or default backend of an Ingress. */
+export interface Rule {
+  readonly ingress: Ingress
+  readonly host: string
+  readonly path: string
+  readonly pathType: string
+  readonly field: string
+  readonly backend: IngressBackend | undefined
+}
+
+/** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host; `undefined` if it does not match. */
+export function hostRank(pattern: string, host: string): number | undefined {
+  const rank = [host, host.replace(/^[^.]+/, '*'), ''].indexOf(pattern)
+  return rank < 0 ? undefined : rank
+}
+
+/** Every path and default backend. */
+export function rulesIn(ingresses: readonly Ingress[]): readonly Rule[] {
+  return ingresses.flatMap((ingress) => [
+    ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, r) =>
+      (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, p) => ({
+        ingress,
+        host,
+        path,
+        pathType,
+        backend,
+        field: `spec.rules[${r}].http.paths[${p}]`,
+      })),
+    ),
+    ...(ingress.spec?.defaultBackend
+      ? [
+          {
+            ingress,
+            host: '',
+            path: '',
+            pathType: 'default',
+            backend: ingress.spec.defaultBackend,
+            field: 'spec.defaultBackend',
+          },
+        ]
+      : []),
+  ])
+}
+
+/** The hops from the controller to the backend of a rule. */
+export function toBackend(from: Peer, { ingress, field, backend, pathType }: Rule, servicePort?: number): Plan {
+  const owner = refOf(ingress, 'Ingress')
+  const { name, port } = backend?.service ?? {}
+  const place = pathType === 'default' ? field : `${field}.backend`
+  if (name === undefined || port?.name === 'use-annotation')
+    return [
+      unknown('route', {
+        what: 'the backend is defined by the controller, not by a Service',
+        object: owner,
+        field: place,
+        fix: "see the controller's documentation",
+      }),
+    ]
+  const service = { ...owner, kind: 'Service', name }
+  const reference = { owner, field: `${place}.service`, service, port: servicePort ?? (port?.name || port?.number) }
+  return [next('backend', { from, reference })]
+}
+
+/** The hop for a request that no path matches. */
+export function noPath(first: Ingress, rules: readonly Rule[], { path, host }: WebRequest): Hop {
+  const paths = [
+    ...new Set(
+      rules.filter((rule) => hostRank(rule.host, host) !== undefined).map((rule) => `${rule.path} (${rule.pathType})`),
+    ),
+  ]
+  const what = `no path matches ${path}, so the answer is 404`
+  return fails('route', {
+    what,
+    object: refOf(first),
+    field: 'spec.rules',
+    message: `${what}; there is ${paths.slice(0, 5).join(', ') || 'none'}`,
+    fix: 'add the path, or use pathType Prefix',
+  })
+}

@@ -1,0 +1,111 @@
+// A client's search list and the Corefile, run by the DNS simulator. It is the only part of a path that is asynchronous.
+import { explainQuery, type Listener, printRecord, queryOf, typeNumber } from '@kubewire/dns-core'
+import {
+  type ClusterSnapshot,
+  type Explanation,
+  emptySnapshot,
+  type Ip,
+  parseIp,
+  refOf,
+  snapshotOf,
+} from '@kubewire/kube-model'
+import { InputError } from '../errors.ts'
+import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import { podResolver, usesClusterDns } from '../layers/pod-resolver.ts'
+import { searchNames } from '../layers/search-list.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { isNode, isOutsider, type Scene } from './scene.ts'
+
+/** What the cluster's DNS answers to a client. */
+export interface Lookup extends Walk {
+  /** The cluster domain, with a final dot. */
+  readonly zone: string
+  /** The namespace of short names. */
+  readonly namespace: string
+  /** The names that the client asks for, in order. */
+  readonly names: readonly string[]
+}
+
+/** Resolves a name as the client would. A client that does not use the cluster's DNS asks for nothing. */
+export async function lookUp(scene: Scene, from: Peer, name: string, fallback: string): Promise<Lookup> {
+  const corefile = scene.options.corefile ?? corefileOf(scene.snapshot)
+  const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
+    zone.replace(/\.?$/, '.'),
+  )
+  const zone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
+  const { spec = {}, namespace = fallback } = from.kind === 'pod' ? from.pod : {}
+  if (isNode(scene, from) || isOutsider(scene, from) || !usesClusterDns(spec, scene.snapshot))
+    return { zone, namespace, names: [], steps: [], addresses: [], found: '', isForwarded: false }
+  const names = searchNames(name, podResolver(spec, namespace, zone))
+  return { zone, namespace, names, ...(await walk(scene, names, corefile, from)) }
+}
+
+interface Walk {
+  readonly steps: readonly Explanation[]
+  readonly addresses: readonly Ip[]
+  readonly found: string
+  readonly openAlias?: string | undefined
+  readonly isForwarded: boolean
+}
+
+async function walk(
+  scene: Scene,
+  names: readonly string[],
+  corefile: ReturnType<typeof corefileOf>,
+  from: Peer,
+): Promise<Walk> {
+  const snapshot = withNamespaces(scene.snapshot)
+  let dns: ReturnType<typeof startClusterDns>
+  try {
+    dns = startClusterDns(snapshot, corefile)
+  } catch (error) {
+    if (!(error instanceof InputError) || scene.options.corefile !== undefined) throw error
+    scene.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
+    dns = startClusterDns(snapshot, corefileOf(emptySnapshot))
+  }
+  try {
+    const steps: Explanation[] = []
+    let isForwarded = false
+    for (const name of names) {
+      for (const type of ['A', 'AAAA']) {
+        const { explanation, addresses } = await ask(plainListener(dns.server), name, type, from)
+        const { outcome, openAlias, zone: _, ...step } = explanation
+        if (type === 'A' || addresses.length > 0) steps.push(step)
+        isForwarded ||= outcome === 'forwarded'
+        if (addresses.length > 0 || openAlias !== undefined)
+          return { steps, addresses, found: name, openAlias, isForwarded }
+        if (outcome !== 'no records') break
+      }
+    }
+    return { steps, addresses: [], found: '', isForwarded }
+  } finally {
+    dns.server.close()
+  }
+}
+
+async function ask(
+  listener: Listener,
+  name: string,
+  type: string,
+  { ip }: Peer,
+): Promise<{ readonly explanation: Awaited<ReturnType<typeof explainQuery>>; readonly addresses: readonly Ip[] }> {
+  const query = queryOf(
+    name,
+    typeNumber(type) ?? 1,
+    ip === undefined ? {} : { client: { address: ip.text, port: 53_000 } },
+  )
+  const explanation = await explainQuery(listener, query)
+  const answer = explanation.outcome === 'records' ? await listener.answer(query) : undefined
+  const records = answer?.kind === 'reply' ? answer.reply.answer : []
+  const texts = records.flatMap((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
+  return { explanation, addresses: texts.sort().flatMap((text) => parseIp(text) ?? []) }
+}
+
+/** RBAC may hide the Namespaces, without which the kubernetes plugin answers nothing. */
+function withNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
+  const used = [...snapshot.services].map((service) => ({
+    kind: 'Namespace',
+    metadata: { name: refOf(service).namespace ?? '' },
+  }))
+  return { ...snapshot, namespaces: snapshotOf([...used, ...snapshot.namespaces]).namespaces }
+}

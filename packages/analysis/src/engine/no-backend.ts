@@ -1,0 +1,188 @@
+// Why a Service port has no ready endpoint: the selector, the workload, the Pod or the port.
+
+import { type KubeObject, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
+import { howToKnow } from '../input/knows.ts'
+import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import { printLabels, selectorMiss } from '../input/selector-miss.ts'
+import { readyEndpoints, slicesOf } from '../input/slices-of.ts'
+import { withField } from './edit.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import type { Scene } from './scene.ts'
+
+/** The hop that ends the connection, or says that the Pods are not known. */
+export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort): Hop {
+  const object = refOf(service, 'Service')
+  const { namespace = 'default' } = object
+  const { selector = {}, ports = [] } = service.spec ?? {}
+  const what = `${printRef(object)} has no ready endpoint`
+  const portField = `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`
+  const slices = slicesOf(scene.snapshot, service)
+  const notKnown = (kind: string, message: string): Hop =>
+    unknown('backend', {
+      what: `the endpoints of ${printRef(object)} are not known`,
+      object,
+      field: kind === 'Pod' ? 'spec.selector' : '',
+      message,
+      fix: howToKnow(scene.input, kind, namespace),
+    })
+  if (Object.keys(selector).length === 0) {
+    if (slices.length === 0 && !scene.knows('EndpointSlice', namespace))
+      return notKnown('EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
+    return readyEndpoints(slices).length > 0
+      ? fails('backend', {
+          what,
+          object,
+          field: `${portField}.name`,
+          message: `no EndpointSlice has a port named "${port?.name ?? ''}"`,
+          fix: 'give the port the same name in both',
+        })
+      : fails('backend', {
+          what,
+          object,
+          field: 'spec.selector',
+          message: 'it has no selector and no ready endpoint in an EndpointSlice',
+          fix: 'add a selector or an EndpointSlice',
+        })
+  }
+  const hidesSlices = scene.input.isCluster === true && !scene.knows('EndpointSlice', namespace)
+  if (hidesSlices && !scene.knows('Pod', namespace))
+    return notKnown('EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
+  const selected = scene.pods.select(namespace, { matchLabels: selector })
+  const ready = selected.find(({ isReady }) => isReady)
+  if (ready !== undefined) {
+    const names = declaredPorts(ready).flatMap(({ name, protocol }) =>
+      protocol === (port?.protocol ?? 'TCP') ? (name ?? []) : [],
+    )
+    if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
+      const fix =
+        names.length > 0
+          ? `use one of its port names (${names.join(', ')}) or a number`
+          : "use the port's number, or name the container's port"
+      return fails('backend', {
+        what,
+        object,
+        field: `${portField}.targetPort`,
+        message: `${printRef(ready.ref)} has no port named "${port.targetPort}"`,
+        fix,
+        edits: (names.length === 1 ? names : []).map((name) => ({
+          text: `use its port name ${name}, or a number`,
+          object: withField(service, `${portField}.targetPort`, name),
+        })),
+      })
+    }
+    if (hidesSlices) return notKnown('EndpointSlice', 'its EndpointSlices cannot be read')
+    // The files' own slices, or the controller, have not caught up with the Pods.
+    const message = `${printRef(ready.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
+    if (ready.ref.kind === 'Pod')
+      return fails('backend', {
+        what,
+        object,
+        message,
+        fix: "check the EndpointSlice controller, and the Service's ipFamilies",
+      })
+    return fails('backend', {
+      what,
+      object: ready.ref,
+      message: 'none of its Pods is ready',
+      fix: `see kubectl describe ${command(ready)}`,
+    })
+  }
+  const pod = selected.find(({ ref }) => ref.kind === 'Pod')
+  if (pod !== undefined)
+    return fails('backend', {
+      what,
+      object: pod.ref,
+      field: 'status',
+      message: `the Pod is not ready: ${stateOf(pod.object)}`,
+      fix: `see kubectl describe ${command(pod)}, and its logs`,
+    })
+  const [idle] = selected
+  if (idle !== undefined && (idle.object as { spec?: { replicas?: number } }).spec?.replicas === 0)
+    return fails('backend', {
+      what,
+      object: idle.ref,
+      field: 'spec.replicas',
+      message: 'it is scaled to 0',
+      fix: 'scale it up',
+    })
+  if (idle !== undefined && scene.input.isCluster && scene.knows('Pod', namespace))
+    return fails('backend', {
+      what,
+      object: idle.ref,
+      message: 'it has no Pod',
+      fix: `see the events in kubectl describe ${command(idle)}`,
+    })
+  const miss = selectorMiss(scene.pods, service)
+  const message = `the selector ${printLabels(selector)} matches no Pod${miss ? `; ${miss.text}` : ''}`
+  const isUnlabelled = miss?.selector !== undefined && Object.keys(miss.selector).length === 0
+  const edits =
+    miss?.selector === undefined || isUnlabelled
+      ? []
+      : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
+  const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
+  if (isSetLater && !scene.input.isCluster)
+    return unknown('backend', {
+      what: `the endpoints of ${printRef(object)} are not known`,
+      object,
+      field: 'spec.selector',
+      message: `${message}, but such labels are often set at run time`,
+      fix: 'ask a cluster',
+    })
+  if (scene.knows('Pod', namespace) || (miss?.isCertain && idle === undefined)) {
+    const fix = isUnlabelled
+      ? `label ${printRef(miss.pod.ref)} with ${printLabels(selector)}`
+      : isSetLater
+        ? 'check what sets that label at run time'
+        : 'correct the selector, or deploy the Pods'
+    return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
+  }
+  if (scene.input.isCluster && slices.length > 0)
+    return fails('backend', {
+      what,
+      object,
+      field: 'spec.selector',
+      fix: `to see why, ${howToKnow(scene.input, 'Pod', namespace)}`,
+    })
+  return notKnown('Pod', `${message}; an operator or another repository may create its Pods`)
+}
+
+function command({ ref }: KnownPod): string {
+  return `${ref.kind.toLowerCase()} ${ref.name} -n ${ref.namespace}`
+}
+
+interface PodStatus {
+  readonly phase?: string
+  readonly conditions?: readonly {
+    readonly type?: string
+    readonly status?: string
+    readonly reason?: string
+    readonly message?: string
+  }[]
+  readonly initContainerStatuses?: PodStatus['containerStatuses']
+  readonly containerStatuses?: readonly {
+    readonly name?: string
+    readonly ready?: boolean
+    readonly state?: {
+      readonly running?: object
+      readonly waiting?: { readonly reason?: string }
+      readonly terminated?: { readonly reason?: string }
+    }
+  }[]
+}
+
+/** The state of a Pod that is not ready, much as kubectl shows it. */
+export function stateOf(pod: KubeObject): string {
+  if (pod.metadata?.deletionTimestamp !== undefined) return 'it is terminating'
+  const {
+    phase = 'Pending',
+    conditions = [],
+    initContainerStatuses = [],
+    containerStatuses = [],
+  } = (pod as { status?: PodStatus }).status ?? {}
+  const { name, state } = [...initContainerStatuses, ...containerStatuses].find(({ ready }) => ready !== true) ?? {}
+  const reason = state?.waiting?.reason ?? state?.terminated?.reason
+  if (reason !== undefined) return `container ${name} is in ${reason}`
+  if (state?.running !== undefined) return `container ${name} is running, but its readiness probe does not pass`
+  const failed = conditions.find(({ status }) => status === 'False')
+  return [`its phase is ${phase}`, failed?.reason, failed?.message].filter(Boolean).join(': ')
+}

@@ -1,0 +1,97 @@
+// The NetworkPolicy change that allows one connection and no other.
+
+import type { Labels } from '@kubewire/kube-model'
+import type { KnownPod } from '../input/pod-index.ts'
+import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
+import { printFlowYaml, withField } from './edit.ts'
+import type { Trouble } from './hop.ts'
+import { nameOf, type Scene } from './scene.ts'
+
+/**
+ * A rule for the policy if it selects only the Pod's workload, else a policy of its own.
+ *
+ * @param serviceSelector - that of the destination's Service, so that the fix covers all its endpoints
+ */
+export function allowOnly(
+  scene: Scene,
+  { from, to, port, protocol }: Flow,
+  direction: Direction,
+  policy: NetworkPolicy | undefined,
+  serviceSelector: Labels = {},
+): Pick<Trouble, 'fix' | 'edits'> {
+  const [own, other] = direction === 'egress' ? [from, to] : [to, from]
+  const bare = [own, other].flatMap((end) => (end.kind === 'pod' && stableLabels(end.pod).length === 0 ? end.pod : []))
+  if (bare.length > 0 || own.kind !== 'pod')
+    return {
+      fix: `give ${bare[0]?.namespace}/${bare[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
+    }
+  const labelsOf = (end: Peer, pod: KnownPod): Labels =>
+    end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(scene, pod)
+  const { namespace } = own.pod
+  const peer = peerFor(other, namespace, (pod) => labelsOf(other, pod))
+  // A truncated DNS response is asked for again over TCP.
+  const protocols = port === 53 && protocol === 'UDP' ? ['UDP', 'TCP'] : [protocol]
+  const rule = {
+    [direction === 'egress' ? 'to' : 'from']: [peer],
+    ports: protocols.map((one) => ({ protocol: one, port })),
+  }
+  const matchLabels = labelsOf(own, own.pod)
+  const { podSelector = {} } = policy?.spec ?? {}
+  const meant = new Set(scene.pods.select(namespace, { matchLabels }))
+  const selected = scene.pods.select(namespace, podSelector)
+  const isNarrow = Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => meant.has(one))
+  const spec = {
+    podSelector: { matchLabels },
+    policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
+    [direction]: [rule],
+  }
+  // No real policy has this name.
+  const added = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { namespace, name: '(new)' },
+    spec,
+  }
+  const edit =
+    policy !== undefined && isNarrow
+      ? {
+          text: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
+          object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
+        }
+      : { text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`, object: added }
+  // What stands in for a name cannot be tried.
+  const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
+  if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
+  return { fix: `not tried, since ${placeholder} of ${nameOf(other)} is not in the input: ${edit.text}` }
+}
+
+function peerFor(other: Peer, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
+  const inNamespace = (name: string): PolicyPeer => ({
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
+  })
+  if (other.kind === 'unseen') return inNamespace('ITS-NAMESPACE')
+  if (other.kind === 'address')
+    return { ipBlock: { cidr: other.ip ? `${other.ip.text}/${other.ip.family === 4 ? 32 : 128}` : 'ITS-RANGE' } }
+  const podSelector = { matchLabels: labelsOf(other.pod) }
+  return other.pod.namespace === namespace ? { podSelector } : { ...inNamespace(other.pod.namespace), podSelector }
+}
+
+/** Those that survive a rollout, the ones that name the application first. */
+function stableLabels({ labels }: KnownPod): readonly (readonly [string, string])[] {
+  const isName = (key: string): number => Number(/^(?:app|name|k8s-app|app\.kubernetes\.io\/name)$/.test(key))
+  return Object.entries(labels)
+    .filter(([key]) => !/hash|revision|version|generation|pod-name|pod-index|uid$|chart|managed-by/.test(key))
+    .sort(([a], [b]) => isName(b) - isName(a))
+}
+
+/** As many labels as it takes to tell the Pod from the others of its namespace. */
+function labelsFor({ pods }: Scene, pod: KnownPod): Labels {
+  let chosen: Labels = {}
+  let count = Number.POSITIVE_INFINITY
+  for (const [key, value] of stableLabels(pod)) {
+    const matchLabels = { ...chosen, [key]: value }
+    const { length } = pods.select(pod.namespace, { matchLabels })
+    if (length < count) [chosen, count] = [matchLabels, length]
+  }
+  return chosen
+}

@@ -1,0 +1,168 @@
+// The two policy hops of a connection, with the policy that is closest to allowing it as the cause of a denial.
+
+import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
+import { type KnownPod, misspeltLabel } from '../input/pod-index.ts'
+import {
+  allMatch,
+  type Direction,
+  type Flow,
+  type Match,
+  matchPeers,
+  matchPorts,
+  type NetworkPolicy,
+  rulesOf,
+} from '../policy/network-policy.ts'
+import { otherRef, type PolicyDecision } from '../policy/policy-index.ts'
+import { type Edit, withField } from './edit.ts'
+import { fails, type Hop, passes, type Trouble, unknown } from './hop.ts'
+import type { Legs, ServiceCall } from './plan.ts'
+import { allowOnly } from './policy-fix.ts'
+import { nameOf, type Scene } from './scene.ts'
+
+/** Egress from the client, then ingress to the destination. Both are reported, since both may need a fix. */
+export function policyHop(scene: Scene, { flow, directions, call }: Legs['policy']): readonly Hop[] {
+  return directions.flatMap((direction) => oneSide(scene, flow, direction, call))
+}
+
+/** No hop if that end is not a known Pod. */
+function oneSide(scene: Scene, flow: Flow, direction: Direction, call: ServiceCall | undefined): readonly Hop[] {
+  const [own, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+  if (own.kind !== 'pod') return []
+  const decision = scene.policies.decide(flow, direction)
+  const { isAllowed, isolating, rules, doubted } = decision
+  const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(other)}`
+  const steps = stepsOf(decision)
+  if (typeof isAllowed === 'string') {
+    const fix =
+      scene.input.isCluster && doubted === undefined
+        ? 'run it as a user with that permission'
+        : 'check that object, or try the connection'
+    return [
+      unknown(direction, {
+        what: `${traffic} may be denied: ${isAllowed}`,
+        object: doubted && otherRef(doubted),
+        fix,
+        steps,
+      }),
+    ]
+  }
+  if (!isAllowed)
+    return [fails(direction, { ...denial(scene, flow, direction, decision, own.pod, traffic, call), steps })]
+  if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(own)}`)]
+  const allowing = rules.find(({ peers, ports }) => peers === true && ports === true)
+  if (allowing === undefined) return [passes(direction, `${traffic} is allowed, since that is the Pod's own node`)]
+  const ref = refOf(allowing.policy)
+  return [passes(direction, `${printRef(ref)} ${allowing.rule.path} allows ${traffic}`, [ref], steps)]
+}
+
+function denial(
+  scene: Scene,
+  flow: Flow,
+  direction: Direction,
+  { isolating, rules }: PolicyDecision,
+  pod: KnownPod,
+  traffic: string,
+  call: ServiceCall | undefined,
+): Trouble {
+  // The port before DNAT, which policies often name by mistake.
+  const servicePort = call?.port
+  // A change to what is written comes first, since it is probably what was meant.
+  const fixes = (policy: NetworkPolicy | undefined, ...first: readonly Edit[]): Pick<Trouble, 'fix' | 'edits'> => {
+    const { fix, edits = [] } = allowOnly(scene, flow, direction, policy, call?.service.spec?.selector)
+    return { fix, edits: [...first, ...edits] }
+  }
+  const what = `NetworkPolicy denies ${traffic} for ${printRef(pod.ref)}`
+  const other = direction === 'egress' ? flow.to : flow.from
+  for (const policy of scene.policies.all) {
+    if (policy.metadata?.namespace !== pod.namespace) continue
+    const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
+    const wouldAllow = (rulesOf(policy, direction) ?? []).some(
+      (rule) =>
+        allMatch([matchPeers(rule, other, pod.namespace, scene.policies.facts), matchPorts(rule, flow)]) === true,
+    )
+    const [key = '', value] = label?.split('=') ?? []
+    const matching = Object.entries(policy.spec?.podSelector?.matchLabels ?? {}).filter(
+      ([name, text]) => pod.labels[name] === text,
+    )
+    if (label !== undefined && wouldAllow)
+      return {
+        what,
+        object: refOf(policy),
+        field: 'spec.podSelector',
+        message: `it would allow this, but does not select the Pod, which has ${label}`,
+        ...fixes(undefined, {
+          text: `select ${label}`,
+          object: withField(policy, 'spec.podSelector.matchLabels', { ...Object.fromEntries(matching), [key]: value }),
+        }),
+      }
+  }
+  const wrongPort = rules.find(
+    ({ peers, rule }) => peers === true && (rule.peers.length > 0 || rule.ports.some(({ port }) => port !== 53)),
+  )
+  const wrongPeer =
+    rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
+    rules.find(({ ports }) => ports === true)
+  const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
+  // A rule for all namespaces, such as one for metrics, says less about the intent than one for this port.
+  const namesClient = wrongPort?.rule.peers.some(
+    ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
+  )
+  if (wrongPort !== undefined && (namesServicePort || namesClient || wrongPeer === undefined)) {
+    const listed = wrongPort.rule.ports.map(
+      ({ protocol = 'TCP', port = 'all', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
+    )
+    const { policy, rule } = wrongPort
+    const ports = rule.ports.map((one) => (one.port === servicePort ? { ...one, port: flow.port } : one))
+    const replace = {
+      text: `replace port ${servicePort} with ${flow.port}`,
+      object: withField(policy, `${rule.path}.ports`, ports),
+    }
+    const hint = namesServicePort ? `; ${servicePort} is the Service's port, but policies see the Pod's` : ''
+    return {
+      what,
+      object: refOf(wrongPort.policy),
+      field: `${wrongPort.rule.path}.ports`,
+      message: `it allows only ${listed.join(', ')}, not ${flow.protocol} ${flow.port}${hint}`,
+      ...fixes(policy, ...(namesServicePort ? [replace] : [])),
+    }
+  }
+  if (wrongPeer !== undefined) {
+    const { rule, policy } = wrongPeer
+    const label =
+      other.kind === 'pod'
+        ? rule.peers.map((one) => misspeltLabel(one.podSelector?.matchLabels ?? {}, other.pod.labels)).find(Boolean)
+        : undefined
+    const message = `no peer matches ${nameOf(other)}${label === undefined ? '' : `, which has ${label}`}`
+    return {
+      what,
+      object: refOf(policy),
+      field: `${rule.path}.${rule.peersField}`,
+      message,
+      ...fixes(policy),
+    }
+  }
+  const policy = isolating.find((one) => rulesOf(one, direction)?.length === 0) ?? isolating[0]
+  return {
+    what,
+    object: policy && refOf(policy),
+    field: `spec.${direction}`,
+    message: `it isolates ${printRef(pod.ref)}, and no rule allows ${traffic}`,
+    ...fixes(policy),
+  }
+}
+
+function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
+  const word = (match: Match): string =>
+    typeof match === 'string' ? `may match (${match})` : match ? 'match' : 'do not match'
+  return isolating.map((policy) => {
+    const own = rules.filter((result) => result.policy === policy)
+    return {
+      where: printRef(refOf(policy)),
+      what: own.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
+      steps: own.map(({ rule, peers, ports }) => ({
+        where: rule.path,
+        what: `peers ${word(peers)}; ports ${word(ports)}`,
+      })),
+    }
+  })
+}

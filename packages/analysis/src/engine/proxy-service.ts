@@ -1,0 +1,125 @@
+// A connection to a Service, and on through its endpoints if they are an ingress controller or a Gateway.
+
+import { printRef } from '@kubewire/kube-model'
+import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { isHttp, type WebRequest } from './entrance.ts'
+import { gatewayOfService, unclaimed } from './gateway-hop.ts'
+import { fails, passes, verdictOf } from './hop.ts'
+import type { Entrance, Purpose, ServiceCall } from './plan.ts'
+import { after, next, type Plan } from './plan.ts'
+import type { Target } from './read-question.ts'
+import { peerOf, portOf, type Scene } from './scene.ts'
+import { entrancesFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
+
+/** What a controller would get. */
+export function requestTo(from: Peer, target: Target): WebRequest {
+  const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
+  const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
+  return {
+    scheme: port === '443' ? 'https' : 'http',
+    path: '/',
+    ...request,
+    host,
+    ...(serverName !== undefined && serverName !== host && { serverName }),
+    port: Number(port),
+    protocol,
+    isOpaque: request === undefined,
+    // A Pod's address may be replaced on the way through a load balancer.
+    clientIp: from.kind === 'address' ? from.ip : undefined,
+  }
+}
+
+/** On to a Service, with the request that its endpoints get. */
+export function toService(scene: Scene, target: Target, call: ServiceCall): Plan {
+  const { from, service, port, protocol, via } = call
+  const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
+  const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
+  const hasHost = !target.isService || target.hostHeader !== undefined
+  const entrance =
+    gatewayOfService(service) &&
+    entrancesOf(scene, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
+  if (entrance === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
+  const way = [next('service', entrance.carries ? { ...call, purpose: { kind: 'entrance', entrance, request } } : call)]
+  if (portOf(service, port, protocol)) return way
+  // The controller derives the Service's ports from the listeners, so the Gateway is what to fix.
+  return [after([toRoutes(entrance, entrance.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : way))]
+}
+
+/** What an endpoint does with the connection; `undefined` if it is the end. */
+export function beyondEndpoint(
+  scene: Scene,
+  pod: KnownPod | undefined,
+  purpose: Purpose | undefined,
+): Plan | undefined {
+  if (purpose?.kind === 'dns') return []
+  if (purpose?.kind === 'entrance') return [toRoutes(purpose.entrance, pod, purpose.request)]
+  if (purpose === undefined || pod === undefined || !isController(pod)) return undefined
+  return (
+    throughConfigMap(scene, pod, purpose.request) ?? throughController(scene, pod, purpose.request, purpose.hasHost)
+  )
+}
+
+function entrancesOf(scene: Scene, request: WebRequest, hasHost: boolean): readonly Entrance[] {
+  return entrancesFor(scene, request).filter(({ carries }) => hasHost || carries !== 'requests')
+}
+
+function throughController(scene: Scene, pod: KnownPod, request: WebRequest, hasHost: boolean): Plan | undefined {
+  const entrances = entrancesOf(scene, request, hasHost)
+  const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
+  const claims = entrances.filter(({ rank, carries }) => rank < unclaimed && (isWebPort || carries !== undefined))
+  // ingress-ts serves a Gateway that has a Service only there.
+  const elsewhere = claims.filter(({ isOther, gateway }) => !isOther && gateway?.services.length)
+  const here = claims.filter((one) => !elsewhere.includes(one))
+  const own = here.filter(({ pods }) => pods.includes(pod))
+  if (own.length === 0 && !isWebPort) return undefined
+  if (here.length > 0) return [throughBest(own.length > 0 ? own : here, (entrance) => toRoutes(entrance, pod, request))]
+  const { ref, services: [service] = [] } = elsewhere.find(({ rank }) => rank < 2)?.gateway ?? {}
+  if (ref === undefined) return [unclaimedHost(scene, request.host, true)]
+  return [
+    fails('route', {
+      what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
+      object: ref,
+      field: 'status.addresses',
+      fix: `connect to Service ${ref.namespace}/${service?.metadata?.name}`,
+    }),
+  ]
+}
+
+/** The `tcp-services` and `udp-services` of ingress-nginx and ingress-ts: `PORT: NAMESPACE/SERVICE:PORT`. */
+function throughConfigMap(scene: Scene, pod: KnownPod, request: WebRequest): Plan | undefined {
+  const { port, protocol } = request
+  const flag = `--${protocol.toLowerCase()}-services-configmap=`
+  const [place = '', name = ''] = (wordsOf(pod).find((word) => word.startsWith(flag)) ?? '')
+    .slice(flag.length)
+    .replace('$(POD_NAMESPACE)', pod.namespace)
+    .split('/')
+  const entry = scene.snapshot.configMaps.get(name, place)?.data?.[port]
+  const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
+  if (namespace === undefined || isHttp({ ...request, isOpaque: true })) return undefined
+  const owner = { kind: 'ConfigMap', namespace: place, name }
+  return [
+    passes('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),
+    next('backend', {
+      from: peerOf(pod),
+      reference: {
+        owner,
+        field: `data["${port}"]`,
+        service: { kind: 'Service', namespace, name: backend },
+        port: Number(backendPort) || backendPort,
+        protocol,
+      },
+    }),
+  ]
+}
+
+function isController(pod: KnownPod): boolean {
+  const { labels } = pod
+  return (
+    /^(?:ingress-(?:nginx|ts)|traefik|haproxy-ingress|kong|apisix)$/.test(
+      labels['app.kubernetes.io/name'] ?? labels['app'] ?? '',
+    ) ||
+    Object.keys(labels).some((key) => key.endsWith('gateway-name')) ||
+    wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=/.test(word))
+  )
+}

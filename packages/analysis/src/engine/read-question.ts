@@ -1,0 +1,166 @@
+// The words of a question: who connects, and to what.
+
+import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
+import { closestNamed, printPlace } from '@kubewire/kube-model/internal'
+import { ArgumentError } from '../errors.ts'
+import type { KnownPod } from '../input/pod-index.ts'
+import { requestOf } from '../layers/ask-request.ts'
+import { parsePlace } from '../layers/proxy-place.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import type { Hop } from './hop.ts'
+import { missing, peerAt, peerOf, type Scene } from './scene.ts'
+
+/** The connection that `explain` follows. */
+export interface Question {
+  /** A URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */
+  readonly to: string
+  /** `pod/NAMESPACE/NAME`, a workload such as `deploy/NAMESPACE/NAME`, or an address; default: a client on the internet. */
+  readonly from?: string
+  /** Default `GET`. */
+  readonly method?: string
+  /** Each as `Name: value`. */
+  readonly headers?: readonly string[]
+  /** `HOST:PORT:ADDRESS`, as for curl: the URL's host is at this address, whatever DNS says. */
+  readonly resolve?: string
+  /** The namespace of names that have none; default `default`. */
+  readonly namespace?: string
+}
+
+/** Where a connection goes. */
+export interface Target {
+  readonly host: string
+  readonly ip: Ip | undefined
+  /** A number, except for a Service that is named as `svc/…`. */
+  readonly port: string
+  readonly protocol: string | undefined
+  readonly isService: boolean
+  /** The Host header, if `headers` or `resolve` gives one. A prediction also takes it as the TLS server name. */
+  readonly hostHeader: string | undefined
+  /** The host of an HTTPS URL, which a probe uses for TLS, as curl does. An address is verified, but not sent. */
+  readonly serverName?: string
+  /** Set for a URL. */
+  readonly request?: ReturnType<typeof requestOf>
+}
+
+/** @throws ArgumentError when the destination is malformed */
+export function readTarget({ to, method = 'GET', headers = [], resolve = '' }: Question): Target {
+  const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
+  if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
+    const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
+    const named = hostOf(request.host.replace(/:\d+$/, ''), to)
+    const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
+    return {
+      ...(resolve === '' ? named : resolved(resolve, `${named.host}:${port}:`)),
+      port,
+      protocol: 'TCP',
+      isService: false,
+      hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
+      ...(request.scheme === 'https' && { serverName: named.host.replace(/\.$/, '') }),
+      request,
+    }
+  }
+  if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
+  const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
+  const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
+  if (service !== undefined)
+    return { host: service, ip: undefined, port: name, protocol: protocol?.toUpperCase(), isService: true, hostHeader }
+  const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(place) ?? []
+  if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
+  return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
+}
+
+function hostOf(text: string, whole: string): Pick<Target, 'host' | 'ip'> {
+  const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
+  const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
+  if (ip === undefined && !isName) throw malformed(whole)
+  return { host: ip?.text ?? text.toLowerCase(), ip }
+}
+
+function resolved(entry: string, prefix: string): Pick<Target, 'host' | 'ip'> {
+  const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
+  const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
+  if (ip === undefined) throw new ArgumentError(`expected --resolve ${prefix}ADDRESS, found ${quoteFound(entry)}`)
+  return { host: ip.text, ip }
+}
+
+function malformed(to: string): ArgumentError {
+  return new ArgumentError(`expected a URL, HOST:PORT or svc/NAMESPACE/NAME:PORT, found ${quoteFound(to)}`)
+}
+
+const kinds: { readonly [word: string]: string } = {
+  po: 'Pod',
+  deploy: 'Deployment',
+  sts: 'StatefulSet',
+  ds: 'DaemonSet',
+  rs: 'ReplicaSet',
+  rc: 'ReplicationController',
+  cj: 'CronJob',
+}
+const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
+const mostClients = 20
+
+/**
+ * The clients that a name stands for: one for each node and set of labels. A hop instead if they may exist unseen.
+ *
+ * @throws ArgumentError when the name is malformed, ambiguous or not in the input
+ */
+export function readClients(scene: Scene, { from = '', namespace: preferred }: Question): readonly Peer[] | Hop {
+  if (from === '') return [{ kind: 'address' }]
+  const [, word = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
+  const kind = Object.hasOwn(kinds, word)
+    ? kinds[word]
+    : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(word.toLowerCase()))
+  if (kind === undefined) {
+    if (word !== 'node' && parseIp(from) === undefined)
+      throw new ArgumentError(
+        `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
+      )
+    return [peerAt(scene, parsePlace(from, scene.snapshot).ip)]
+  }
+  const named = scene.pods.all.filter((pod) => isNamed(pod, kind, name))
+  const namespaces = [...new Set(named.map((pod) => pod.namespace))]
+  const fallback = preferred || 'default'
+  if (written === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
+    throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${word}/NAMESPACE/${name}`)
+  const namespace = written ?? (namespaces.includes(fallback) ? fallback : (namespaces[0] ?? fallback))
+  const own = named.filter((pod) => pod.namespace === namespace)
+  const selector = (
+    own.find(({ ref }) => ref.kind !== 'Pod')?.object as { spec?: { selector?: LabelSelector } } | undefined
+  )?.spec?.selector
+  const selected =
+    scene.input.isCluster && (selector?.matchLabels || selector?.matchExpressions)
+      ? scene.pods.select(namespace, selector).filter(({ ref }) => ref.kind === 'Pod')
+      : []
+  const candidates = [...own, ...selected]
+  const [pods = []] = [
+    candidates.filter(({ isReady }) => isReady),
+    candidates.filter(({ addresses }) => addresses.length > 0),
+    candidates,
+  ].filter(({ length }) => length > 0)
+  if (pods.length > 0) {
+    const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
+    if (distinct.size > mostClients) scene.notes.add(`only ${mostClients} of ${distinct.size} client Pods are followed`)
+    return [...distinct.values()].slice(0, mostClients).map(peerOf)
+  }
+  const isHidden = scene.input.isCluster
+    ? !scene.knows('Pod', namespace)
+    : !scene.knows('Pod') && scene.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
+  const all = [...new Set(scene.pods.all.map(({ object }) => object))]
+  const ofKind = all.filter((object) => object.kind === kind)
+  const close = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
+  const hint = close && `; did you mean ${printPlace(close)}?`
+  if (isHidden) return missing({ ...scene, knows: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
+  const there = ofKind.slice(0, 5).map(printPlace).join(', ') || `no ${kind}`
+  throw new ArgumentError(
+    `${kind} ${written === undefined ? name : `${written}/${name}`} is not in the input${hint ?? `; there is ${there}`}`,
+  )
+}
+
+function isNamed({ ref, name: podName, object, labels }: KnownPod, kind: string, name: string): boolean {
+  if (kind === 'Pod') return podName === name || ref.name === name
+  const owners = [ref, ...(object.metadata?.ownerReferences ?? [])]
+  // A Deployment names its ReplicaSets after itself and the hash of the template.
+  const isOfDeployment =
+    kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
+  return isOfDeployment || owners.some((owner) => owner.kind === kind && owner.name === name)
+}

@@ -1,0 +1,87 @@
+// From the rule of a route to its backends: weights, ReferenceGrants, and the Services that they name.
+
+import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
+import { lacksGrant, weighted } from '../input/gateway-input.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import type { Parent } from './gateway-checks.ts'
+import { fails, unknown } from './hop.ts'
+import { after, next, type Plan, split } from './plan.ts'
+import type { Scene } from './scene.ts'
+
+/** The backends that get traffic, with their shares if there are several. */
+export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {
+  const references = weighted(backendRefs).map(({ reference }) => reference)
+  const total = references.reduce((sum, { weight = 1 }) => sum + weight, 0)
+  const share = (weight: number): string =>
+    references.length === 1 ? '' : ` (${Number(((100 * weight) / total).toPrecision(3))}%)`
+  return (
+    references.map(({ kind = 'Service', name, weight = 1 }) => `${kind} ${name}${share(weight)}`).join(' and ') ||
+    'no backend'
+  )
+}
+
+/** One path for all backends of these rules. */
+export function toRouteBackends(
+  scene: Scene,
+  { model }: Parent,
+  from: Peer,
+  { ref, object }: ResolvedRoute,
+  rules: readonly ResolvedRule[],
+): Plan {
+  const branches = rules.flatMap(({ index, targets }) =>
+    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, at }, share): Plan => {
+      const place = { object: ref, field: `spec.rules[${index}].backendRefs[${at}]` }
+      const { kind = 'Service', name, namespace = ref.namespace ?? '', port } = reference
+      const target = targets[share] ?? targets[0]
+      const failure = target?.failure
+      if (kind !== 'Service' && model === undefined)
+        return [
+          unknown('backend', { ...place, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
+        ]
+      if (failure !== undefined && lacksGrant(target)) {
+        const isCertain =
+          scene.knows('ReferenceGrant', namespace) ||
+          (!scene.input.isCluster && scene.snapshot.services.get(name, namespace) !== undefined)
+        const fix = `add a ReferenceGrant in namespace ${namespace} from ${ref.kind}s of namespace ${ref.namespace} to Service ${name}`
+        const grant = {
+          apiVersion: `${gatewayGroup}/v1beta1`,
+          kind: 'ReferenceGrant',
+          metadata: { namespace, name: 'added-by-the-fix' },
+          spec: {
+            from: [{ group: gatewayGroup, kind: ref.kind, namespace: ref.namespace }],
+            to: [{ group: '', kind: 'Service', name }],
+          },
+        }
+        return [
+          (isCertain ? fails : unknown)('route', {
+            ...place,
+            what: failure,
+            fix,
+            edits: [{ text: fix, object: grant }],
+          }),
+        ]
+      }
+      const service = { kind: 'Service', namespace, name }
+      const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
+      const way = [next('backend', { from, reference: { owner: ref, field: place.field, service, port, protocol } })]
+      if (failure === undefined) return way
+      // The backend hop says more about a missing Service or port.
+      return [
+        after(way, (hops) =>
+          hops[0]?.verdict === 'reaches'
+            ? [fails('route', { ...place, what: failure, fix: 'correct the rule' })]
+            : hops,
+        ),
+      ]
+    }),
+  )
+  if (branches.length > 0) return [split(branches, 'backends')]
+  return [
+    fails('route', {
+      what: 'the rule has no backend with a weight above 0',
+      object: ref,
+      field: `spec.rules[${rules[0]?.index ?? 0}].backendRefs`,
+      fix: 'add a backend, or give one a weight',
+    }),
+  ]
+}

@@ -1,0 +1,72 @@
+import {
+  contains,
+  type EndpointSlice,
+  type Ip,
+  joinHostPort,
+  parseIp,
+  type Service,
+  type ServicePort,
+} from '@kubewire/kube-model'
+import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { slicesOf, usableEndpoints } from '../input/slices-of.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { peerAt, type Scene } from './scene.ts'
+
+/** A ready endpoint. */
+export interface Backend {
+  readonly peer: Peer
+  readonly ip: Ip
+  readonly port: number
+  readonly nodeName: string | undefined
+}
+
+/** Where RBAC hides the slices, they follow from the Pods. */
+export function slicesFor(scene: Scene, service: Service): readonly EndpointSlice[] {
+  const { namespace } = service.metadata ?? {}
+  if (!scene.input.isCluster || scene.knows('EndpointSlice', namespace)) return slicesOf(scene.snapshot, service)
+  const pods = [...scene.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
+  return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
+}
+
+/** The endpoints that get connections to a Service port. */
+export function endpointsOf(
+  scene: Scene,
+  slices: readonly EndpointSlice[],
+  { name = '', protocol = 'TCP' }: ServicePort,
+): readonly Backend[] {
+  const usable = new Set(usableEndpoints(slices))
+  return slices.flatMap(({ ports = [], endpoints = [], metadata }) => {
+    const port = ports.find((one) => (one.name ?? '') === name && (one.protocol ?? 'TCP') === protocol)?.port
+    return endpoints
+      .filter((one) => usable.has(one))
+      .flatMap(({ addresses = [], targetRef, nodeName }) => {
+        const ip = parseIp(addresses[0] ?? '')
+        if (ip === undefined || port === undefined) return []
+        const isPod = targetRef?.kind === 'Pod'
+        const pod = isPod
+          ? scene.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
+          : undefined
+        const found = pod === undefined ? peerAt(scene, ip) : ({ kind: 'pod', pod, ip } as const)
+        const isOutside =
+          found.kind === 'address' &&
+          !isPod &&
+          !scene.policies.facts.podNetworks.some((network) => contains(network, ip))
+        const peer: Peer =
+          found.kind === 'pod' || isOutside
+            ? found
+            : { kind: 'unseen', name: isPod ? `Pod ${targetRef.name}` : `the endpoint ${ip.text}`, ip }
+        return [{ peer, ip, port, nodeName }]
+      })
+  })
+}
+
+/** The count and the first few. */
+export function printBackends(backends: readonly Backend[]): string {
+  const shown = backends
+    .slice(0, 3)
+    .map(({ peer, ip, port }) =>
+      peer.kind === 'pod' && peer.pod.isAddressAssumed ? `${peer.pod.name}:${port}` : joinHostPort(ip.text, port),
+    )
+  const state = backends.every(({ peer }) => peer.kind === 'pod' && peer.pod.isAddressAssumed) ? 'assumed' : 'ready'
+  return `${backends.length} ${state} ${backends.length === 1 ? 'endpoint' : 'endpoints'} (${shown.join(', ')}${backends.length > 3 ? ', …' : ''})`
+}

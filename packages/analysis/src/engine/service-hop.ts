@@ -1,0 +1,145 @@
+// A connection to a Service: its port, its load balancer, kube-proxy's rules, and on to each endpoint.
+import { printRef, refOf, type Service } from '@kubewire/kube-model'
+import { hasInternalAnnotation } from '../input/access.ts'
+import { slicesOf } from '../input/slices-of.ts'
+import { meshRouteFor } from '../input/vendor-objects.ts'
+import type { Flow, Peer } from '../policy/network-policy.ts'
+import { fails, type Hop, passes, unknown } from './hop.ts'
+import { whyNoBackend } from './no-backend.ts'
+import type { ServiceCall } from './plan.ts'
+import { next, oneOf, type Plan, split, toEndpoint } from './plan.ts'
+import { externalAddresses, isOutsider, portOf, type Scene } from './scene.ts'
+import { type Backend, endpointsOf, printBackends, slicesFor } from './service-endpoints.ts'
+import { nodeIpOf, throughRules } from './service-rules.ts'
+
+/** From a Service to its endpoints. */
+export function serviceHop(scene: Scene, call: ServiceCall): Plan {
+  const { service, via, from } = call
+  const object = refOf(service, 'Service')
+  const { clusterIP, type, externalName } = service.spec ?? {}
+  if (type === 'ExternalName')
+    return [
+      unknown('backend', {
+        what: `${printRef(object)} stands for ${externalName}, which is not followed from here`,
+        object,
+        field: 'spec.externalName',
+        fix: `explain ${externalName}:${call.port}`,
+      }),
+    ]
+  const port = portOf(service, call.port, call.protocol)
+  if (port === undefined) return [noSuchPort(scene, service, call)]
+  if (via === 'clusterIP' && isOutsider(scene, from))
+    return [
+      fails('service', {
+        what: 'a cluster IP cannot be reached from outside the cluster',
+        object,
+        field: 'spec.type',
+        fix: 'use an Ingress, a route or a LoadBalancer Service, or ask with --from a Pod',
+      }),
+    ]
+  const before = [...balancerHops(scene, call), ...meshHops(scene, call)]
+  if (before[0]?.verdict === 'fails') return before
+  const slices = slicesFor(scene, service)
+  const backends = endpointsOf(scene, slices, port)
+  if (backends.length === 0)
+    return [
+      ...before,
+      passes('service', `${printRef(object)} has port ${port.port}`, [object]),
+      whyNoBackend(scene, service, port),
+    ]
+  const toEach = (reached: readonly Backend[], way: (flow: Flow) => Plan = (flow) => toEndpoint(flow, call)): Plan => [
+    split(
+      reached.map((backend) => way({ from, to: backend.peer, port: backend.port, protocol: call.protocol })),
+      'endpoints',
+    ),
+  ]
+  if (via === 'endpoints' || clusterIP === 'None')
+    return [
+      ...before,
+      passes('service', `${printRef(object)} port ${port.port} has ${printBackends(backends)}`, [object]),
+      ...toEach(backends),
+    ]
+  const proxyName = service.metadata?.labels?.['service.kubernetes.io/service-proxy-name']
+  if (proxyName !== undefined)
+    return [
+      unknown('service', {
+        what: `kube-proxy leaves this Service to ${proxyName}`,
+        object,
+        field: 'metadata.labels',
+        fix: `check ${proxyName}`,
+      }),
+      ...toEach(backends),
+    ]
+  const { hop, reached, isSnat } = throughRules(scene, call, port, slices, backends)
+  if (!isSnat) return [...before, hop, ...toEach(reached)]
+  // Some network plugins see the client, and others the node that forwards its connection.
+  const node: Peer = { kind: 'address', ip: nodeIpOf(scene, call, reached), isMasquerade: true }
+  const masked = (flow: Flow): Plan => [
+    next('policy', { flow, call, directions: ['egress'] }),
+    next('policy', { flow: { ...flow, from: node }, call, directions: ['ingress'] }),
+    next('endpoint', { flow, call }),
+  ]
+  return [
+    ...before,
+    hop,
+    oneOf(
+      [toEach(reached), toEach(reached, masked)],
+      "the client's address is replaced by a node's, and network plugins differ in which one policies see",
+      'set externalTrafficPolicy: Local, or try the connection',
+    ),
+  ]
+}
+
+/** A hop if the load balancer does not exist yet, or is not open to the client. */
+function balancerHops(scene: Scene, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
+  if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
+  const object = refOf(service, 'Service')
+  if (ip === undefined && isOutsider(scene, from) && hasInternalAnnotation(service.metadata?.annotations))
+    return [
+      fails('service', {
+        what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
+        object,
+        field: 'metadata.annotations',
+        fix: 'connect from the private network, and ask with --from such an address',
+      }),
+    ]
+  // `spec.loadBalancerIP` is only a request.
+  const { loadBalancerIP: _, ...spec } = service.spec
+  if (!scene.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
+  // A controller is also reached by its host ports or node ports, as with kind.
+  return [
+    (purpose?.kind === 'entrance' ? unknown : fails)('service', {
+      what: `the load balancer of ${printRef(object)} is pending: it has no address`,
+      object,
+      field: 'status.loadBalancer',
+      fix: 'see the events of the Service; without a load balancer controller, use its node port',
+    }),
+  ]
+}
+
+/** A hop if a service mesh may send the client's requests elsewhere. */
+function meshHops({ input }: Scene, { service, from, via }: ServiceCall): readonly Hop[] {
+  const route = from.kind === 'pod' && via === 'clusterIP' ? meshRouteFor(input.objects, service) : undefined
+  if (route === undefined) return []
+  const what = `${printRef(route)} routes the requests of mesh clients for this Service, and is not evaluated`
+  return [unknown('route', { what, object: route, fix: 'check it with istioctl analyze, or try the request' })]
+}
+
+function noSuchPort(scene: Scene, service: Service, { port, protocol }: ServiceCall): Hop {
+  const object = refOf(service, 'Service')
+  const { ports = [] } = service.spec ?? {}
+  const targets = slicesOf(scene.snapshot, service).flatMap((slice) => slice.ports ?? [])
+  const meant = ports.find(
+    ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
+  )
+  return fails('service', {
+    what: `${printRef(object)} has no port ${port}/${protocol}, only ${ports.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ') || 'none'}`,
+    object,
+    field: 'spec.ports',
+    message: `port ${port}/${protocol} is not listed`,
+    fix:
+      meant && meant.port !== port
+        ? `connect to port ${meant.port}; ${port} is its targetPort`
+        : 'connect to one of these ports, or add this one to the Service',
+  })
+}

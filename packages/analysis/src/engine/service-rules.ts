@@ -1,0 +1,166 @@
+// kube-proxy's rules for one Service: which endpoints a packet gets to, and whether its source is replaced.
+
+import { buildRuleset, explainPacket, simulatePacket, type Trace } from '@kubewire/iptables-gen'
+import {
+  contains,
+  type EndpointSlice,
+  familyBits,
+  type Ip,
+  keyOf,
+  parseCidr,
+  parseIp,
+  printRef,
+  refOf,
+  type ServicePort,
+  snapshotOf,
+} from '@kubewire/kube-model'
+import { localAddresses, proxyOptionsOf } from '../input/proxy-input.ts'
+import { hostPrefix } from '../layers/place-on-node.ts'
+import { withField } from './edit.ts'
+import { fails, type Hop, passes, unknown } from './hop.ts'
+import type { ServiceCall } from './plan.ts'
+import type { Scene } from './scene.ts'
+import { type Backend, printBackends } from './service-endpoints.ts'
+
+const mostNodes = 20
+
+/** Traces the packet through the rules of this Service alone, on the node that it meets first. */
+export function throughRules(
+  scene: Scene,
+  call: ServiceCall,
+  port: ServicePort,
+  slices: readonly EndpointSlice[],
+  backends: readonly Backend[],
+): { readonly hop: Hop; readonly reached: readonly Backend[]; readonly isSnat: boolean } {
+  const { service, from, via } = call
+  const { spec = {} } = service
+  const object = refOf(service, 'Service')
+  const field = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
+  const addressed = [...scene.snapshot.nodes].find(({ status }) =>
+    status?.addresses?.some(({ address }) => address === call.ip?.text),
+  )
+  const first = via === 'nodePort' && addressed ? keyOf(addressed) : from.kind === 'pod' ? from.pod.nodeName : undefined
+  const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && first === undefined
+  const node = isBalanced ? backends[0]?.nodeName : first
+  const isPlaced = node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined)
+  const trace = traceService(scene, call, port, slices, isPlaced ? node : undefined)
+  // A load balancer's health checks choose every node that has an endpoint.
+  const others =
+    isBalanced && isPlaced && spec[field] === 'Local' ? new Set(backends.map(({ nodeName }) => nodeName)) : []
+  const traces = [trace, ...[...others].slice(1, mostNodes).map((one) => traceService(scene, call, port, slices, one))]
+  const steps = explainPacket(trace).steps ?? []
+  const accepted = traces
+    .flatMap(({ outcomes }) => outcomes)
+    .filter(({ verdict, packet }) => verdict === 'accept' && packet.isDnat)
+    .map(({ packet }) => packet)
+  const reached = backends.filter(({ ip }) => accepted.some(({ destination }) => destination.text === ip.text))
+  const isSnat =
+    via !== 'clusterIP' &&
+    (spec.externalTrafficPolicy !== 'Local' || from.kind === 'pod') &&
+    accepted.some((packet) => packet.isSnat)
+  const result = (hop: Hop): ReturnType<typeof throughRules> => ({
+    hop,
+    reached: reached.length > 0 ? reached : backends,
+    isSnat,
+  })
+  const ranges = via === 'loadBalancer' ? (spec.loadBalancerSourceRanges ?? []) : []
+  const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
+  if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
+    const trouble = { object, field: 'spec.loadBalancerSourceRanges', steps }
+    if (source === undefined)
+      return result(
+        unknown('service', {
+          ...trouble,
+          what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
+          fix: 'pass it with --from ADDRESS',
+        }),
+      )
+    if (
+      reached.length === 0 &&
+      !ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
+    )
+      return result(
+        fails('service', {
+          ...trouble,
+          what: `${source.text} is in none of the source ranges ${ranges.join(', ')}`,
+          fix: "add the client's range",
+        }),
+      )
+  }
+  if (spec[field] === 'Local') {
+    const fix = 'set it to Cluster, or run a Pod on every node'
+    const edits = [{ text: fix, object: withField(service, `spec.${field}`, 'Cluster') }]
+    const trouble = { object, field: `spec.${field}`, steps, fix, edits }
+    if (reached.length === 0 && isPlaced)
+      return result(
+        fails('service', { ...trouble, what: `the policy is Local, and node ${node} has no ready endpoint` }),
+      )
+    const isEverywhere = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
+    if (!isPlaced && !isEverywhere && via !== 'loadBalancer')
+      return result(
+        unknown('service', {
+          ...trouble,
+          what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
+        }),
+      )
+  }
+  if (reached.length === 0)
+    return result(
+      fails('service', {
+        what: `the packet ${explainPacket(trace).what}`,
+        message: 'no endpoint has the address family of the connection',
+        object,
+        field: 'spec.ipFamilies',
+        fix: 'use the other address family',
+        steps,
+      }),
+    )
+  return result(
+    passes('service', `${printRef(object)} port ${port.port} forwards to ${printBackends(reached)}`, [object], steps),
+  )
+}
+
+/** The address that replaces the client's after SNAT. */
+export function nodeIpOf({ snapshot }: Scene, { via, ip }: ServiceCall, reached: readonly Backend[]): Ip | undefined {
+  if (via === 'nodePort' && ip !== undefined) return ip
+  const nodes = [...snapshot.nodes]
+  const node = nodes.find((one) => keyOf(one) !== reached[0]?.nodeName) ?? nodes[0]
+  return parseIp(node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '10.0.0.1')
+}
+
+function traceService(
+  scene: Scene,
+  call: ServiceCall,
+  port: ServicePort,
+  slices: readonly EndpointSlice[],
+  node: string | undefined,
+): Trace {
+  const { service, from, via } = call
+  const clusterIp = parseIp(service.spec?.clusterIP ?? '')
+  const family = call.ip?.family ?? clusterIp?.family ?? 4
+  const example = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
+  const destination = call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? example(254)
+  const own = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
+  const source = own ?? (from.ip?.family === family ? from.ip : example(99))
+  const isSourceKnown = from.ip !== undefined && !(from.kind === 'pod' && from.pod.isAddressAssumed)
+  const spec = {
+    ...service.spec,
+    ...(node === undefined ? { internalTrafficPolicy: 'Cluster', externalTrafficPolicy: 'Cluster' } : {}),
+    ...(isSourceKnown ? {} : { loadBalancerSourceRanges: [] }),
+  }
+  const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
+  const alone = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
+  const clusterCidrs = [`${(from.kind === 'address' ? example(253) : source).text}/${familyBits(family)}`]
+  const options = proxyOptionsOf(scene.snapshot, { ...scene.options.proxy, node: node ?? '', clusterCidrs }, family)
+  const isNodePort = via === 'nodePort'
+  const packet = {
+    entry: 'arriving',
+    protocol: call.protocol.toLowerCase(),
+    source,
+    destination,
+    destinationPort: isNodePort ? (port.nodePort ?? 0) : port.port,
+  } as const
+  return simulatePacket(buildRuleset(alone, options).ruleset, packet, {
+    localAddresses: [...localAddresses(undefined), ...(isNodePort ? [hostPrefix(destination.text)] : [])],
+  })
+}

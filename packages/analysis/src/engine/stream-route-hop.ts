@@ -1,0 +1,104 @@
+// A connection through a TLS, TCP or UDP listener and its routes.
+
+import { parseIp, printRef } from '@kubewire/kube-model'
+import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { writtenRoute } from '../input/gateway-input.ts'
+import { howToKnow } from '../input/knows.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import type { WebRequest } from './entrance.ts'
+import { listenerHops, noListener, notAttached, type Parent, reportedFault, vendorPolicies } from './gateway-checks.ts'
+import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
+import { oneOf, type Plan } from './plan.ts'
+import { printBackendRefs, toRouteBackends } from './route-backends.ts'
+import type { Scene } from './scene.ts'
+
+/** The hops from a listener on; `undefined` stands for TLS listeners of which none takes the server name. */
+export function throughStreamRoutes(
+  scene: Scene,
+  parent: Parent,
+  listener: ResolvedListener | undefined,
+  from: Peer,
+  request: WebRequest,
+): Plan {
+  const object = parent.gateway.ref
+  const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
+  const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
+  if (isTls && !request.isOpaque && request.scheme === 'http') return [noListener(scene, parent, request, 'HTTP')]
+  const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
+  if (isTls && request.isOpaque && parseIp(request.host) !== undefined && (routes.length === 0 || names.length > 0))
+    return [
+      unknown('route', {
+        what: `${printRef(object)} chooses the route by the TLS server name, which is not known`,
+        object,
+        field: 'spec.listeners',
+        fix: `pass it with -H 'Host: ${names[0] ?? 'NAME'}'`,
+      }),
+    ]
+  if (listener === undefined) return [noListener(scene, parent, request, 'TLS')]
+  return andThen(listenerHops(scene, parent, listener), (): Plan => {
+    const [oldest] = routes
+    if (oldest === undefined) return [noRoute(scene, parent, listener, request)]
+    // Files do not say which route is the oldest.
+    const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
+    const rivals = routes.map(({ ref }) => printRef(ref)).join(' and ')
+    if (routes.length > 1) scene.notes.add(`${rivals} claim the same connections; the oldest gets them`)
+    return [
+      oneOf(
+        (isOrdered ? [oldest] : routes).map((route) => throughRoute(scene, parent, listener, from, route)),
+        `it is not known which of ${rivals} is the oldest`,
+        'remove one of the routes, or ask a cluster',
+      ),
+    ]
+  })
+}
+
+/** The routes with the most specific hostname, oldest first. */
+function bestRoutes({ object, routes }: ResolvedListener, serverName: string): readonly ResolvedRoute[] {
+  if (object.protocol !== 'TLS') return routes
+  const byName = coveringHostnames(serverName).map((name) => routes.filter(({ hostnames }) => hostnames.includes(name)))
+  return byName.find(({ length }) => length > 0) ?? []
+}
+
+function throughRoute(
+  scene: Scene,
+  parent: Parent,
+  listener: ResolvedListener,
+  from: Peer,
+  route: ResolvedRoute,
+): Plan {
+  const object = parent.gateway.ref
+  const backends = printBackendRefs(route.object.spec?.rules?.flatMap(({ backendRefs = [] }) => backendRefs))
+  const place = parent.isAssumed ? printRef(object) : `listener ${listener.object.name} of ${printRef(object)}`
+  return andThen(
+    [
+      passes('route', `${printRef(route.ref)} on ${place} leads to ${backends}`, [object, route.ref]),
+      ...reportedFault(writtenRoute(scene.snapshot, route.ref), object),
+      ...vendorPolicies(scene, [route.ref, object]),
+    ],
+    () => toRouteBackends(scene, parent, from, route, route.rules),
+  )
+}
+
+function noRoute(scene: Scene, parent: Parent, { object: listener }: ResolvedListener, { host }: WebRequest): Hop {
+  const { ref: object, listeners } = parent.gateway
+  const kind = `${listener.protocol}Route`
+  const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean =>
+    (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
+      const named = listeners.find((one) => one.object.name === sectionName || one.object.port === port)
+      return named === undefined ? ref.kind === kind : named.object.name === listener.name
+    }) && hostnames.some((name) => coveringHostnames(host).includes(name))
+  const unattached = parent.routes
+    .filter(isMeant)
+    .map((route) => notAttached(scene, parent, route))
+    .find(Boolean)
+  if (unattached !== undefined) return unattached
+  const trouble = {
+    what: `no ${kind}${kind === 'TLSRoute' ? ` for ${host}` : ''} is attached to listener ${listener.name} of ${printRef(object)}`,
+    object,
+    field: 'spec.listeners',
+    fix: `attach a ${kind} to that listener`,
+  }
+  return scene.knows(kind)
+    ? fails('route', trouble)
+    : unknown('route', { ...trouble, fix: howToKnow(scene.input, kind) })
+}

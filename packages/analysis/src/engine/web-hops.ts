@@ -1,0 +1,194 @@
+// A connection that an Ingress or route may serve: to the controller, and through it.
+
+import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { findController } from '../input/find-controller.ts'
+import { routesOf } from '../input/gateway-input.ts'
+import { howToKnow, oncePer } from '../input/knows.ts'
+import type { KnownPod } from '../input/pod-index.ts'
+import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorNaming } from '../input/vendor-objects.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { frontService, isHttp, type WebRequest } from './entrance.ts'
+import { gatewayEntrances } from './gateway-hop.ts'
+import { noteServerName } from './handshake.ts'
+import { fails, type Hop, unknown } from './hop.ts'
+import { ingressEntrances } from './ingress-hop.ts'
+import type { Entrance } from './plan.ts'
+import { after, type Fork, type Leg, type Legs, next, oneOf, type Plan, split } from './plan.ts'
+import { peerOf, portOf, type Scene } from './scene.ts'
+
+const controllerOf = oncePer(({ input, options }: Scene) => findController(input, options.ingress))
+
+/** The classes that claim the host, and all Gateways; see `rank`. */
+export function entrancesFor(scene: Scene, request: WebRequest): readonly Entrance[] {
+  const snapshot: GatewaySnapshot = scene.snapshot
+  const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
+  if (!hasIngresses && !snapshot.gateways?.size && routesOf(snapshot).length === 0) return []
+  const main = controllerOf(scene)
+  const { value: model } = main.translation
+  const ofIngresses = hasIngresses ? ingressEntrances(scene, main, request.host) : []
+  const ofGateways = gatewayEntrances(scene, model, request)
+  const isOwn = ({ isShared }: Entrance): boolean => isShared
+  if (!ofIngresses.some(isOwn) || !ofGateways.some(isOwn)) return [...ofIngresses, ...ofGateways]
+  // On one address, the simulation says whether an Ingress or a route gets the request.
+  return simulateGateway(model, request) === undefined
+    ? [...ofIngresses, ...ofGateways.filter((one) => !isOwn(one))]
+    : [...ofIngresses.filter((one) => !isOwn(one)), ...ofGateways]
+}
+
+/** The way through the entrances with the best claim; DNS, which the input does not show, chooses among them. */
+export function throughBest(entrances: readonly Entrance[], way: (entrance: Entrance) => Leg): Fork {
+  const rank = Math.min(...entrances.map((one) => one.rank))
+  const best = entrances.filter((one) => one.rank === rank)
+  return oneOf(
+    best.map((entrance) => [way(entrance)]),
+    `${best.map(({ name }) => name).join(' and ')} both claim the host`,
+    "ask for the address of one, with -H 'Host: …'",
+  )
+}
+
+/** On to the rules of an entrance, in one of its Pods if that is known. */
+export function toRoutes(entrance: Entrance, pod: KnownPod | undefined, request: WebRequest): Leg {
+  return next('route', { entrance, request, controller: pod ? peerOf(pod) : { kind: 'unseen', name: entrance.name } })
+}
+
+/** From a client that does not use the controller's own address: its load balancer, its Pods, and on. */
+export function entranceHop(scene: Scene, { from, entrance, request }: Legs['entrance']): Plan {
+  const { pods, name, gateway } = entrance
+  const flow = { from, port: request.port, protocol: request.protocol }
+  const service = gateway?.services.length
+    ? gateway.services.find((one) => portOf(one, request.port, request.protocol))
+    : entrance.carries === undefined
+      ? undefined
+      : frontService(scene, pods, request.port, request.protocol)
+  const running = pods.filter(({ isReady }) => isReady)
+  if (service !== undefined && (service.spec?.type === 'LoadBalancer' || running.length === 0)) {
+    const via = service.spec?.type === 'LoadBalancer' ? 'loadBalancer' : 'endpoints'
+    return [next('service', { ...flow, service, via, purpose: { kind: 'entrance', entrance, request } })]
+  }
+  // The client's egress policy sees the load balancer, or the controller's Pod if kube-proxy takes a shortcut.
+  const ends: readonly Peer[] = [{ kind: 'address' }, running[0] ? peerOf(running[0]) : { kind: 'unseen', name }]
+  const controllers = running.length === 0 ? [undefined] : running.slice(0, 5)
+  return [
+    oneOf(
+      ends.map((to) => [next('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
+      "it is not known whether the host's address is inside the cluster",
+      'try the request',
+    ),
+    split(
+      controllers.map((pod) => [toRoutes(entrance, pod, request)]),
+      'controller Pods',
+    ),
+  ]
+}
+
+const mostRedirects = 10
+
+/** From a controller on. Redirects within the host are followed. */
+export function routeHop(scene: Scene, leg: Legs['route']): Plan {
+  const { entrance, controller, request, visited = [] } = leg
+  noteServerName(scene, request)
+  const { hops, location = '' } = entrance.route(controller, request)
+  const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
+  if (host !== request.host) return hops
+  scene.notes.add('redirects within the host are followed')
+  const isSecure = scheme === 'https'
+  const redirected: WebRequest = {
+    ...request,
+    isOpaque: false,
+    serverName: undefined,
+    scheme: isSecure ? 'https' : 'http',
+    port: Number(port ?? (isSecure ? 443 : 80)),
+    path,
+  }
+  const urlOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
+  const seen = [...visited, urlOf(request)]
+  if (seen.length < mostRedirects && !seen.includes(urlOf(redirected)))
+    return [...hops, next('route', { ...leg, request: redirected, visited: seen })]
+  const fix = 'exclude the target from the redirect'
+  return [
+    after(hops, (done) => [
+      ...done,
+      fails('route', { what: 'the redirects never end', object: done[0]?.objects[0], fix }),
+    ]),
+  ]
+}
+
+/** A hop if an object of another routing API names the host. */
+export function vendorHop(
+  { input }: Scene,
+  host: string,
+  among: readonly KubeObject[] = input.objects,
+): Hop | undefined {
+  const vendor = vendorNaming(among, host)
+  return (
+    vendor &&
+    unknown('route', {
+      what: `${printRef(refOf(vendor))} names ${host} and is not evaluated`,
+      object: refOf(vendor),
+      fix: 'check that object, or try the request',
+    })
+  )
+}
+
+/** A hop if something that is not evaluated names the host: a route that it creates would win over a wildcard. */
+export function closerClaimHop({ input }: Scene, host: string): Hop | undefined {
+  // On a cluster, what operators and releases create has been read.
+  if (input.isCluster) return undefined
+  const custom = input.objects
+    .filter(isOfOtherApi)
+    .find((object) => hostsIn(JSON.stringify((object as { spec?: unknown }).spec ?? '')).includes(host))
+  const object = custom && refOf(withDefaultNamespace(custom))
+  const name = object ? printRef(object) : input.skipped?.find(({ hosts }) => hosts?.includes(host))?.name
+  return name === undefined
+    ? undefined
+    : unknown('route', {
+        what: `${name} names ${host} and is not evaluated; it may create an Ingress or route for it`,
+        object,
+        fix: 'add what it creates to the files, or ask a cluster',
+      })
+}
+
+/** The hop for a host that no Ingress or route claims. */
+export function unclaimedHost(scene: Scene, host: string, isCertain: boolean): Hop {
+  const vendor = vendorHop(scene, host) ?? closerClaimHop(scene, host)
+  if (vendor !== undefined) return vendor
+  const claims = [
+    ...[...scene.snapshot.ingresses].flatMap((object) =>
+      (object.spec?.rules ?? []).map((rule) => ({ object, field: 'spec.rules', name: rule.host ?? '' })),
+    ),
+    ...routesOf(scene.snapshot).flatMap((object) =>
+      (object.spec?.hostnames ?? []).map((name) => ({ object, field: 'spec.hostnames', name })),
+    ),
+  ]
+  const orphan = claims.find(({ name }) => name === host)
+  if (orphan !== undefined)
+    return fails('route', {
+      what: `${printRef(refOf(orphan.object))} names the host, but no Gateway`,
+      object: refOf(orphan.object),
+      field: 'spec.parentRefs',
+      fix: 'name a Gateway',
+    })
+  const close = claims.find(({ name }) => isOneEditAway(name, host))
+  const trouble = {
+    what: `no Ingress or route in the input serves ${host}${close ? `; there is ${close.name}` : ''}`,
+    object: close && refOf(close.object),
+    field: close?.field ?? '',
+  }
+  if (!scene.knows('Ingress')) return unknown('route', { ...trouble, fix: howToKnow(scene.input, 'Ingress') })
+  // Routes of other APIs may match by a pattern, and a cluster may have such APIs that are not read.
+  const { input, snapshot } = scene
+  const mayBeElsewhere =
+    otherRoutes(input.objects).length > 0 ||
+    otherRouteKinds.some(({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined) ||
+    input.skipped?.some(
+      ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
+    ) ||
+    (input.isCluster && [...snapshot.ingressClasses].some(({ spec }) => !spec?.controller?.startsWith('k8s.io/')))
+  if (isCertain && !mayBeElsewhere) return fails('route', { ...trouble, fix: 'add a rule for the host, or correct it' })
+  return unknown('route', {
+    ...trouble,
+    fix: 'it is served outside the cluster, by another routing API or not at all; try the request',
+  })
+}

@@ -1,0 +1,50 @@
+// `reaches` means that the configuration allows a connection. This is what it cannot show, with a command for each.
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import type { Assumption, Diagnosis } from '../engine/hop.ts'
+import { type Question, readClients, readTarget } from '../engine/read-question.ts'
+import type { Scene } from '../engine/scene.ts'
+import { shellWord } from '../report/escape.ts'
+
+/** The most likely first: in reports of unreachable Services, most faults that objects do not show are in the process. */
+export function assumptionsOf(
+  scene: Scene,
+  question: Question,
+  { hops, backends = [] }: Diagnosis,
+): readonly Assumption[] {
+  const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
+  const clients = readClients(scene, question)
+  const client = 'stage' in clients ? undefined : clients[0]
+  const asClient = (...words: readonly string[]): string =>
+    client?.kind === 'pod' ? inPod(client.pod.ref, ...words) : command(...words)
+  const { workload, port: podPort } = backends[0] ?? {}
+  const isRouted = hops.some(({ stage }) => stage === 'route')
+  const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
+  const resolve = question.resolve ? ['--resolve', question.resolve] : []
+  const connect = request
+    ? ['curl', '-sv', '-o', '/dev/null', ...headers, ...resolve, question.to]
+    : ['nc', protocol === 'UDP' ? '-vzu' : '-vz', host, port]
+  const isTls = request?.scheme === 'https'
+  const all = [
+    workload && {
+      what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
+      check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
+    },
+    request && {
+      what: `it answers ${request.path ?? '/'}${isRouted ? ' in the protocol that the controller uses' : isTls ? ' over TLS' : ' without TLS'}${isTls ? ', and the client accepts the certificate' : ''}`,
+      check: asClient(...connect),
+    },
+    isRouted &&
+      ip === undefined &&
+      !isService && { what: `${host} resolves to the controller`, check: asClient('nslookup', host) },
+    !request && !isService && { what: 'no firewall or network fault drops the packets', check: asClient(...connect) },
+  ]
+  return all.filter((one) => typeof one === 'object')
+}
+
+function inPod({ kind, namespace = 'default', name }: ObjectRef, ...words: readonly string[]): string {
+  return command('kubectl', 'exec', '-n', namespace, `${kind.toLowerCase()}/${name}`, '--', ...words)
+}
+
+function command(...words: readonly string[]): string {
+  return words.map(shellWord).join(' ')
+}

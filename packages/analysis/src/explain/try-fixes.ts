@@ -1,0 +1,76 @@
+// Each fix that changes an object is applied in memory before it is offered: it must cure the fault and cut nothing.
+
+import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
+import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { connectionChanges } from '../diff/connections.ts'
+import type { EffectChange } from '../diff/effect.ts'
+import { followQuestion } from '../engine/diagnosis.ts'
+import type { Edit } from '../engine/edit.ts'
+import type { Hop, UntriedHop } from '../engine/hop.ts'
+import type { Question } from '../engine/read-question.ts'
+import { type Scene, sceneOf } from '../engine/scene.ts'
+import { nameOfObject } from '../input/environments.ts'
+import type { Input } from '../input/input.ts'
+import { clusterInput, toInput } from '../input/to-input.ts'
+
+/** The hops, each with its first harmless fix, or else with its first fix and what is wrong with that. */
+export async function withTriedFixes(
+  scene: Scene,
+  question: Question,
+  hops: readonly UntriedHop[],
+): Promise<readonly Hop[]> {
+  const tried: Hop[] = []
+  for (const hop of hops) {
+    let fix: string | undefined
+    for (const edit of hop.edits ?? []) {
+      const objection = await objectionTo(edit, scene, question, hop)
+      if (objection === undefined) {
+        fix = edit.text
+        break
+      }
+      fix ??= `${objection}: ${edit.text}`
+    }
+    tried.push(fix === undefined ? hop : { ...hop, fix })
+  }
+  return tried
+}
+
+async function objectionTo(
+  edit: Edit,
+  { input, options }: Scene,
+  question: Question,
+  hop: Hop,
+): Promise<string | undefined> {
+  const changed = applied(input, edit.object)
+  const { cut, lostIsolation } = connectionChanges(input, changed)
+  const listed = (changes: readonly EffectChange[]): string =>
+    changes
+      .slice(0, 3)
+      .map(({ subject, question: what }) => `${subject} ${what}`)
+      .join('; ') + (changes.length > 3 ? ` and ${changes.length - 3} more` : '')
+  if (cut.length > 0) return `this would cut ${listed(cut)}`
+  if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
+  const hops = await followQuestion(sceneOf(changed, options), question)
+  // A fault further on is another one, and shows once this is fixed.
+  const left = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
+  if (left === undefined) return undefined
+  return `${left.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${left.what})`
+}
+
+/** The input with an object replaced or added. The endpoints of a changed Service follow from the Pods again. */
+function applied(input: Input, object: KubeObject): Input {
+  const { name, namespace } = object.metadata ?? {}
+  const isService = object.kind === 'Service'
+  const isStale = (one: KubeObject): boolean =>
+    nameOfObject(one) === nameOfObject(object) ||
+    (isService &&
+      one.kind === 'EndpointSlice' &&
+      one.metadata?.namespace === namespace &&
+      one.metadata?.labels?.[serviceNameLabel] === name &&
+      'selector' in ((object as { spec?: object }).spec ?? {}))
+  const objects = [...input.objects.filter((one) => !isStale(one)), object]
+  if (object.kind === 'NetworkPolicy') return { ...input, objects }
+  if (!input.isCluster) return { ...input, ...toInput(objects) }
+  const slices = isService ? manifestSnapshot([object, ...input.snapshot.pods]).snapshot.endpointSlices : []
+  return { ...input, ...clusterInput([...objects, ...slices]) }
+}

@@ -1,0 +1,65 @@
+// One DNS lookup over manifests.
+
+import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+import { assumedAddressNote } from '../layers/proxy-place.ts'
+import { askName, explainNameAnswer } from './ask-name.ts'
+import type { Explained } from './explained.ts'
+import { blockHints } from './hints/block-hints.ts'
+import { aliasHints, nameHints } from './hints/name-hints.ts'
+import { resolvePlace } from './resolve-place.ts'
+
+/** The DNS lookup that `explainDns` traces. */
+export interface DnsLookup {
+  readonly name: string
+  /** Default `A`. */
+  readonly type?: string
+  /** An address, or a Pod or workload (`deploy/tea`), whose `dnsPolicy` and `dnsConfig` then apply. */
+  readonly client?: string
+  /** Of a client that names none. */
+  readonly namespace?: string
+  /** Default: ConfigMap `kube-system/coredns` of the input, else kubeadm's. */
+  readonly corefile?: Corefile | undefined
+}
+
+/** Resolves a name as the cluster DNS would. Nothing is sent to a network. */
+export async function explainDns(source: Source, lookup: DnsLookup): Promise<Explained> {
+  const input = toInput(source)
+  const { name, type = 'A' } = lookup
+  const {
+    text: client,
+    snapshot,
+    notes,
+  } = resolvePlace(lookup.client ?? '', input, lookup.namespace || input.namespace)
+  const { server, problems } = startClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
+  try {
+    const listener = plainListener(server)
+    const answer = await askName(listener, snapshot, { name, type, client })
+    const explanation = explainNameAnswer(answer)
+    const last = answer.tried.at(-1)
+    const hints =
+      last === undefined
+        ? []
+        : [
+            ...aliasHints(last.explanation),
+            ...(await blockHints(listener, snapshot, last.query, last.explanation)),
+            ...nameHints(snapshot, name, last.explanation),
+          ]
+    const asked = answer.tried.flatMap(
+      (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],
+    )
+    const isUnseen =
+      !input.isCluster &&
+      last?.explanation.outcome === 'failure' &&
+      asked.length > 0 &&
+      asked.every((key) => !snapshot.services.get(...(key.split('/') as [string, string])))
+    const doubt = isUnseen ? ', unless the Service is defined outside these files' : ''
+    return {
+      explanation: { ...explanation, what: explanation.what + doubt, steps: [...(explanation.steps ?? []), ...hints] },
+      problems: [...input.problems, ...problems],
+      notes: [...notes, ...(client === '' ? [] : assumedAddressNote(client, snapshot))],
+    }
+  } finally {
+    server.close()
+  }
+}

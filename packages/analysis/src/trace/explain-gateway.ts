@@ -1,0 +1,234 @@
+// A request to a Gateway in words, and why a route does not get it.
+
+import {
+  type ClusterSnapshot,
+  type ConfigMap,
+  type Explanation,
+  keyOf,
+  objectKey,
+  printPercent,
+  printRef,
+} from '@kubewire/kube-model'
+import { anyHostname, coversHostname, type ResolvedListener, type ServiceBackend } from '@kubewire/kube-model/gateway'
+import { type Model, printOutcome, type SimulatedRequest } from '@kubewire/nginx-gen'
+import {
+  type GatewayBranch,
+  type GatewayTrace,
+  hasIngressHost,
+  type MatchEntry,
+  whyNoGateways,
+} from '@kubewire/nginx-gen/gateway'
+import { isPassedThrough } from '@kubewire/nginx-gen/internal'
+import { unhandledParents } from '../input/gateway-input.ts'
+import { explainAnswer } from '../layers/ask-request.ts'
+
+/** Listener, rule and what becomes of each share. */
+export function explainGateway(
+  model: Model,
+  request: SimulatedRequest,
+  { port, listener, rules, branches, others, isUncertain }: GatewayTrace,
+): Explanation {
+  const { scheme = 'http', method = 'GET', host, path = '/' } = request
+  const secrets = (listener.object.tls?.certificateRefs ?? []).map(
+    ({ name, namespace = listener.ref.namespace ?? '' }) => ({ kind: 'Secret', namespace, name }),
+  )
+  const notes: readonly (Explanation | false)[] = [
+    others.length > 0 && {
+      where: 'other Gateways',
+      what: 'also have a rule for this request; choose one with --gateway',
+      origin: others,
+    },
+    scheme === 'https' && { where: 'certificate', what: "the listener's", origin: secrets },
+    port.clientValidation?.isOptional === false && {
+      where: 'access',
+      what: 'unknown: the client certificate decides; the simulation continues',
+    },
+    isUncertain && { where: 'unknown', what: 'a regex of this host cannot be simulated, and is taken not to match' },
+  ]
+  return {
+    where: `${method} ${scheme}://${host}${path}`,
+    what: branches
+      .map((branch) => printBranch(branch) + (branches.length > 1 ? ` [${printPercent(branch.probability)}]` : ''))
+      .join(' or '),
+    origin: [rules[0]?.route ?? port.gateway],
+    steps: [
+      {
+        where: 'listener',
+        what: `${listener.object.name} (port ${port.port}, hostname ${listener.hostname})`,
+        origin: [listener.ref],
+      },
+      ...(port.policy === undefined
+        ? []
+        : [
+            {
+              where: 'Gateway',
+              what: `parametersRef applies ${port.policy.source}: ${extensionKeys(model, port.policy.source.replace('ConfigMap ', '')).join(', ')}`,
+              origin: [port.gateway],
+            },
+          ]),
+      ...notes.filter((note) => note !== false),
+      ...(rules.length === 0 ? [{ where: 'rule', what: "no rule of this listener's routes matches" }] : []),
+      ...rules.slice(0, 4).map(({ route, rule, match }, at) => ({
+        where: at === 0 ? 'rule' : 'lower precedence',
+        what: `spec.rules[${rule.index}]: ${printMatch(match)}`,
+        origin: [route],
+      })),
+      ...branches.flatMap((branch) =>
+        branches.length === 1
+          ? branchSteps(model, request, branch)
+          : {
+              where: 'share',
+              what: printBranch(branch),
+              probability: branch.probability,
+              steps: branchSteps(model, request, branch),
+            },
+      ),
+    ],
+  }
+}
+
+/** The conditions of a match in one line. */
+export function printMatch({ exact, prefix, pattern, suffix, method, headers = [], query = [] }: MatchEntry): string {
+  const values = (label: string, list: typeof headers): readonly string[] =>
+    list.map((one) => `${label} ${one.name} ${one.pattern === undefined ? `= ${one.value}` : `~ ${one.pattern}`}`)
+  const path =
+    exact !== undefined
+      ? `Exact ${exact}`
+      : pattern !== undefined
+        ? `RegularExpression ${pattern}`
+        : `PathPrefix ${prefix || '/'}`
+  const verb = method ?? suffix?.slice(1)
+  return [
+    path,
+    ...(verb === undefined ? [] : [`method ${verb}`]),
+    ...values('header', headers),
+    ...values('query', query),
+  ].join(', ')
+}
+
+function printBackend({ service, port }: ServiceBackend): string {
+  return `${keyOf(service)}:${port.port}`
+}
+
+function printBranch({ trace: { outcome }, target }: GatewayBranch): string {
+  return printOutcome(
+    outcome.kind === 'proxy' && target?.backend ? { ...outcome, upstream: printBackend(target.backend) } : outcome,
+  )
+}
+
+function branchSteps(
+  model: Model,
+  request: SimulatedRequest,
+  { trace, target, isExempt }: GatewayBranch,
+): readonly Explanation[] {
+  if (target === undefined) return []
+  const failure = model.gateway?.denied ?? target.failure
+  if (failure !== undefined) return [{ where: 'why', what: failure }]
+  // The rule stands for the router's own steps: server, location and class.
+  const inClass = trace.steps.slice(trace.steps.findIndex(({ what }) => what.includes('@class-')) + 1)
+  const { steps = [] } = explainAnswer(
+    { ...request, scheme: 'http' },
+    { ...trace, steps: inClass.filter(({ phase }) => phase !== 'content') },
+    model,
+  )
+  const { externalAuth } = target.filters
+  const tls = target.backend?.tls
+  return [
+    ...(isExempt
+      ? [
+          {
+            where: 'ACME',
+            what: "the rule only answers challenges, so it passes allow lists and the Gateway's authentication",
+          },
+        ]
+      : []),
+    ...(externalAuth === undefined
+      ? []
+      : [
+          {
+            where: 'filter',
+            what: `ExternalAuth asks ${printBackend(externalAuth.backend)} for ${externalAuth.pathPrefix}${request.path ?? '/'}; only 200 lets the request pass`,
+          },
+        ]),
+    ...target.filters.extensions.map(({ name }) => ({
+      where: 'filter',
+      what: `ExtensionRef applies ConfigMap ${name}: ${extensionKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
+    })),
+    ...target.filters.mirrors.map(({ backend, fraction }) => ({
+      where: 'filter',
+      what: `${printPercent(fraction)} is mirrored to ${printBackend(backend)}`,
+    })),
+    ...(tls === undefined
+      ? []
+      : [
+          {
+            where: 'TLS',
+            what: tls.isUnverified
+              ? 'the certificate of the backend is not verified'
+              : `the backend must have a certificate for ${tls.hostname}`,
+          },
+        ]),
+    ...steps,
+  ]
+}
+
+function extensionKeys({ gateway }: Model, key: string): readonly string[] {
+  const configMap: ConfigMap | undefined = gateway?.loaded.find((one) => one.kind !== 'Secret' && keyOf(one) === key)
+  return Object.keys(configMap?.data ?? {}).sort()
+}
+
+/** Why routes for the request's host do not get it. */
+export function routeHints(
+  snapshot: ClusterSnapshot,
+  model: Model,
+  request: SimulatedRequest,
+  traced: GatewayTrace | undefined,
+): readonly Explanation[] {
+  const { scheme = 'http', port = scheme === 'https' ? 443 : 80 } = request
+  const host = request.host.replace(/:\d+$/, '').toLowerCase()
+  const { routes = [], gateways = [] } = model.gateway?.resolution ?? {}
+  const isServed = traced === undefined ? hasIngressHost(model, host) : traced.rules.length > 0
+  const covering = gateways
+    .flatMap(({ listeners }) => listeners)
+    .filter(({ hostname }) => coversHostname(hostname, host))
+  const whyUnused = ({ ref, object, fault }: ResolvedListener): string => {
+    const listener = `listener ${object.name} of ${printRef(ref)}`
+    if (fault !== undefined) return `is attached to ${listener}, which is invalid: ${fault.message}`
+    if (traced !== undefined || object.port !== port || object.protocol.toLowerCase() !== scheme)
+      return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
+    if (model.gateway?.ports.some((one) => one.port === port && isPassedThrough(model, one, host)))
+      return `is attached to ${listener}, but a TLS listener on that port passes ${host} through`
+    const obstacle = whyNoGateways(model)
+    return obstacle === undefined
+      ? `yields to an Ingress on a shared address; use --gateway to trace ${listener}`
+      : `is not served: ${obstacle}`
+  }
+  return routes
+    .filter(({ hostnames }) =>
+      hostnames.some((name) => coversHostname(name, host) && !(isServed && name === anyHostname)),
+    )
+    .flatMap((route) => {
+      const attached = covering.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
+      const isBeside = traced !== undefined && (isServed || attached.includes(traced.listener))
+      const reasons = [
+        ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),
+        ...unhandledParents(snapshot, route).map(({ message }) => `does not attach: ${message}`),
+        ...route.parents
+          .flatMap(({ conditions }) => conditions)
+          .flatMap(({ type, status, reason, message }) =>
+            type === 'Accepted' && status === 'False'
+              ? `does not attach (${reason}): ${message}`
+              : type === 'PartiallyInvalid'
+                ? `is partially invalid. ${message}`
+                : [],
+          ),
+        ...(isBeside ? [] : attached.map(whyUnused)),
+      ]
+      return [...new Set(reasons)].map((reason) => ({
+        where: 'why',
+        what: `${printRef(route.ref)} ${reason}`,
+        origin: [route.ref],
+      }))
+    })
+    .slice(0, 10)
+}

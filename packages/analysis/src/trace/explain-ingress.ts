@@ -1,0 +1,91 @@
+// One HTTP request through the nginx configuration of manifests.
+
+import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
+import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { explainOtherController } from '../engine/other-controller.ts'
+import { ArgumentError } from '../errors.ts'
+import { findController } from '../input/find-controller.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+import { explainAnswer, requestOf } from '../layers/ask-request.ts'
+import { parsePlace } from '../layers/proxy-place.ts'
+import { simulateIngress } from '../layers/simulate-ingress.ts'
+import { explainGateway, routeHints } from './explain-gateway.ts'
+import type { Explained } from './explained.ts'
+import { noEndpointReason, whyDenied } from './hints/no-endpoint-reason.ts'
+import { runtimeDoubts } from './hints/runtime-doubts.ts'
+import { unservedHost } from './hints/unserved-host.ts'
+import { resolvePlace } from './resolve-place.ts'
+
+/** The HTTP request that `explainIngress` traces. */
+export interface HttpRequest {
+  readonly url: string
+  /** Default `GET`. */
+  readonly method?: string
+  /** Each as `Name: value`. */
+  readonly headers?: readonly string[]
+  /** The client: an address, a Pod, a workload or a Node; default 192.0.2.99. */
+  readonly from?: string
+  /** Of a client that names none. */
+  readonly namespace?: string
+  /** `namespace/name` of the Gateway whose address the client uses; default: chosen by the host. */
+  readonly gateway?: string
+}
+
+/** Traces the request. With weighted backends, `trace` is that of the first. */
+export function explainIngress(
+  source: Source,
+  asked: HttpRequest,
+  options: IngressOptions = {},
+): Explained & { readonly trace: Trace } {
+  const input = toInput(source)
+  const client = resolvePlace(asked.from ?? '192.0.2.99', input, asked.namespace || input.namespace)
+  const request = requestOf(
+    [asked.method ?? 'GET', asked.url],
+    asked.headers ?? [],
+    parsePlace(client.text, client.snapshot).ip.text,
+  )
+  const { snapshot, translation } = findController(input, options)
+  const { value: model, problems } = translation
+  const traced = simulateGateway(model, request, asked.gateway || undefined)
+  if (asked.gateway && traced === undefined)
+    throw new ArgumentError(
+      `no handled Gateway ${asked.gateway} (namespace/name) has a valid listener for ${asked.url}`,
+    )
+  const trace = traced?.branches[0].trace ?? simulateIngress(model, request)
+  const explanation =
+    traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
+  const other = traced === undefined ? explainOtherController(input, model, request, options) : undefined
+  if (other !== undefined) {
+    const steps = other.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
+    const what = `${other.verdict} ${other.summary}`
+    return {
+      trace,
+      explanation: { where: explanation.where, what, steps },
+      problems: input.problems,
+      notes: [...client.notes, ...other.notes],
+    }
+  }
+  const backend = model.backends.find(({ name }) => name === trace.variables['proxy_upstream_name'])
+  const isUnseen =
+    !input.isCluster &&
+    trace.outcome.kind === 'answer' &&
+    trace.outcome.status === 503 &&
+    backend !== undefined &&
+    backend.service === undefined &&
+    whyDenied(model, trace) === undefined
+  const doubt = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
+  const steps = [
+    ...(explanation.steps ?? []),
+    ...noEndpointReason(snapshot, model, trace),
+    ...runtimeDoubts(snapshot, model, trace, traced),
+    ...unservedHost(snapshot, translation, request.host),
+    ...routeHints(snapshot, model, request, traced),
+  ]
+  return {
+    trace,
+    explanation: { ...explanation, what: explanation.what + doubt, steps },
+    problems: [...input.problems, ...problems, ...predictSnippetFaults(snapshot, translation)],
+    notes: client.notes,
+  }
+}

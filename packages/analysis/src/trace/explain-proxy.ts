@@ -1,0 +1,98 @@
+// The first packet of one connection, through the rules of manifests or through rules that are installed.
+
+import { buildNftTable, buildRuleset, isNftRuleset, type Packet, type Trace } from '@kubewire/iptables-gen'
+import { readInstalledRules } from '../input/installed-rules.ts'
+import { nftOptionsOf, readInstalledTable, usesNftables } from '../input/nft-input.ts'
+import { checkNode, nodeOf, type ProxySettings, withAssumedPod } from '../input/proxy-input.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+import { assumedAddressNote, firstPortNote } from '../layers/proxy-place.ts'
+import { nodeAsked, packetOf } from './ask-packet.ts'
+import type { Explained } from './explained.ts'
+import { dropReasons, unknownPort } from './hints/drop-reasons.ts'
+import { policyHints } from './hints/policy-hints.ts'
+import { resolvePlace } from './resolve-place.ts'
+import { traceNftOnNode } from './trace-nft-on-node.ts'
+import { type NodeDetails, traceOnNode } from './trace-on-node.ts'
+
+/** A connection, and the node whose rules it meets. */
+export interface Connection extends ProxySettings, NodeDetails {
+  /** An address, `pod/NAME`, `deploy/NAME` or `node/NAME`; a name may be `NAMESPACE/NAME`. */
+  readonly from: string
+  /** `ADDRESS:PORT`, `svc/NAME[:PORT]` or `node/NAME:PORT`. */
+  readonly to: string
+  /** Default: that of the Service port, else `tcp`. */
+  readonly protocol?: string
+  /** Of ends that name none. */
+  readonly namespace?: string
+}
+
+/** Traces the first packet of a connection through kube-proxy's rules on one node. */
+export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
+  const input = toInput(source)
+  const { protocol = '', rules } = connection
+  const namespace = connection.namespace || input.namespace
+  const from = resolvePlace(connection.from, input, namespace)
+  const to = resolvePlace(connection.to, { ...input, snapshot: from.snapshot }, namespace)
+  const { snapshot } = to
+  const ends = { from: from.text, to: to.text, protocol }
+  checkNode([snapshot], connection)
+  const given = { ...connection, node: connection.node || nodeAsked(ends, snapshot) }
+  const node = nodeOf(snapshot, given)
+  const packet = packetOf(ends, snapshot, node)
+  const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
+  const settings = isSourceAssumed ? withAssumedPod(given, node, packet.source) : given
+  const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
+  const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
+  const isTranslated = accepted.some((outcome) => outcome.packet.isDnat)
+  const reasons = [
+    ...(accepted.length < trace.outcomes.length ? dropReasons(snapshot, settings, packet) : []),
+    ...(isTranslated ? [] : unknownPort(snapshot, packet)),
+  ]
+  const policies = policyHints(
+    input,
+    packet,
+    accepted.map((one) => one.packet),
+  )
+  const [policy] = policies
+  const isNodeChosen = !connection.node && snapshot.nodes.size > (settings.node === '' ? 1 : 0)
+  return {
+    trace,
+    explanation: {
+      ...explanation,
+      what:
+        policy === undefined ? explanation.what : `${policy.what}; by the Service rules alone it ${explanation.what}`,
+      steps: [...(explanation.steps ?? []), ...(rules === undefined ? reasons : []), ...policies],
+    },
+    problems: [...input.problems, ...problems],
+    notes: [
+      ...(isNodeChosen ? [`using the rules of node ${node?.metadata?.name} (--node selects another)`] : []),
+      ...[from, to].flatMap(({ text, notes }) => [...notes, ...assumedAddressNote(text, snapshot)]),
+      ...firstPortNote(to.text, snapshot),
+    ],
+  }
+}
+
+function traceRules(
+  input: ReturnType<typeof toInput>,
+  connection: Connection,
+  packet: Packet,
+): Omit<Explained, 'notes'> & { readonly trace: Trace } {
+  const { rules } = connection
+  const { family } = packet.destination
+  const node = nodeOf(input.snapshot, connection)
+  if (rules !== undefined && isNftRuleset(rules.text))
+    return {
+      ...traceNftOnNode(readInstalledTable(rules.text, family, rules.fileName), packet, node, connection),
+      problems: [],
+    }
+  if (rules !== undefined) {
+    const installed = readInstalledRules(rules.text, family, rules.fileName)
+    return { ...traceOnNode(installed, packet, node, connection), problems: installed.problems }
+  }
+  const options = nftOptionsOf(input, connection, family)
+  const { ruleset, ports, problems } = buildRuleset(input.snapshot, options)
+  const traced = usesNftables(connection)
+    ? traceNftOnNode({ table: buildNftTable(ports, options), assumptions: [] }, packet, node, connection)
+    : traceOnNode({ value: ruleset, problems }, packet, node, connection)
+  return { ...traced, problems }
+}

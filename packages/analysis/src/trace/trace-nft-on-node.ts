@@ -1,0 +1,28 @@
+// Traces a packet through the table of nftables mode, and states what is not known about the node.
+
+import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
+import type { Node } from '@kubewire/kube-model'
+import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
+import type { NodeDetails } from './trace-on-node.ts'
+
+/** The trace, and its explanation with the assumptions in the first line. */
+export function traceNftOnNode(
+  { table, assumptions }: ParsedNftRuleset,
+  asked: Packet,
+  node: Node | undefined,
+  details: NodeDetails,
+): NftTrace {
+  const { packet, localAddresses } = placeOnNode(asked, node, details)
+  const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
+  const parts = [explanation.what]
+  const { text } = packet.destination
+  const mayBeLocal = details.rules !== undefined && node === undefined && !details.nodeAddresses?.length
+  if (mayBeLocal && !table.sets.get('cluster-ips')?.elements.includes(text)) {
+    const { what } = traceNftPacket(table, packet, {
+      localAddresses: [...localAddresses, hostPrefix(text)],
+    }).explanation
+    if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
+  }
+  const what = [...parts, ...assumptions.map((one) => `assuming that ${one}`)].join('; ')
+  return { trace, explanation: { ...explanation, what } }
+}

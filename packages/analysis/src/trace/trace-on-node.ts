@@ -1,0 +1,71 @@
+// Traces a packet with what the user knows about the node, and states what is not known.
+
+import {
+  explainPacket,
+  listingToSave,
+  type Machine,
+  type Packet,
+  parseIpSets,
+  presumptions,
+  type Ruleset,
+  simulatePacket,
+  type Trace,
+} from '@kubewire/iptables-gen'
+import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
+import { hostPrefix, placeOnNode } from '../layers/place-on-node.ts'
+
+/** What manifests do not say about a node. */
+export interface NodeDetails {
+  /** Output of iptables-save, `iptables -S` or `nft list ruleset`, traced instead of the rules of the manifests. */
+  readonly rules?: { readonly text: string; readonly fileName: string } | undefined
+  /** The node's own addresses, in addition to those of its Node object. */
+  readonly nodeAddresses?: readonly string[]
+  readonly inInterface?: string
+  readonly outInterface?: string
+  /** Output of `ipset save`. */
+  readonly ipSets?: string
+}
+
+/** The trace, and its explanation with the assumptions in the first line. */
+export function traceOnNode(
+  { value: ruleset, problems }: WithProblems<Ruleset>,
+  asked: Packet,
+  node: Node | undefined,
+  details: NodeDetails,
+): { readonly trace: Trace; readonly explanation: Explanation } {
+  const { rules, nodeAddresses = [], ipSets = '' } = details
+  const { packet, localAddresses: own } = placeOnNode(asked, node, details)
+  const presumes = rules === undefined ? [] : [...presumptions.keys()]
+  const machine: Machine = { localAddresses: own, ipSets: parseIpSets(ipSets), presumes }
+  const trace = simulatePacket(ruleset, packet, machine)
+  const explanation = explainPacket(trace)
+  if (rules === undefined) return { trace, explanation }
+  const parts = [explanation.what]
+  if (node === undefined && nodeAddresses.length === 0) {
+    const { text } = packet.destination
+    const { what } = explainPacket(
+      simulatePacket(ruleset, packet, { ...machine, localAddresses: [...own, hostPrefix(text)] }),
+    )
+    if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
+  }
+  // A presumption is stated only if the verdict depends on it.
+  const without = (name?: string): string =>
+    explainPacket(
+      simulatePacket(ruleset, packet, {
+        ...machine,
+        presumes: presumes.filter((one) => name !== undefined && one !== name),
+      }),
+    ).what
+  if (without() !== explanation.what) {
+    const needed = presumes.filter((name) => without(name) !== explanation.what)
+    parts.push(
+      `assuming ${(needed.length > 0 ? needed : presumes).map((name) => presumptions.get(name)).join(' and ')}`,
+    )
+  }
+  if (/^# Warning: ip6?tables-legacy tables present/m.test(rules.text))
+    parts.push('assuming that the iptables-legacy rules of this node do not apply')
+  if (problems.length > 0) parts.push('assuming that the unreadable lines do not apply')
+  if (listingToSave(rules.text) !== undefined)
+    parts.push(`assuming no tables other than ${Object.keys(ruleset.tables).join(', ')}`)
+  return { trace, explanation: { ...explanation, what: parts.join('; ') } }
+}
