@@ -11,3 +11,5 @@ export declare function installMissingPackages(
   say: (line: string) => void,
   wanted?: ReadonlyMap<string, string>,
 ): readonly string[]
+/** PATH with the sbin directories. */
+export declare function withSbin(path?: string): string

@@ -1,10 +1,11 @@
 // The Debian packages that the demo and the tests need: what is missing, and how it gets installed.
-// Plain Node without dependencies: this runs before anything is installed. `node tools/setup/system-packages.mjs` installs
-// what is missing as root, and otherwise prints the command; `--check` only looks.
+// Plain Node without dependencies: this runs before anything is installed. `node tools/setup/system-packages.mjs [NAME…]`
+// installs what is missing as root, and otherwise prints the command; `--check` only looks.
 
 import { spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { parseArgs } from 'node:util'
+import { withoutNewServices } from './services.mjs'
 
 /** Debian 12 package → what needs it. */
 export const systemPackages = new Map([
@@ -32,7 +33,7 @@ export const systemPackages = new Map([
 
 /** The same for what only the tests need. They find no program that is not listed (known-programs.ts). */
 export const testPackages = new Map([
-  ['git', 'checks of the tracked files, installing from git'],
+  ['git', 'tests of kubewire diff, installing from git'],
   ['libcap2-bin', "setcap, for the test of the images' launcher"],
   ['wrk', 'load during reloads'],
   ['chromium', 'tests of the page of kubewire ui'],
@@ -68,6 +69,7 @@ export function installCommand(names) {
  * @returns {readonly string[]} what is still missing afterwards; unknown counts as nothing missing
  */
 export function installMissingPackages(say, wanted = systemPackages) {
+  if (wanted.size === 0) return []
   const missing = missingPackages(wanted)
   if (missing === undefined) {
     say(`this is not a Debian system; install the equivalents of: ${[...wanted.keys()].join(' ')}`)
@@ -76,38 +78,51 @@ export function installMissingPackages(say, wanted = systemPackages) {
   if (missing.length === 0) return []
   const list = missing.map((name) => `  ${name}: ${wanted.get(name)}`).join('\n')
   if (process.getuid?.() !== 0) {
-    say(`missing Debian packages:\n${list}\nto install them:\n  sudo sh -c '${installCommand(missing)}'`)
+    const command = `sudo ${process.execPath} tools/setup/system-packages.mjs ${missing.join(' ')}`
+    say(`missing Debian packages:\n${list}\nto install them without enabling a service:\n  ${command}`)
     return missing
   }
-  say(`installing missing Debian packages:\n${list}`)
-  withoutServiceStart(say, () => {
-    const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
-    const stdio = ['ignore', 'inherit', 'inherit']
-    spawnSync('apt-get', ['update', '-q'], { env, stdio })
-    spawnSync('apt-get', ['install', '-y', '-q', '--no-install-recommends', ...missing], { env, stdio })
-  })
+  say(`installing these Debian packages, without starting or enabling a service:\n${list}`)
+  say(`to remove them later:\n  apt-get remove --autoremove ${missing.join(' ')}`)
+  install(say, missing)
   const left = missingPackages(wanted) ?? []
-  if (left.length > 0) say(`not installed: ${left.join(' ')}; the command was\n  ${installCommand(missing)}`)
+  if (left.length > 0) say(`not installed: ${left.join(' ')}`)
   return left
 }
 
-/** Debian would start its nginx service on port 80 of this machine; nothing here wants that. */
-function withoutServiceStart(say, install) {
-  const policy = '/usr/sbin/policy-rc.d'
-  if (existsSync(policy)) return install()
-  say(`(${policy} keeps Debian from starting services meanwhile)`)
-  writeFileSync(policy, '#!/bin/sh\nexit 101\n')
-  chmodSync(policy, 0o755)
-  try {
-    install()
-  } finally {
-    rmSync(policy, { force: true })
-  }
+/**
+ * Shows the output of apt-get only if it fails.
+ *
+ * @param {(line: string) => void} say
+ * @param {readonly string[]} names
+ */
+function install(say, names) {
+  const env = { ...process.env, PATH: withSbin(), DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
+  // One broken source fails the update, although the others may have the packages.
+  const script = 'exec 2>&1; apt-get update -q; apt-get install -qy --no-install-recommends --no-remove "$@"'
+  // Ctrl-C ends apt-get. This process must outlive it, to undo the changes to services.
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP']
+  const ignore = () => {}
+  for (const name of signals) process.on(name, ignore)
+  let result
+  const disabled = withoutNewServices(() => {
+    result = spawnSync('sh', ['-c', script, 'sh', ...names], { env, encoding: 'utf8', maxBuffer: 1e8 })
+  })
+  for (const name of signals) process.off(name, ignore)
+  if (result.status !== 0) say(result.stdout)
+  if (disabled.length > 0) say(`left disabled: ${disabled.join(', ')}`)
+  if (result.signal !== null) process.kill(process.pid, result.signal)
+}
+
+/** PATH with the directories of nginx and iptables, which Debian gives to root alone. */
+export function withSbin(path = process.env['PATH'] ?? '') {
+  return [...new Set([...path.split(':'), '/usr/local/sbin', '/usr/sbin', '/sbin'])].filter(Boolean).join(':')
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const isCheck = process.argv.includes('--check')
-  const left = isCheck ? (missingPackages() ?? []) : installMissingPackages(console.log)
-  if (isCheck && left.length > 0) console.log(`missing: ${left.join(' ')}\n  ${installCommand(left)}`)
+  const { values, positionals } = parseArgs({ allowPositionals: true, options: { check: { type: 'boolean' } } })
+  const wanted = positionals.length > 0 ? new Map(positionals.map((name) => [name, 'requested'])) : systemPackages
+  const left = values.check ? (missingPackages(wanted) ?? []) : installMissingPackages(console.log, wanted)
+  if (values.check && left.length > 0) console.log(`missing: ${left.join(' ')}\n  ${installCommand(left)}`)
   process.exitCode = left.length > 0 ? 1 : 0
 }
