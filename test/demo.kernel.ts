@@ -147,7 +147,9 @@ describe.skipIf(reason !== undefined)('the demo', () => {
   })
 
   it('says without root what is missing, answers names on a high port and simulates the rest', async () => {
-    const { code, stdout, stderr } = await start(['--once', '-f', shop], 65_534).ended
+    const usersEnv = { ...process.env, PATH: '/usr/bin:/bin' }
+    const { code, stdout, stderr } = await start(['--once', '-f', shop], 65_534, usersEnv).ended
+    expect(stderr).not.toContain('nginx is missing')
     expect(stderr).toContain('need root: sudo npm run demo')
     expect(stdout.split('\n').filter((line) => line.startsWith('not ok'))).toEqual([])
     expect(stdout).toMatch(/ok 1 - .*127\.0\.0\.1 -p \d+.* → 10\.96\.10\.1\n/)

@@ -35,6 +35,8 @@ export const command: Command = defineCommand({
     if (folder === undefined || values.filename.length > 1) throw new UsageError('expected one -f DIRECTORY')
     const info = await stat(folder).catch(() => undefined)
     if (!info?.isDirectory()) throw new InputError(`expected a directory at ${folder}`)
+    // Debian gives an ordinary user a PATH without the directory of nginx.
+    process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
     const reasons = whyNoDemo()
     if (reasons.length > 0) {
       const { runWithoutRoot } = await import('../up/without-root.ts')

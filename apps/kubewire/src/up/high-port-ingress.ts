@@ -22,9 +22,10 @@ export interface HighPortIngress {
 
 /** Why nginx cannot be run here, or `undefined`. */
 export function whyNoNginx(): string | undefined {
-  if (ownAddress() === undefined) return 'this machine has no non-loopback address for endpoints'
+  if (process.platform !== 'linux') return 'ingress-ts runs nginx only on Linux'
   const found = spawnSync('nginx', ['-v'], { stdio: 'ignore' })
-  if (found.error === undefined) return undefined
+  if (found.error === undefined)
+    return ownAddress() === undefined ? 'this machine has no non-loopback address for endpoints' : undefined
   const packages = 'nginx libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-http-headers-more-filter lua-cjson'
   return `nginx is missing: apt-get update && apt-get install -y --no-install-recommends ${packages}`
 }
