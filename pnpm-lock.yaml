@@ -811,6 +811,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0
+      ignore:
+        specifier: 'catalog:'
+        version: 7.0.5
       publint:
         specifier: 'catalog:'
         version: 0.3.25

@@ -7,7 +7,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { copyCheckout, listFiles } from './mutate/copy-checkout.mjs'
+import { sourceFiles } from './check/source-files.mjs'
+import { copyCheckout } from './mutate/copy-checkout.mjs'
 import { installStryker } from './mutate/install-stryker.mjs'
 import { printReport, scoreOf } from './mutate/report.mjs'
 import { selectFiles } from './mutate/select-files.mjs'
@@ -37,7 +38,7 @@ async function main() {
     },
   })
   const inCheckout = (path) => relative(root, resolve(process.env['INIT_CWD'] ?? '.', path))
-  const files = listFiles(root)
+  const files = sourceFiles(root)
   const { sources, tests } = selectFiles(files, positionals.map(inCheckout), values.tests.map(inCheckout))
   const stryker = installStryker()
   const copy = mkdtempSync(join(tmpdir(), 'mutate-'))

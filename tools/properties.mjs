@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { listFiles } from './mutate/copy-checkout.mjs'
+import { sourceFiles } from './check/source-files.mjs'
 import { root } from './setup/set-up.mjs'
 
 const { values, positionals } = parseArgs({
@@ -17,7 +17,7 @@ const { values, positionals } = parseArgs({
     workers: { type: 'string', default: '100%' },
   },
 })
-const files = listFiles(root)
+const files = sourceFiles(root)
   .filter((file) => file.endsWith('.test.ts') && !file.startsWith('tools/'))
   .filter((file) => positionals.length === 0 || positionals.some((path) => file.includes(path)))
   .filter((file) => /'fast-check'|KUBEWIRE_SEED|KUBEWIRE_FUZZ_SECONDS/.test(readFileSync(join(root, file), 'utf8')))

@@ -1,19 +1,23 @@
-// `npm test`: sets up a fresh machine, runs the checks and every suite, and ends with one plain line that counts them
-// all: `N passed, N failed, N skipped`. Plain Node without dependencies.
-//   npm test -- --require-programs   also gets the upstream programs; a skipped test is then a failure
-//   npm test -- PATH…                only the test files whose path contains one of these, and no checks
-// Packing and installing the packages is tested only with KUBEWIRE_THOROUGH, or where a PATH names those tests.
+// `npm test`: sets up a fresh machine, runs the checks and the tests, and ends with one plain line that counts them:
+// `N passed, N failed, N skipped`. Plain Node without dependencies.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { root, setUp } from './setup/set-up.mjs'
-import { systemPackages, testPackages } from './setup/system-packages.mjs'
+import { parseArgs } from 'node:util'
+import { setUp } from './setup/set-up.mjs'
+import { installMissingPackages } from './setup/system-packages.mjs'
 import { missingUpstreamPrograms, provideUpstreamPrograms, removeSubstitutes } from './setup/upstream-programs.mjs'
-import { runCounted, runStages } from './test/run-stages.mjs'
+import { describeLeftOut, isQuick, quickChecks } from './test/quick-run.mjs'
+import { packagesFor, unmetRequirements } from './test/requirements.mjs'
+import { listTestFiles, runChecks, runStages } from './test/run-stages.mjs'
 
-const requiresPrograms = process.argv.includes('--require-programs')
-const filters = process.argv.slice(2).filter((word) => !word.startsWith('--'))
-const testsPackages = Boolean(process.env['KUBEWIRE_THOROUGH']) || filters.length > 0
+const usage = `usage: npm test -- [--all] [--require-programs] [PATH…]
+  (nothing)           lint, types, the unit tests, and each daemon's main job on real parts
+  --all               every check and test, with long tables whole
+  --require-programs  download or compile the upstream programs that are missing; a skipped test is a failure
+  PATH…               only the test files whose path contains one of these, and no checks`
+
+const { values: flags, positionals: filters } = readArguments()
+const requiresPrograms = flags['require-programs']
+const isQuickRun = !flags.all && filters.length === 0
 const sums = { passed: 0, failed: 0, skipped: 0 }
 
 try {
@@ -24,46 +28,59 @@ try {
 console.log(`${sums.passed} passed, ${sums.failed} failed, ${sums.skipped} skipped`)
 process.exitCode = sums.failed > 0 ? 1 : 0
 
+function readArguments() {
+  try {
+    const options = { all: { type: 'boolean' }, 'require-programs': { type: 'boolean' } }
+    return parseArgs({ allowPositionals: true, options })
+  } catch {
+    console.error(usage)
+    process.exit(2)
+  }
+}
+
 async function main() {
   // Runs beside the set-up and the checks.
   const upstream = requiresPrograms ? provideUpstreamPrograms() : undefined
-  const { ok, missing } = setUp(console.log, new Map([...systemPackages, ...testPackages]))
-  if (!ok) {
+  // The Debian packages depend on the test files, and listing those needs vitest.
+  const { ok } = setUp(console.log, new Map())
+  const found = ok ? listTestFiles(filters) : []
+  if (found.length === 0) {
     await upstream
-    return fail('set-up: the dependencies could not be installed')
+    return fail(ok ? `no test file matches ${filters.join(' ')}` : 'set-up: the dependencies could not be installed')
   }
-  const programs = { name: 'programs', run: () => awaitPrograms(upstream, missing) }
-  const otherJobs = filters.length === 0 ? [programs, { name: 'checks', run: runChecks }] : [programs]
-  const files = await runStages(filters, otherJobs, testsPackages ? [] : ['packages'])
-  files.forEach(add)
+  const files = isQuickRun ? found.filter(isQuick) : found
+  const packages = packagesFor(files, { withChecks: filters.length === 0 })
+  const missing = installMissingPackages(console.log, packages)
+
+  const jobs = [{ name: 'programs', run: () => awaitPrograms(upstream, missing) }]
+  if (filters.length === 0)
+    jobs.push({ name: 'checks', run: async () => add(await runChecks(isQuickRun ? quickChecks : [])) })
+  const env = { KUBEWIRE_PACKAGES: [...packages.keys()].join(' '), ...(flags.all ? { KUBEWIRE_THOROUGH: '1' } : {}) }
+  const results = await runStages(files, jobs, env)
+  results.forEach(add)
+
   console.log()
-  for (const { file, failed, isRepeated } of files)
+  for (const { file, failed, isRepeated } of results)
     if (failed > 0) console.log(`not ok ${file}`)
     else if (isRepeated) console.log(`unstable: ${file} passed only on its second run`)
-  reportSkips(files.filter(({ skipped }) => skipped > 0))
-  if (!testsPackages) console.log('not run: packing and installing the packages; `.ci/run` tests that too')
+  reportSkips(results, missing)
+  if (isQuickRun) console.log(describeLeftOut(found.filter((file) => !isQuick(file))))
 }
 
 async function awaitPrograms(upstream, missingPackages) {
   await upstream
-  await once(spawn('node_modules/.bin/tsx', ['tools/setup/kube-tools.ts'], { cwd: root, stdio: 'inherit' }), 'close')
   const lacking = [...missingPackages, ...missingUpstreamPrograms()]
   if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
 }
 
-async function runChecks() {
-  const without = testsPackages ? [] : ['--without=packages', '--without=version']
-  const { status, report } = await runCounted('checks', ['tools/check/check.mjs', ...without])
-  if (report !== undefined) add(report)
-  if (status !== 0 && !report?.failed) fail('checks: they ended without a report')
-}
-
-function reportSkips(files) {
-  if (files.length === 0) return
-  const list = files.map(({ file, skipped }) => `${file} (${skipped})`).join(', ')
-  const hint = missingUpstreamPrograms().length > 0 ? '; `pnpm originals` builds the upstream programs' : ''
-  if (requiresPrograms) fail(`no test may be skipped here: ${list}`)
-  else console.log(`skipped: ${list}${hint}`)
+function reportSkips(results, missingPackages) {
+  const withSkips = results.filter(({ skipped }) => skipped > 0)
+  if (withSkips.length === 0) return
+  if (requiresPrograms) fail('no test may be skipped here')
+  for (const { file, skipped } of withSkips) {
+    const reasons = unmetRequirements(file, missingPackages)
+    console.log(`skipped ${skipped} in ${file}${reasons.length === 0 ? '' : `: needs ${reasons.join('; ')}`}`)
+  }
 }
 
 function fail(message) {

@@ -9,7 +9,7 @@ import { parseAllDocuments } from 'yaml'
 export const root = resolve(import.meta.dirname, '../..')
 
 export const hasHelm = ['helm', 'kubectl'].every((program) => spawnSync(program, ['--help']).status === 0)
-if (!hasHelm) console.log('skipped: the chart tests need helm and kubectl (tools/setup/kube-tools.ts installs them)')
+if (!hasHelm) console.log('skipped: the chart tests need helm and kubectl')
 
 export type Json = Readonly<Record<string, unknown>>
 

@@ -1,6 +1,6 @@
 // The Chromium of the distribution, headless, driven by playwright-core; nothing is downloaded.
 
-import { existsSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
 import { type Browser, chromium } from 'playwright-core'
 
 const candidates = [
@@ -10,7 +10,8 @@ const candidates = [
   '/usr/bin/google-chrome',
 ]
 
-const executablePath = candidates.find((path) => path !== '' && existsSync(path))
+// Ubuntu's chromium-browser may be a stub that only says how to install the snap.
+const executablePath = candidates.find((path) => path !== '' && spawnSync(path, ['--version']).status === 0)
 
 /** Why there is no browser; `undefined` when there is one. */
 export const whyNoBrowser: string | undefined =

@@ -1,12 +1,11 @@
 // `npm run check`: everything that can be said about the sources without running a suite, one `ok` line per check.
-// `npm run check NAME…` runs some, and `--without=NAME` leaves one out. Counts go to KUBEWIRE_COUNTS for `npm test`.
+// `npm run check NAME…` runs some. Counts go to KUBEWIRE_COUNTS for `npm test`.
 
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
 import { withoutExtraAuthorities } from '../setup/set-up.mjs'
 import { runInOrder } from '../test/run-in-order.mjs'
 
@@ -52,15 +51,12 @@ const rank = ([name]) => (first.includes(name) ? first.indexOf(name) : first.len
 
 const usingRegistry = ['audit', 'version', 'packages']
 
-const { values, positionals: wanted } = parseArgs({
-  allowPositionals: true,
-  options: { without: { type: 'string', multiple: true, default: [] } },
-})
-const unknown = [...wanted, ...values.without].find((name) => !checks.some(([known]) => known === name))
+const wanted = process.argv.slice(2)
+const unknown = wanted.find((name) => !checks.some(([known]) => known === name))
 if (unknown !== undefined) throw new Error(`no check ${unknown}; there are ${checks.map(([name]) => name).join(', ')}`)
 const counts = { passed: 0, failed: 0, skipped: 0 }
 const jobs = checks
-  .filter(([name]) => (wanted.length === 0 || wanted.includes(name)) && !values.without.includes(name))
+  .filter(([name]) => wanted.length === 0 || wanted.includes(name))
   .sort((a, b) => rank(a) - rank(b))
   .map((check) => ({ name: check[0], after: after[check[0]], run: () => runCheck(check) }))
 await runInOrder(jobs, Math.min(availableParallelism(), 4))

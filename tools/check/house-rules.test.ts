@@ -1,30 +1,18 @@
 // Problem codes are documented, and tracked files hold no machine paths, download addresses or stray versions.
 
-import { execFileSync } from 'node:child_process'
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { sourceFiles } from './source-files.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
-/** Files that are committed or could be; scratch files, whose names begin with a dot, could not. */
-const listFiles = (...flags: readonly string[]): readonly string[] =>
-  execFileSync('git', ['ls-files', '-z', ...flags], { cwd: root, encoding: 'utf8' })
-    .split('\0')
-    .filter(isThere)
-const paths = [
-  ...listFiles(),
-  ...listFiles('--others', '--exclude-standard').filter((path) => !basename(path).startsWith('.')),
-]
+const paths = sourceFiles(root)
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8')
 const sources = paths.filter((path) => /^(packages|apps)\/[^/]+\/src\/.*\.ts$/.test(path))
 const code = sources.filter((path) => !/\.test(-d)?\.ts$/.test(path))
-
-function isThere(path: string): boolean {
-  return path !== '' && statSync(join(root, path), { throwIfNoEntry: false })?.isFile() === true
-}
 
 describe('problem codes', () => {
   it('every problem code in use is explained in a problem-codes.ts', () => {

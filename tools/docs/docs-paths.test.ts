@@ -1,10 +1,10 @@
 // Pages name files; a file that is renamed or removed must not live on in them.
 
-import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { sourceFiles } from '../check/source-files.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const pages = [
@@ -40,7 +40,7 @@ function exists(path: string): boolean {
 }
 
 /** Tests by the end of their path, as tables name them. */
-const tests = execFileSync('git', ['ls-files', '*.test.ts', '*.kernel.ts'], { cwd: root, encoding: 'utf8' }).split('\n')
+const tests = sourceFiles(root).filter((path) => /\.(?:test|kernel)\.ts$/.test(path))
 
 describe.each(pages)('%s', (page) => {
   const text = readFileSync(join(root, page), 'utf8')

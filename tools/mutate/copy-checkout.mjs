@@ -1,20 +1,7 @@
 // A scratch copy of the checkout in which the tests run, without installing anything.
 
-import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-
-/**
- * The files that are committed or could be.
- *
- * @param {string} root
- * @returns {string[]}
- */
-export function listFiles(root) {
-  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard']
-  const listing = execFileSync('git', args, { cwd: root, encoding: 'utf8' })
-  return listing.split('\0').filter((file) => file !== '' && existsSync(join(root, file)))
-}
 
 /**
  * pnpm's links are relative, so in the copy they lead to the copied packages and to the shared store.

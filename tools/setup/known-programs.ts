@@ -5,8 +5,8 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
-import { findKubeTools } from './kube-tools.ts'
-import { systemPackages, testPackages } from './system-packages.mjs'
+import { findKubeTools } from './kube-tools.mjs'
+import { systemPackages, testPackages, withSbin } from './system-packages.mjs'
 
 const basePackages =
   'bash coreutils dash debianutils diffutils dpkg findutils grep gzip hostname libc-bin mawk mount ncurses-bin sed tar util-linux'.split(
@@ -21,7 +21,7 @@ export default function restrictPath(): () => void {
   // Some tests drop root.
   chmodSync(directory, 0o755)
   const known = packagedFiles()
-  const programs = (process.env['PATH'] ?? '')
+  const programs = withSbin()
     .split(delimiter)
     .filter(existsSync)
     .flatMap((from) => readdirSync(from).map((name) => join(from, name)))
@@ -39,7 +39,8 @@ export default function restrictPath(): () => void {
 
 /** `undefined` where this is not Debian. */
 function packagedFiles(): ReadonlySet<string> | undefined {
-  const names = [...basePackages, ...systemPackages.keys(), ...testPackages.keys()]
+  const ofThisRun = process.env['KUBEWIRE_PACKAGES']?.split(' ').filter(Boolean)
+  const names = [...basePackages, ...(ofThisRun ?? [...systemPackages.keys(), ...testPackages.keys()])]
   const listing = spawnSync('dpkg-query', ['--listfiles', ...names], { encoding: 'utf8', maxBuffer: 1e8 })
   if (listing.error !== undefined) return undefined
   return new Set(

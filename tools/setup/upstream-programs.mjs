@@ -39,6 +39,8 @@ export async function provideUpstreamPrograms() {
   const missing = missingUpstreamPrograms()
   const channel = ['--override-channels', '--channel', 'conda-forge']
   const needsConda = missing.some((name) => name !== 'coredns' && !existsSync(substitutes.get(name)))
+  if (missing.length > 0)
+    console.log(`getting ${missing.join(', ')} with micromamba and Go; to remove them, delete ${cache}`)
   await Promise.all([
     needsConda && runTwice('micromamba', ['create', '-qy', '-p', conda, ...channel, ...condaPackages]),
     // Without optimization and debug information, the build is faster.

@@ -1,7 +1,7 @@
 // Runs the vitest stages of `npm test` and counts their tests. Plain Node without dependencies.
 
 import { execFileSync, spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { quietEnv, root, withoutExtraAuthorities } from '../setup/set-up.mjs'
@@ -16,23 +16,22 @@ const vitest = join(root, 'node_modules/vitest/vitest.mjs')
 const hoistedModules = join(root, 'node_modules/.pnpm/node_modules')
 /** The bundles and tarballs that all files of this run share. test/harness/daemon.ts removes those of dead processes. */
 const bundles = join(root, `node_modules/.cache/test-bundles/${process.pid}`)
+const logs = 'node_modules/.cache/test-logs'
 
 /**
- * Runs the test files whose path contains one of `filters`, or all of them.
+ * Runs test files. Only those of repeatable.mjs get a second run.
  *
- * Only the files of repeatable.mjs get a second run.
- *
- * @param {readonly string[]} filters
+ * @param {readonly string[]} files
  * @param {readonly { name: string, run: () => Promise<unknown> }[]} otherJobs - run beside the stages, which may wait for them
- * @param {readonly string[]} leftOut - stages that do not run
+ * @param {Readonly<Record<string, string>>} env - for the tests
  * @returns {Promise<{ file: string, passed: number, failed: number, skipped: number, isRepeated?: boolean }[]>}
  */
-export async function runStages(filters, otherJobs, leftOut) {
+export async function runStages(files, otherJobs, env) {
   const read = (file) => readFileSync(join(root, file), 'utf8')
-  const stages = planStages(listFiles(filters), read, {
-    cores: availableParallelism(),
-    ownNetwork: canHaveOwnNetwork(),
-  }).filter(({ name }) => !leftOut.includes(name))
+  const unit = files.filter((file) => file.endsWith('.test.ts'))
+  const kernel = files.filter((file) => !unit.includes(file))
+  const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork() }
+  const stages = planStages({ unit, kernel }, read, machine).map((stage) => ({ ...stage, env }))
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
   removeBundles()
@@ -41,31 +40,54 @@ export async function runStages(filters, otherJobs, leftOut) {
   const jobs = stages.map((stage) => ({ ...stage, run: async () => results.set(stage, await runStage(stage)) }))
   await runInOrder([...otherJobs, ...jobs], Number.POSITIVE_INFINITY)
   const counts = []
-  for (const [stage, files] of results) {
-    const include = filesToRepeat(files)
-    const again = await runStage({ ...stage, name: `${stage.name}, repeated`, include, maxWorkers: 1 })
-    counts.push(...files.filter(({ file }) => !include.includes(file)))
+  for (const [stage, first] of results) {
+    const include = filesToRepeat(first)
+    const again = await runStage({ ...stage, name: `${stage.name}-repeated`, include, maxWorkers: 1 })
+    counts.push(...first.filter(({ file }) => !include.includes(file)))
     counts.push(...again.map((one) => ({ ...one, isRepeated: true })))
   }
   return counts
 }
 
-function listFiles(filters) {
+/**
+ * The test files whose path contains one of `filters`, or all of them.
+ *
+ * @param {readonly string[]} filters
+ * @returns {string[]}
+ */
+export function listTestFiles(filters) {
   const listing = execFileSync(process.execPath, [vitest, 'list', ...filters, '--filesOnly', '--json'], {
     cwd: root,
     env: quietEnv,
   })
-  const all = JSON.parse(listing)
-  if (all.length === 0) throw new Error(`no test file matches ${filters.join(' ')}`)
-  const of = (project) => all.filter((one) => one.projectName === project).map(({ file }) => relative(root, file))
-  return { unit: of('unit'), kernel: of('kernel') }
+  return JSON.parse(listing).map(({ file }) => relative(root, file))
 }
 
-async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry }) {
+/**
+ * @param {readonly string[]} names - none for all checks
+ * @returns {Promise<{ passed: number, failed: number, skipped: number }>}
+ */
+export async function runChecks(names) {
+  const { report } = await runCounted('checks', ['tools/check/check.mjs', ...names], {}, ['inherit', 'inherit'])
+  return report ?? { passed: 0, failed: 1, skipped: 0 }
+}
+
+async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry, env }) {
   if (include.length === 0) return []
-  const stage = JSON.stringify({ include, maxWorkers, isolate, ownNetwork })
-  const env = { ...(usesRegistry ? {} : withoutExtraAuthorities), KUBEWIRE_STAGE: stage, NODE_PATH: hoistedModules }
-  const { status, report } = await runCounted(name, [vitest, 'run', '--project', project], env)
+  const stageEnv = {
+    ...env,
+    ...(usesRegistry ? {} : withoutExtraAuthorities),
+    KUBEWIRE_STAGE: JSON.stringify({ include, maxWorkers, isolate, ownNetwork }),
+    KUBEWIRE_STAGE_NAME: name,
+    NODE_PATH: hoistedModules,
+  }
+  mkdirSync(join(root, logs), { recursive: true })
+  const logPath = join(logs, `${name}.log`)
+  const log = openSync(join(root, logPath), 'w')
+  const { status, report } = await runCounted(name, [vitest, 'run', '--project', project], stageEnv, [log, log, 'pipe'])
+  closeSync(log)
+  if (report === undefined) console.log(readFileSync(join(root, logPath), 'utf8').slice(-5000))
+  if (status !== 0) console.log(`   the whole output is in ${logPath}`)
   const oneFailure = (file) => ({ file, passed: 0, failed: 1, skipped: 0 })
   const files = include.map((file) => report?.files.find((one) => one.file === file) ?? oneFailure(file))
   const isUnexplained = report?.errors > 0 || (status !== 0 && files.every(({ failed }) => failed === 0))
@@ -73,17 +95,17 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
 }
 
 /** Runs a Node program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
-export async function runCounted(name, args, env = {}) {
+async function runCounted(name, args, env, outputs) {
   const directory = mkdtempSync(join(tmpdir(), 'counts-'))
   const file = join(directory, 'counts.json')
-  console.log(`\n== ${name}`)
+  console.log(`== ${name}`)
   const startMs = Date.now()
-  const stdio = ['ignore', 'inherit', 'inherit']
   const child = spawn(process.execPath, args, {
     cwd: root,
     env: { ...quietEnv, ...env, KUBEWIRE_BUNDLES: bundles, KUBEWIRE_COUNTS: file },
-    stdio,
+    stdio: ['ignore', ...outputs],
   })
+  child.stdio[3]?.on('data', (text) => process.stdout.write(text))
   const status = await new Promise((resolve) => child.once('close', resolve).once('error', resolve))
   const report = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined
   rmSync(directory, { recursive: true })

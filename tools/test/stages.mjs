@@ -24,8 +24,9 @@ const longest = [
   'test/',
 ]
 
-/** A unit test with one of these changes or inspects the state of its process. */
-const processState = /\bvi\.|\bprocess\.|\bglobalThis\b|\bexpect\.extend\b|\/vitest(?:\.ts)?'/
+/** A unit test with one of these changes the state of its process. */
+const processState =
+  /\bvi\.(?!fn\b|wait)|\bprocess\.(?:chdir|on|exit|std)|\bprocess\.env\S* =\s|\bglobalThis\b|\bexpect\.extend\b|\/vitest(?:\.ts)?'/
 
 /**
  * The stages, each with what must have ended before it: other stages, `checks`, or `programs` (the upstream programs).

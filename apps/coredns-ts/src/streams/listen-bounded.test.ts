@@ -5,7 +5,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type BoundedServer, boundsOf, listenBounded, type RefusalReason } from './listen-bounded.ts'
 
-describe('a bounded server', () => {
+// Only Linux has all of 127.0.0.0/8 on its loopback interface.
+describe.runIf(process.platform === 'linux')('a bounded server', () => {
   const sockets: Socket[] = []
   const refused: RefusalReason[] = []
   let server: BoundedServer | undefined

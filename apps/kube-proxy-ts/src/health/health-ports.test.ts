@@ -3,7 +3,10 @@ import { createLog } from '@kubewire/daemon-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHealthPorts } from './health-ports.ts'
 
-it('follows the addresses, and one that cannot be bound leaves the others served', async () => {
+// Only Linux has all of 127.0.0.0/8 on its loopback interface.
+const onLinux = it.runIf(process.platform === 'linux')
+
+onLinux('follows the addresses, and one that cannot be bound leaves the others served', async () => {
   // Holding the port on one address keeps other processes from choosing it.
   const holder = createServer()
   await new Promise((resolve) => holder.listen(0, '127.0.0.4', resolve))

@@ -1,0 +1,2 @@
+/** The paths of helm and kubectl, as far as they are there. */
+export declare function findKubeTools(): readonly string[]
