@@ -303,3 +303,30 @@ describe.runIf(hasHelm)('the core rule set', () => {
       expect(existsSync(`${directory}/out/${made}`)).toBe(status === 0)
   })
 })
+
+describe.runIf(hasHelm)('values for the behaviour of an earlier chart', () => {
+  it('ingressOnly leaves egress to other policies, and replicaCount holds with host ports', () => {
+    const networkPolicy = { enabled: true, ingressOnly: true }
+    const objects = render('ingress-ts', {
+      strictValues: true,
+      controller: {
+        networkPolicy,
+        hostPort: { enabled: true },
+        replicaCount: 2,
+        admissionWebhooks: { enabled: false },
+      },
+      defaultBackend: { enabled: true, networkPolicy },
+    })
+    const specs = (kind) => objects.filter((object) => object.kind === kind).map(({ spec }) => spec)
+    expect(specs('NetworkPolicy').map(({ policyTypes, egress }) => egress ?? policyTypes)).toEqual([
+      ['Ingress'],
+      ['Ingress'],
+    ])
+    expect(specs('Deployment')[0].replicas).toBe(2)
+  })
+
+  it.each(['coredns-ts', 'kube-proxy-ts'])('podAnnotations replaces checksum/config of %s', (chart) => {
+    const podAnnotations = { 'checksum/config': 'mine' }
+    expect(at(workload(chart, { podAnnotations }), 'spec.template.metadata.annotations')).toEqual(podAnnotations)
+  })
+})

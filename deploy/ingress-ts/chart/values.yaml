@@ -210,6 +210,8 @@ controller:
   networkPolicy:
     # -- Create a NetworkPolicy that admits only this component's ports, and allows all egress.
     enabled: false
+    # -- Leave egress out of this policy, so that only your own policies decide about it.
+    ingressOnly: false
   autoscaling:
     # -- Create a HorizontalPodAutoscaler.
     enabled: false
@@ -675,6 +677,8 @@ defaultBackend:
   networkPolicy:
     # -- Create a NetworkPolicy that admits only this component's port, and allows no egress.
     enabled: false
+    # -- Leave egress out of this policy, so that only your own policies decide about it.
+    ingressOnly: false
   autoscaling:
     # -- Create a HorizontalPodAutoscaler.
     enabled: false

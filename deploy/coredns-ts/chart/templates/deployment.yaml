@@ -36,10 +36,8 @@ spec:
         {{- end }}
       annotations:
         {{- /* A new Corefile is read by the reload plugin; without it, a new Pod reads it. */}}
-        checksum/config: {{ include (print $.Template.BasePath "/config-map.yaml") . | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $checksum := dict "checksum/config" (include (print $.Template.BasePath "/config-map.yaml") . | sha256sum) }}
+        {{- mergeOverwrite $checksum (default dict .Values.podAnnotations) | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "coredns.serviceAccountName" . }}
       {{- if eq (toString .Values.automountServiceAccountToken) "false" }}

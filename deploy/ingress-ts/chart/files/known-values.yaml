@@ -100,6 +100,7 @@ controller:
   extraVolumeMounts: true
   networkPolicy:
     enabled: true
+    ingressOnly: true
   autoscaling:
     enabled: true
     annotations: true
@@ -325,6 +326,7 @@ defaultBackend:
   extraVolumeMounts: true
   networkPolicy:
     enabled: true
+    ingressOnly: true
   autoscaling:
     enabled: true
     annotations: true

@@ -13,8 +13,12 @@ spec:
     matchLabels:
       {{- include "ingress.selector" . | nindent 6 }}
       app.kubernetes.io/component: controller
+  {{- if $controller.networkPolicy.ingressOnly }}
+  policyTypes: [Ingress]
+  {{- else }}
   policyTypes: [Ingress, Egress]
   egress: [{}]
+  {{- end }}
   ingress:
     - ports:
         {{- range $port := $controller.containerPort }}
@@ -48,7 +52,7 @@ spec:
     matchLabels:
       {{- include "ingress.selector" . | nindent 6 }}
       app.kubernetes.io/component: default-backend
-  policyTypes: [Ingress, Egress]
+  policyTypes: [Ingress{{ if not .Values.defaultBackend.networkPolicy.ingressOnly }}, Egress{{ end }}]
   ingress:
     - ports: [{ port: {{ .Values.defaultBackend.port }}, protocol: TCP }]
 {{- end }}

@@ -23,10 +23,8 @@ spec:
         {{- end }}
       annotations:
         {{- /* A running proxy does not follow its ConfigMap, so a change must replace the Pods. */}}
-        checksum/config: {{ include "proxy.configText" . | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $checksum := dict "checksum/config" (include "proxy.configText" . | sha256sum) }}
+        {{- mergeOverwrite $checksum (default dict .Values.podAnnotations) | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "proxy.serviceAccountName" . }}
       hostNetwork: true

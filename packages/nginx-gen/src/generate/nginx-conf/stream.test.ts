@@ -48,3 +48,24 @@ describe('TCP services', () => {
     expect(text).toContain('set_real_ip_from 192.0.2.0/24;\n  set_real_ip_from 198.51.100.7;')
   })
 })
+
+describe('in the daemon', () => {
+  const options = { tcpServices: 'ingress/tcp', host: { addresses: [], hasResolver: true } }
+  const exposed = (value) =>
+    translateIngresses(snapshotOf([...objects, configMap('ingress/tcp', { 9000: value })]), options)
+
+  it('a port has the deprecated backend', () => {
+    expect(exposed('shop/tea:80').value.stream[0].backend).toMatchObject({
+      service: { name: 'tea' },
+      port: 80,
+      targetPorts: [8080],
+    })
+  })
+
+  it.each(['shop/gone:80', 'shop/tea:81'])('the port of %s stays, and is reported', (value) => {
+    expect(exposed(value)).toMatchObject({
+      value: { stream: [{ port: 9000, endpoints: [] }] },
+      problems: [{ code: 'NGX_STREAM' }],
+    })
+  })
+})

@@ -12,6 +12,12 @@ export interface StreamService {
   readonly acceptsProxyProtocol: boolean
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
+  /**
+   * Set with `host.hasResolver`, unless the Service is an ExternalName.
+   *
+   * @deprecated Since 0.2.0. Use `service`, `servicePort` and `endpoints`.
+   */
+  readonly backend?: StreamBackend
 }
 
 /** A share of a route's connections. Without a backend they are closed. */

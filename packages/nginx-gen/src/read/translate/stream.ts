@@ -4,7 +4,8 @@
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import type { StreamService } from '../model/stream.ts'
 import type { ReadContext } from './drafts.ts'
-import { endpointsOf, type SlicesOf } from './endpoints.ts'
+import type { SlicesOf } from './endpoints.ts'
+import { streamBackend } from './stream-backend.ts'
 
 /** Exposed ports, TCP first, by number. */
 export function streamServices(
@@ -30,30 +31,18 @@ function servicesOf(
   const object: ObjectRef = { kind: 'ConfigMap', namespace, name }
   const services: StreamService[] = []
   for (const [key, value] of sortedEntries(context.snapshot.configMaps.get(name, namespace)?.data)) {
-    const service = readStream(key, String(value), protocol, context, slicesOf)
-    if (typeof service !== 'string') services.push(service)
-    else {
-      const fallback = `${protocol} port ${quoteFound(key)} is not exposed`
-      problems.push({
-        code: 'NGX_STREAM',
-        severity: 'warning',
-        object,
-        path: `data["${key}"]`,
-        message: service,
-        fallback,
-      })
-    }
+    const entry = readEntry(key, String(value), protocol, context)
+    const { service, message } = typeof entry === 'string' ? { message: entry } : withBackend(entry, context, slicesOf)
+    if (service !== undefined) services.push(service)
+    if (message === undefined) continue
+    const fallback = `${protocol} port ${quoteFound(key)} ${service ? 'closes its connections' : 'is not exposed'}`
+    problems.push({ code: 'NGX_STREAM', severity: 'warning', object, path: `data["${key}"]`, message, fallback })
   }
   return services.sort((a, b) => a.port - b.port)
 }
 
-function readStream(
-  key: string,
-  value: string,
-  protocol: 'TCP' | 'UDP',
-  context: ReadContext,
-  slicesOf: SlicesOf,
-): StreamService | string {
+/** The port of an entry, still without endpoints. */
+function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context: ReadContext): StreamService | string {
   const port = /^[0-9]{1,5}$/.test(key) ? Number(key) : 0
   if (port < 1 || port > 65535) return `expected a port number, got ${quoteFound(key)}`
   if (reservedPorts(context).has(port)) return 'the port is used by the controller itself'
@@ -63,18 +52,6 @@ function readStream(
     return `expected namespace/service:port, got ${quoteFound(value)}`
   }
   const [, namespace = '', name = ''] = match
-  const service = context.snapshot.services.get(name, namespace)
-  if (service === undefined) return `Service ${namespace}/${name} does not exist`
-  const found = service.spec?.ports?.find(
-    (candidate) =>
-      (candidate.protocol ?? 'TCP') === protocol &&
-      (/^[0-9]+$/.test(servicePort) ? candidate.port === Number(servicePort) : candidate.name === servicePort),
-  )
-  if (found === undefined) return `Service ${namespace}/${name} has no ${protocol} port ${quoteFound(servicePort)}`
-  const endpoints = endpointsOf(service, found, protocol, slicesOf, context.options)
-  // In the daemon the port stays open, so that a restart of the last Pod needs no reload.
-  const staysOpen = context.options.host !== undefined && service.spec?.type !== 'ExternalName'
-  if (endpoints.length === 0 && !staysOpen) return `Service ${namespace}/${name} has no ready endpoint`
   const isProxy = (word: string | undefined): boolean => protocol === 'TCP' && word?.toUpperCase() === 'PROXY'
   return {
     protocol,
@@ -84,8 +61,34 @@ function readStream(
     acceptsProxyProtocol: isProxy(accepts),
     // COMPAT: with a further word behind it the second one does not count (getStreamServices).
     sendsProxyProtocol: isProxy(sends) && rest.length === 0,
-    endpoints,
+    endpoints: [],
   }
+}
+
+/** In the daemon a port stays open whatever happens to its Service, since closing it would end every UDP session. */
+function withBackend(
+  entry: StreamService,
+  context: ReadContext,
+  slicesOf: SlicesOf,
+): { readonly service?: StreamService; readonly message?: string } {
+  const { protocol, servicePort, service: ref } = entry
+  const { host } = context.options
+  const unserved = (why: string): ReturnType<typeof withBackend> => ({
+    ...(host && { service: entry }),
+    message: `Service ${ref.namespace}/${ref.name} ${why}`,
+  })
+  const service = context.snapshot.services.get(ref.name, ref.namespace)
+  if (service === undefined) return unserved('does not exist')
+  const found = service.spec?.ports?.find(
+    (candidate) =>
+      (candidate.protocol ?? 'TCP') === protocol &&
+      (/^[0-9]+$/.test(servicePort) ? candidate.port === Number(servicePort) : candidate.name === servicePort),
+  )
+  if (found === undefined) return unserved(`has no ${protocol} port ${quoteFound(servicePort)}`)
+  const backend = streamBackend(service, found, protocol, slicesOf, context)
+  const isExternal = service.spec?.type === 'ExternalName'
+  if (backend.endpoints.length === 0 && (host === undefined || isExternal)) return unserved('has no ready endpoint')
+  return { service: { ...entry, endpoints: backend.endpoints, ...(host?.hasResolver && !isExternal && { backend }) } }
 }
 
 function reservedPorts({ options }: ReadContext): ReadonlySet<number> {
