@@ -18,6 +18,12 @@ export interface Explanation {
   /** Objects this step comes from. */
   readonly origin?: readonly ObjectRef[]
   readonly steps?: readonly Explanation[]
+  /** For programs: `plugin` is a DNS plugin, `detail` a header or variable that decides nothing. */
+  readonly kind?: 'plugin' | 'detail'
+  /** The name of the plugin. */
+  readonly name?: string
+  /** What the plugin returned: `next`, `drop`, `stream`, or a response code such as `NXDOMAIN`. */
+  readonly result?: string
 }
 
 /** Prints an explanation as an indented list, one line a step; ends with a newline. */

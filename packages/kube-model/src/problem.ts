@@ -19,6 +19,16 @@ export interface Problem {
   /** What happens now: `the default of 60 s is used`. */
   readonly fallback: string
   readonly position?: Position
+  /** What `fallback` says, where the object routes requests: the field is ignored, requests are denied, or the object is rejected. */
+  readonly effect?: 'ignored' | 'denies' | 'rejects'
+  /** The object whose absence is the cause. */
+  readonly missing?: ObjectRef
+  /** The other object of a conflict. */
+  readonly related?: ObjectRef
+  /** The key of the controller's ConfigMap that would allow the value. */
+  readonly needsSetting?: string
+  /** A stable word that tells causes with one code apart, such as `TooLarge`. */
+  readonly reason?: string
 }
 
 /** A place in a text file; both count from 1. */

@@ -35,7 +35,14 @@ export { annotations, families } from './read/annotations/registry.ts'
 export type { Setting } from './read/config-map/define.ts'
 export { parseSettings } from './read/config-map/parse.ts'
 export { type Settings, settings } from './read/config-map/registry.ts'
-export { type Annotation, defineAnnotation, defineFamily, type Family, featureOf } from './read/model/annotation.ts'
+export {
+  type Annotation,
+  type AnnotationFault,
+  defineAnnotation,
+  defineFamily,
+  type Family,
+  featureOf,
+} from './read/model/annotation.ts'
 
 // Extensions
 

@@ -49,7 +49,7 @@ export function startClusterDns(snapshot: ClusterSnapshot, { text, fileName, plu
     plugins,
   })
   const errors = problems.filter((problem) => problem.severity === 'error')
-  const mayBeOwn = plugins === undefined && errors.some(({ message }) => /Unknown directive '[^']*'$/.test(message))
+  const mayBeOwn = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
   const hint = mayBeOwn ? ['if it is a plugin of your own, the dns commands load its file with --extension'] : []
   if (errors.length > 0)
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)

@@ -120,10 +120,16 @@ function configure(
 function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
   const known = registry.map((definition) => definition.name)
   if (known.includes(name.text)) return []
-  const text = unsupportedPlugins.includes(name.text)
-    ? `plugin '${name.text}' is known but not supported`
-    : `Unknown directive '${name.text}'${hintText(nearestWord(name.text, known))}`
-  return [corefileProblem(text, name, 'DNS_UNKNOWN_DIRECTIVE')]
+  if (unsupportedPlugins.includes(name.text))
+    return [corefileProblem(`plugin '${name.text}' is known but not supported`, name, 'DNS_UNKNOWN_DIRECTIVE')]
+  const meant = nearestWord(name.text, known)
+  const text = `Unknown directive '${name.text}'${hintText(meant)}`
+  return [
+    {
+      ...corefileProblem(text, name, 'DNS_UNKNOWN_DIRECTIVE'),
+      reason: meant === undefined ? 'NoSuchPlugin' : 'Misspelt',
+    },
+  ]
 }
 
 function wordsOf({ name, args, block }: Directive): unknown {

@@ -21,7 +21,8 @@ export interface QueryExplanation extends Explanation {
   readonly openAlias?: string
 }
 
-interface OpenStep {
+interface OpenStep extends Pick<Explanation, 'kind' | 'name'> {
+  result?: string
   where: string
   what: string
   changed?: string
@@ -46,7 +47,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   let thrown: string | undefined
   const observer: ChainObserver = {
     enter(name, inner) {
-      const step: OpenStep = { where: `plugin ${name}`, what: '', steps: [] }
+      const step: OpenStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
       const before = asked[asked.length - 1]
       if (before !== undefined && (before.name !== inner.name || before.type !== inner.type)) {
         step.changed = `query ${questionText(before)} → ${questionText(inner)}`
@@ -59,6 +60,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       const step = stack.pop()
       asked.pop()
       if (step === undefined) return
+      step.result = resultOf(outcome)
       const isFailing = isServerFailure(outcome)
       const servers = isFailing ? (unreachedBy(outcome) ?? unreachedInside(step)) : undefined
       if (isFailing) failing.add(step)
@@ -142,6 +144,11 @@ function answerText(answer: Answer): string {
     case 'reply':
       return replyText(answer.reply)
   }
+}
+
+function resultOf(outcome: Outcome): string {
+  if (outcome.kind === 'reply') return rcodeName(outcome.reply.rcode)
+  return outcome.kind === 'fail' ? rcodeName(outcome.rcode) : outcome.kind
 }
 
 function outcomeText(outcome: Outcome): string {

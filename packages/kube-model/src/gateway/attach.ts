@@ -32,10 +32,13 @@ export function attachRoute<L extends ParentListener>(
     allowsNamespace(scope, { from: 'Same', ...object.allowedRoutes?.namespaces }, ref, route.namespace),
   )
   if (allowed.length === 0)
-    return fault(
-      'NotAllowedByListeners',
-      `does not admit routes of namespace ${route.namespace} (see allowedRoutes.namespaces of its listeners)`,
-    )
+    return {
+      ...fault(
+        'NotAllowedByListeners',
+        `does not admit routes of namespace ${route.namespace} (see allowedRoutes.namespaces of its listeners)`,
+      ),
+      dependsOnLabels: ofKind.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector'),
+    }
   const matching = allowed.filter(({ hostname }) => hostnames.some((name) => hostnamesIntersect(hostname, name)))
   if (matching.length > 0) return matching
   return fault(

@@ -1,4 +1,5 @@
 // Status conditions, before they get a generation and a time.
+import type { ObjectRef } from '../objects/meta.ts'
 
 /** Why something is not accepted, resolved or programmed. */
 export interface Fault {
@@ -9,6 +10,12 @@ export interface Fault {
   readonly path?: string
   /** Set where the cause is an object that does not exist. */
   readonly isMissing?: boolean
+  /** Set where the object exceeds the controller's size limit. */
+  readonly isTooLarge?: boolean
+  /** What a ReferenceGrant would have to permit. */
+  readonly ungranted?: ObjectRef
+  /** Set where other labels on the route's Namespace may let it attach. */
+  readonly dependsOnLabels?: boolean
 }
 
 /** A status condition. */

@@ -49,6 +49,7 @@ export function grantFault({ grants }: Scope, from: ObjectRef, to: ObjectRef): F
   return {
     reason: 'RefNotPermitted',
     message: `no ReferenceGrant in namespace ${to.namespace} lets ${printRef(from)} refer to ${printRef(to)}`,
+    ungranted: to,
   }
 }
 

@@ -131,6 +131,8 @@ export interface RuleTarget {
   readonly backend?: ServiceBackend
   /** Why they fail. */
   readonly failure?: string
+  /** Set where that is for want of a ReferenceGrant. */
+  readonly lacksGrant?: boolean
   /** Whether the cause is a kind or filter that another implementation may know. */
   readonly isUnsupported?: boolean
 }

@@ -67,7 +67,9 @@ export function resolveRoute(
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const excess = scope.options.checkSize?.(ref, resolved.rules, copies)
   const { rules, rejection, dropped, unresolved } =
-    excess === undefined ? resolved : { ...resolved, rules: [], rejection: unsupported('spec', excess) }
+    excess === undefined
+      ? resolved
+      : { ...resolved, rules: [], rejection: { ...unsupported('spec', excess), isTooLarge: true } }
   const parents = parentRefs.flatMap((parentRef, at) => {
     const found = attachments[at]
     if (found === undefined) return []

@@ -135,9 +135,13 @@ function ruleFault(
 }
 
 function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresolved: Fault[]): readonly RuleTarget[] {
-  const report = (fault: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported'> => {
+  const report = (fault: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
     unresolved.push({ ...fault, path: `${field}.${part}` })
-    return { failure: fault.message, isUnsupported: fault.reason === 'InvalidKind' }
+    return {
+      failure: fault.message,
+      isUnsupported: fault.reason === 'InvalidKind',
+      ...(fault.ungranted && { lacksGrant: true }),
+    }
   }
   const mirrorBackend = (reference: GatewayReference): ServiceBackend | undefined => {
     const backend = lookups.backend(reference)

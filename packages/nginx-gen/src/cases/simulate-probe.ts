@@ -5,7 +5,8 @@ import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { mayHitMatchLimit } from '../language/values/pattern.ts'
 import { defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
-import { type ServingBackend, servingBackends } from '../simulate/canary.ts'
+import type { ServingBackend } from '../simulate/canary.ts'
+import { type Decision, decideRequest } from '../simulate/decide.ts'
 import { printOutcome } from '../simulate/explain.ts'
 import { simulateGateway } from '../simulate/gateway.ts'
 import type { LuaPort } from '../simulate/lua-port.ts'
@@ -34,7 +35,8 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
   const { model } = world
   const { httpPort, httpsPort, sslPassthrough, passthroughProxyPort } = model.options
-  const tlsPort = sslPassthrough ? passthroughProxyPort : httpsPort
+  const isPassed = model.servers.some(({ host, passthrough }) => passthrough && host === spec.host)
+  const tlsPort = sslPassthrough && !isPassed ? passthroughProxyPort : httpsPort
   const request: SimulatedRequest = {
     host: spec.host ?? '127.0.0.1',
     path: spec.path ?? '/',
@@ -48,19 +50,22 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
     ...request,
     port: Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80)),
   })
-  const branches = gateway?.branches ?? [
+  const traced = gateway?.branches ?? [
     { probability: 1, trace: simulateSource(world.tree, request, { lua: world.lua ?? modelLua(model) }) },
   ]
+  const branches = traced.map((one) => ({ ...one, decision: decideRequest(model, request, one.trace) }))
   const open = gateway?.isUncertain
     ? 'a regex cannot be simulated'
-    : branches.map(({ trace }) => whatIsOpen(trace, spec, world)).find(Boolean)
+    : branches
+        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whatIsOpen(trace, spec, world))
+        .find(Boolean)
   if (open !== undefined) return { probe, outcome: 'skipped', detail: open }
   const findings: Findings = {
     failures: [],
     unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
-  const serving = branches.flatMap(({ probability, trace }) => {
-    const backends = checkOutcome(spec, request, trace.outcome, world, findings)
+  const serving = branches.flatMap(({ probability, trace, decision: { backends } }) => {
+    checkOutcome(spec, backends, trace.outcome, world, findings)
     checkHeaders(spec, trace, findings)
     return backends.map((one) => ({ ...one, probability: one.probability * probability }))
   })
@@ -77,7 +82,7 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
 }
 
 function printResult({ outcome, steps }: Trace): string {
-  const cause = steps.find(({ what }) => what.endsWith('has no endpoints'))
+  const cause = steps.find(({ fact }) => fact === 'no-endpoints')
   return printOutcome(outcome) + (cause === undefined ? '' : `: ${cause.what} (add its workload or an EndpointSlice)`)
 }
 
@@ -92,25 +97,29 @@ const runtimeKeys: readonly (keyof ExpectSpec)[] = [
   'bodyLacks',
   'locationLacks',
   'upstreamLacks',
+  'reply',
+  'refused',
 ]
 
-/** With a weighted canary an assertion must hold for both backends. Returns the backends. */
+/** With a weighted canary an assertion must hold for both backends.  */
 function checkOutcome(
   { expect = {} }: RequestSpec,
-  request: SimulatedRequest,
+  serving: readonly ServingBackend[],
   outcome: RequestOutcome,
   world: SimulatedWorld,
   { failures, unevaluated }: Findings,
-): readonly ServingBackend[] {
-  const serving = outcome.kind === 'proxy' ? servingBackends(world.model, outcome.upstream, request) : []
+): void {
   if (outcome.kind !== 'proxy') failures.push(...complaintsOf(expect, outcome, world))
   else {
     const outcomes = serving.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
     failures.push(...new Set(outcomes.flatMap((one) => complaintsOf(expect, one, world))))
-    if (expect.status && outcomes.some((one) => echoStatus(one, world) === undefined)) unevaluated.push('status')
+    if (
+      (expect.status ?? expect.notStatus) !== undefined &&
+      outcomes.some((one) => echoStatus(one, world) === undefined)
+    )
+      unevaluated.push('status')
     if (expect.location !== undefined) unevaluated.push('location')
   }
-  return serving
 }
 
 function checkDistribution(
@@ -139,19 +148,31 @@ function whyNot(spec: RequestSpec): string | undefined {
   return undefined
 }
 
+function whyUndecided(decision: Decision, { outcome }: Trace): string | undefined {
+  switch (decision.kind) {
+    case 'proxied':
+      return decision.isPassthrough ? 'SSL passthrough needs a running nginx' : undefined
+    case 'needs-credentials':
+      // A request without a password is answered.
+      return outcome.kind === 'answer' ? undefined : 'the result depends on authentication'
+    case 'unknown':
+      if (decision.by === 'regex') return 'a regex cannot be simulated'
+      return outcome.kind === 'other' ? `${outcome.by} answers` : 'the upstream is not a Service'
+    case 'redirected':
+    case 'denied':
+    case 'no-endpoints':
+      return outcome.kind === 'other' ? `${outcome.by} answers` : undefined
+  }
+}
+
 // What the tree alone does not decide.
 function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
-  if (trace.steps.some(({ phase, what }) => phase === 'access' && what.startsWith('unknown')))
-    return 'the result depends on authentication'
   const isLimited = trace.location.some(({ children }) =>
     children.some(({ name }) => /^limit_(?:req|conn)$/.test(name)),
   )
   if (isLimited && spec.repeat !== undefined) return 'rate limits need a running nginx'
-  if (spec.scheme === 'https' && model.servers.some(({ host, passthrough }) => passthrough && host === spec.host))
-    return 'SSL passthrough needs a running nginx'
-  if (trace.steps.some(({ what }) => what.startsWith('unknown: the regex'))) return 'a regex cannot be simulated'
   const { settings } = model
   const isForwarded = Object.keys(spec.headers ?? {}).some(
     (name) => name.toLowerCase() === settings['forwarded-for-header'].toLowerCase(),
@@ -161,13 +182,10 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld):
   // With dynamic routing the paths are not in the tree.
   const paths = model.servers.find(({ host, usesRegex }) => usesRegex && host === spec.host)?.locations ?? []
   if (paths.some(({ route }) => mayHitMatchLimit(route.path, spec.path ?? ''))) return 'a regex cannot be simulated'
-  if (trace.outcome.kind === 'other') return `${trace.outcome.by} answers`
+
   if (trace.outcome.kind !== 'proxy') return undefined
   if (isInspected(model, trace) && [spec.expect?.status].flat().includes(403))
     return 'ModSecurity rules need a running nginx'
-  const { upstream } = trace.outcome
-  const backend = model.backends.find((one) => one.name === upstream)
-  if (backend === undefined) return 'the upstream is not a Service'
   const isTold = Object.keys(spec.headers ?? {}).some((name) => name.toLowerCase() === 'x-echo-status')
   if (isTold && trace.location.length > 0) return 'the result depends on the backend response'
 
@@ -182,7 +200,9 @@ function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Simula
     const isRight = typeof wanted === 'string' ? fits(wanted, String(status)) : [wanted].flat().includes(status)
     if (!isRight) complaints.push(`status: expected ${JSON.stringify(wanted)}, found ${status}`)
   }
-  if (wanted && outcome.kind === 'refused')
+  if (expect.location !== undefined && outcome.kind === 'refused')
+    complaints.push(`location: expected ${expect.location}, found no response`)
+  if (wanted !== undefined && wanted !== null && outcome.kind === 'refused')
     complaints.push(`status: expected ${JSON.stringify(wanted)}, found no response`)
   if (status !== undefined && [expect.notStatus].flat().includes(status))
     complaints.push(`status: must not be ${status}`)

@@ -3,6 +3,7 @@
 
 import { covers } from './address.ts'
 import { inForce, type SourceNode } from './source-tree.ts'
+import type { TraceStep } from './trace.ts'
 import { expand, type RequestState, variable } from './variables.ts'
 
 /** What one check says; `unknown` where only the running service can tell. */
@@ -11,13 +12,15 @@ export interface AccessCheck {
   readonly verdict: 'allowed' | 'refused' | 'unknown'
   readonly status: number
   readonly what: string
+  /** What it means if this check decides. */
+  readonly fact: NonNullable<TraceStep['fact']>
 }
 
-/** All checks in force, and the status they come to (`undefined`: the request goes on). */
+/** All checks in force, the status they come to (`undefined`: the request goes on), and which of them decides. */
 export function checkAccess(
   levels: readonly (readonly SourceNode[])[],
   state: RequestState,
-): { readonly checks: readonly AccessCheck[]; readonly status: number | undefined } {
+): { readonly checks: readonly AccessCheck[]; readonly status: number | undefined; readonly fact: TraceStep['fact'] } {
   const checks = [addressCheck(levels, state), passwordCheck(levels, state), subrequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
@@ -26,12 +29,14 @@ export function checkAccess(
   // Where all have to be satisfied the first refusal ends the phase: nobody is asked after it.
   const [first] = refused
   if (!satisfiesAny && first !== undefined) {
-    return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status }
+    return { checks: checks.slice(0, checks.indexOf(first) + 1), status: first.status, fact: first.fact }
   }
-  if (satisfiesAny && checks.some((check) => check.verdict !== 'refused')) return { checks, status: undefined }
+  const isAdmitted = satisfiesAny && checks.some(({ verdict }) => verdict === 'allowed')
+  const fact = isAdmitted ? undefined : checks.findLast(({ verdict }) => verdict !== 'allowed')?.fact
+  if (satisfiesAny && checks.some((check) => check.verdict !== 'refused')) return { checks, status: undefined, fact }
   // With `any`, a 401 outlives a 403: the client may still log in.
   const status = refused.find((check) => satisfiesAny && check.status === 401)?.status ?? refused[0]?.status
-  return { checks, status }
+  return { checks, status, fact }
 }
 
 // `allow` and `deny` are one list: the innermost level that has either.
@@ -48,7 +53,7 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
     const others = passed.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const where = range === 'all' && others.length > 0 ? `none of ${others.join(', ')}` : range
     const what = `${state.request.clientAddress} is in ${where}`
-    return { node, verdict: isAllowed ? 'allowed' : 'refused', status: 403, what }
+    return { node, verdict: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
   }
   return undefined
 }
@@ -63,8 +68,8 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
   // Without a file of users the module does nothing (ngx_http_auth_basic_handler).
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
   const has = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
-  if (has) return { node, verdict: 'unknown', status: 401, what: 'the password file decides' }
-  return { node, verdict: 'refused', status: 401, what: 'no user and password are given' }
+  if (has) return { node, verdict: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
+  return { node, verdict: 'refused', status: 401, what: 'no user and password are given', fact: 'needs-password' }
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
@@ -72,5 +77,11 @@ function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: Requ
   const node = asking ?? inForce(levels, 'auth_request')[0]
   const uri = asking === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
-  return { node, verdict: 'unknown', status: 401, what: `the answer to ${uri} decides; the simulation continues` }
+  return {
+    node,
+    verdict: 'unknown',
+    status: 401,
+    what: `the answer to ${uri} decides; the simulation continues`,
+    fact: 'needs-subrequest',
+  }
 }

@@ -1,9 +1,11 @@
 // Canary selection for a simulated request; mirrors lua/kubewire/canary.lua.
 
+import { md5 } from '@noble/hashes/legacy.js'
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { compilePattern } from '../language/values/pattern.ts'
-import type { Backend } from '../read/model/backend.ts'
+import { type Backend, backendLabel } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
-import type { SimulatedRequest } from './request.ts'
+import { fullRequest, type SimulatedRequest } from './request.ts'
 
 /** A backend that may get a request. */
 export interface ServingBackend {
@@ -11,6 +13,8 @@ export interface ServingBackend {
   readonly probability: number
   /** What decides, where there is a canary. */
   readonly why?: string
+  /** Set where neither a header nor a cookie has decided. */
+  readonly isByWeight?: boolean
 }
 
 /** The backends that may get a request which the configuration sends to `upstream`: one, or a canary pair. */
@@ -24,12 +28,13 @@ export function servingBackends(
   if (main === undefined) return []
   const alternative = backends.get(main.alternatives[0] ?? '')
   const share =
-    alternative === undefined || alternative.endpoints.length === 0 ? undefined : canaryShare(alternative, request)
+    alternative === undefined || alternative.endpoints.length === 0
+      ? undefined
+      : (affinityShare(main, alternative, request) ?? canaryShare(alternative, request))
   if (alternative === undefined || share === undefined) return [{ backend: main, probability: 1 }]
-  const { probability, why } = share
   const pair = [
-    { backend: main, probability: 1 - probability, why },
-    { backend: alternative, probability, why },
+    { backend: main, ...share, probability: 1 - share.probability },
+    { backend: alternative, ...share },
   ]
   return pair.filter((one) => one.probability > 0)
 }
@@ -43,13 +48,23 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
   return index
 }
 
+type Share = Omit<ServingBackend, 'backend'>
+
+/** An affinity cookie, `ENDPOINT|BACKEND`, keeps a client on the backend that it names. */
+function affinityShare(main: Backend, alternative: Backend, request: SimulatedRequest): Share | undefined {
+  const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
+  const named = [main, alternative].find(({ name, affinity }) => {
+    const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
+    const label = backendLabel(name)
+    return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)
+  })
+  return named && { probability: named === main ? 0 : 1, why: `the affinity cookie names ${named.name}` }
+}
+
 /** Whether a request goes to the alternative, by the canary's own order: header, then cookie, then weight. */
-function canaryShare(
-  { canary }: Backend,
-  request: SimulatedRequest,
-): { readonly probability: number; readonly why: string } | undefined {
+function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | undefined {
   if (canary === undefined) return undefined
-  const headers = new Map(Object.entries(request.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]))
+  const { headers } = fullRequest(request)
   const header = canary.header === undefined ? undefined : headers.get(canary.header.toLowerCase().replaceAll('_', '-'))
   if (canary.header !== undefined && header !== undefined) {
     const decided = headerDecision(header, canary.headerValue, canary.headerPattern)
@@ -62,6 +77,7 @@ function canaryShare(
   return {
     probability: Math.min(Math.max(canary.weight / canary.weightTotal, 0), 1),
     why: `the weight is ${canary.weight} of ${canary.weightTotal}`,
+    isByWeight: true,
   }
 }
 

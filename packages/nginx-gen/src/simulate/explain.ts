@@ -22,6 +22,7 @@ export function explainRequest(trace: Trace): Explanation {
         : [
             {
               where: 'unknown',
+              kind: 'detail' as const,
               what: `only a running nginx knows ${trace.unknownVariables.map((v) => `$${v}`).join(', ')}`,
             },
           ]),
@@ -59,7 +60,7 @@ function explainStep({ phase, node, what, why }: TraceStep): Explanation {
 function headerSteps(where: string, headers: { readonly [name: string]: string }): Explanation[] {
   return Object.entries(headers)
     .filter(([, value]) => value !== '')
-    .map(([name, value]) => ({ where, what: `${name}: ${value}` }))
+    .map(([name, value]) => ({ where, what: `${name}: ${value}`, kind: 'detail' }))
 }
 
 function originOf(node: ConfigNode): ObjectRef | undefined {

@@ -184,6 +184,6 @@ function traceTarget(
   }
   const { httpPort, httpsPort } = model.options
   const local = port.localPort ?? (port.scheme === 'http' ? httpPort : httpsPort)
-  const trace = simulateSource(renderedOf(model).nodes, { ...request, port: local }, { lua })
+  const trace = { ...simulateSource(renderedOf(model).nodes, { ...request, port: local }, { lua }), isGateway: true }
   return target?.action === undefined ? trace : finishAction(target.action, fullRequest(request), trace)
 }

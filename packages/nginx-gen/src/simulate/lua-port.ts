@@ -4,11 +4,18 @@
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
 import { qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
+import type { TraceStep } from './trace.ts'
 import { type RequestState, variable } from './variables.ts'
 
 /** What a Lua block did: an answer, a named location to go on with, or only a note. `undefined`: nothing worth telling. */
 export type LuaEffect =
-  | { readonly kind: 'answer'; readonly what: string; readonly status: number; readonly location?: string }
+  | {
+      readonly kind: 'answer'
+      readonly what: string
+      readonly status: number
+      readonly location?: string
+      readonly fact?: TraceStep['fact']
+    }
   | { readonly kind: 'enter'; readonly what: string; readonly location: string }
   | { readonly kind: 'note'; readonly what: string }
 
@@ -46,7 +53,7 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
     if (facts.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
     const backend = variable('proxy_upstream_name', state)
     if (backend === '' || (facts.endpointCount(backend) ?? 0) > 0) return undefined
-    return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints` }
+    return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints`, fact: 'no-endpoints' }
   }
 }
 

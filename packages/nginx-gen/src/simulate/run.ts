@@ -44,7 +44,7 @@ export function simulateSource(
     const what =
       'the TLS connection is passed through by its server name, so no path, header or access rule of HTTP applies'
     const outcome = { kind: 'other', by: `${preread.target}, through SSL passthrough` } as const
-    return emptyTrace([{ phase: 'listen', node: preread.node, what }], outcome)
+    return emptyTrace([{ phase: 'listen', node: preread.node, what, fact: 'passthrough' }], outcome)
   }
   const http = httpLevel(nodes)
   const full = preread === undefined ? asked : afterPreread(http, asked, preread.port)
@@ -163,13 +163,14 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const script = inForce(levels, 'rewrite_by_lua_block')[0]
   const said = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
   if (script !== undefined && said !== undefined) {
-    steps.push({ phase: 'rewrite', node: script, what: said.what })
+    const fact = said.kind === 'enter' ? 'enters-class' : said.kind === 'answer' ? said.fact : undefined
+    steps.push({ phase: 'rewrite', node: script, what: said.what, ...(fact && { fact }) })
     if (said.kind === 'answer') return { kind: 'answer', status: said.status, ...locationOf(said.location) }
     if (said.kind === 'enter') return enterNamed(run, said.location)
   }
   const access = checkAccess(levels, state)
-  for (const { node, what, verdict } of access.checks)
-    steps.push({ phase: 'access', node, what: `${verdict}: ${what}` })
+  for (const { node, what, verdict, fact } of access.checks)
+    steps.push({ phase: 'access', node, what: `${verdict}: ${what}`, ...(fact === access.fact && { fact }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
   const text = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = contentOf(levels, text, state)

@@ -8,6 +8,15 @@ export interface TraceStep {
   readonly node: SourceNode | undefined
   readonly what: string
   readonly why?: string
+  /** What the step means for the request, where that shows in no other field. */
+  readonly fact?:
+    | 'passthrough'
+    | 'unknown-regex'
+    | 'enters-class'
+    | 'no-endpoints'
+    | 'address-denied'
+    | 'needs-password'
+    | 'needs-subrequest'
 }
 
 /** What became of the request. */
@@ -52,4 +61,6 @@ export interface Trace {
   readonly variables: { readonly [name: string]: string }
   /** Variables that were read and whose value only a running nginx knows. */
   readonly unknownVariables: readonly string[]
+  /** Set if a listener of a Gateway took the request. */
+  readonly isGateway?: boolean
 }

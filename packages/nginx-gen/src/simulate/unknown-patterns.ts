@@ -17,6 +17,7 @@ export function unknownPatternSteps(block: SourceNode, target: string): readonly
     .filter(({ pattern, isCompiled }) => !isCompiled || mayHitMatchLimit(pattern, target))
     .map(({ node, pattern }) => ({
       phase: 'server',
+      fact: 'unknown-regex',
       node,
       what: `unknown: the regex ${pattern} cannot be simulated and is assumed not to match`,
     }))

@@ -26,6 +26,8 @@ export interface IngressUnderTest {
   readonly servicePorts?: readonly (readonly string[])[]
   /** Why the trace of a request may not be what happens to it. `isServed`: a rule of this controller takes it. */
   doubt?(request: SimulatedRequest, trace: Trace, isServed: boolean): string | undefined
+  /** The same objects with other ages, where these are not known and may decide a request. */
+  inOtherOrders?(request: SimulatedRequest): readonly IngressUnderTest[]
   /** Traces `[METHOD ][http[s]://]host/path`. Of the weighted backends of a route, the first is taken. */
   request(request: string | SimulatedRequest): Trace
 }

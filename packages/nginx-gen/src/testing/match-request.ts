@@ -1,9 +1,9 @@
 // One request against an expectation. The expectation is read in full first, so a typo always throws.
 
-import { type Explanation, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
+import { printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
-import { type Backend, defaultBackendName } from '../read/model/backend.ts'
-import { servingBackends } from '../simulate/canary.ts'
+import type { Backend } from '../read/model/backend.ts'
+import { decideRequest, isBuiltInBackend } from '../simulate/decide.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { simulateGateway } from '../simulate/gateway.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
@@ -25,16 +25,21 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
   const routed = simulateGateway(front.model, request)
   const traces = routed?.branches.map(({ trace }) => trace) ?? [first]
   const isServed = routed ? routed.rules.length > 0 : Boolean(first.variables['ingress_name'])
-  const doubt = routed?.isUncertain
-    ? 'a regular expression of a route could not be evaluated'
-    : traces.map((trace) => front.doubt?.(request, trace, isServed)).find(Boolean)
-
+  const decision = decideRequest(front.model, request, first)
+  const doubt =
+    routed?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
+      ? 'a regular expression could not be evaluated'
+      : traces.map((trace) => front.doubt?.(request, trace, isServed)).find(Boolean)
   const found = traces.flatMap((trace) => spellings(front, request, trace))
   const pass = found.some((names) => names.includes(wanted))
   // What this controller does with a request that it has a rule for holds whoever else serves the host.
-  const hasRule = isServed || !found.flat().some((name) => name === '404' || name === 'refused')
+  const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
   if (doubt !== undefined && !(pass && hasRule && !routed?.isUncertain))
     throw new Error(`the answer is not known: ${doubt}`)
+  if (front.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
+    throw new Error(
+      'the answer is not known: the older of several Ingresses or routes wins, and they have no creationTimestamp',
+    )
   const message = (): string => {
     const { steps = [] } = explainRequest(first)
     const { namespace, ingress_name: name } = first.variables
@@ -46,7 +51,7 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
     return [
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
-        .filter(isDecisive)
+        .filter(({ kind }) => kind !== 'detail')
         .slice(-4)
         .map((step) => printExplanation(step, 1)),
       ...problems.slice(0, 3).map((problem) => `  ${printProblem(problem)}\n`),
@@ -55,10 +60,6 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
       .trimEnd()
   }
   return { pass, message }
-}
-
-function isDecisive({ where }: Explanation): boolean {
-  return !/^(?:request header|response header|unknown|listen)\b/.test(where)
 }
 
 /** The expectation in the spelling of `spellings`. */
@@ -93,21 +94,18 @@ function namesOf({ name, service, port, servicePort }: Backend): readonly string
 }
 
 /** For each backend that may get the request, all the ways to name it. */
-function spellings(
-  front: IngressUnderTest,
-  request: SimulatedRequest,
-  { outcome }: Trace,
-): readonly (readonly string[])[] {
-  const serving = outcome.kind === 'proxy' ? servingBackends(front.model, outcome.upstream, request) : []
+function spellings(front: IngressUnderTest, request: SimulatedRequest, trace: Trace): readonly (readonly string[])[] {
+  const { outcome } = trace
+  const { backends: serving } = decideRequest(front.model, request, trace)
   if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
-    const isBuiltIn = backend.name === defaultBackendName && backend.service === undefined
+
     const spelled = [
       ...names,
       ...(front.servicePorts?.find((aliases) => aliases.includes(names[1] ?? '')) ?? []),
       outcome.upstream,
     ].flatMap((name) => [`backend ${name}`, `backend ${name} ${outcome.path}`])
-    return isBuiltIn ? ['404', ...spelled] : spelled
+    return isBuiltInBackend(backend) ? ['404', ...spelled] : spelled
   })
 }

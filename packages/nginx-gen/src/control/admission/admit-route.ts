@@ -4,7 +4,6 @@
 import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimantsOf, translateIngresses } from '../../generate/translate-ingresses.ts'
 import type { Claimant } from '../../read/claims/claims.ts'
-import { tooLarge } from '../../read/flags/budgets.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import type { Admission } from './admit-ingress.ts'
@@ -29,7 +28,7 @@ export function admitRoute(
   }
   const { problems } = translateIngresses(alone, options)
   const message =
-    problems.find(({ object, message }) => object.kind === route.kind && message.startsWith(tooLarge))?.message ??
+    problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message ??
     (options.hostOwnership ? claimantsOf(alone, options).map(whyForeign).find(Boolean) : undefined)
   return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
 }

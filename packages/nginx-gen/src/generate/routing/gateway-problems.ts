@@ -61,6 +61,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
     path,
     message: `${message} (${reason})`,
     fallback: effectOf(fault),
+    reason: fault.isTooLarge ? 'TooLarge' : reason,
   }
 }
 

@@ -7,6 +7,7 @@ import { at, defineAnnotation, type Placed, perRoute, referenceOf, requestHeader
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { entriesWithCaptures } from './captures.ts'
+import { foreignObject, missingObject } from './reference-faults.ts'
 import { unknownVariable, withKnownVariables } from './variables.ts'
 
 /** Protocol towards the backend. */
@@ -110,12 +111,12 @@ export const upstreaming: BuiltInFamily<Upstreaming> = {
     if (configMap === undefined) return { ...base, fastcgiParams: [] }
     const { namespace, name } = referenceOf(configMap, context.namespace)
     if (namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-      if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, `ConfigMap ${name} is in another namespace`)
+      if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
       return { ...base, fastcgiParams: [] }
     }
     // COMPAT: it is read whatever the protocol (fastcgi/main.go Parse).
     const found = context.snapshot.configMaps.get(name, namespace)
-    if (found === undefined) context.deny(fastcgiParamsConfigMap, `ConfigMap ${name} does not exist`)
+    if (found === undefined) context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
     const entries = entriesWithCaptures(found?.data ?? {}, context)
     const isGood = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
     if (!isGood)

@@ -17,6 +17,7 @@ import {
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isTooCostly } from './password-cost.ts'
+import { foreignObject, missingObject } from './reference-faults.ts'
 
 /** Password check of a location. */
 export interface BasicAuth {
@@ -140,12 +141,12 @@ function affordable(entries: string, context: ResolveContext): string {
 function passwords(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    context.deny(authSecret, `Secret ${name} is in another namespace`)
+    context.deny(authSecret, foreignObject('Secret', name))
     return undefined
   }
   const secret = context.snapshot.secrets.get(reference.name, reference.namespace)
   if (secret === undefined) {
-    context.deny(authSecret, `Secret ${name} does not exist`)
+    context.deny(authSecret, missingObject('Secret', name, reference))
     return undefined
   }
   if (type === 'auth-file') {

@@ -6,9 +6,16 @@ import { isWholeBundle, pemBlocks } from '../../language/encoding/certificate.ts
 import { word } from '../../language/syntax/node.ts'
 import { compiles } from '../../language/values/compiles.ts'
 import { argument, basic, flag, integer, isQualifiedName, oneOf, validatedText } from '../../language/values/values.ts'
-import { defineAnnotation, type ResolveContext, referenceOf, requestHeader } from '../model/annotation.ts'
+import {
+  type AnnotationFault,
+  defineAnnotation,
+  type ResolveContext,
+  referenceOf,
+  requestHeader,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ClientAuth } from '../model/server.ts'
+import { foreignObject, missingObject } from './reference-faults.ts'
 import { withKnownVariables } from './variables.ts'
 
 const authTlsSecret = defineAnnotation({
@@ -127,9 +134,9 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
       matchCn: read(authTlsMatchCn),
     } as const
     const authority = readAuthority(name, context)
-    if (typeof authority === 'string') {
+    if ('message' in authority) {
       context.deny(authTlsSecret, authority, 'the hosts of the Ingress answer 403')
-      return { kind: 'denied', reason: authority }
+      return { kind: 'denied', reason: authority.message }
     }
     const crlFile = authority.crl === undefined ? undefined : context.addFile('crl', authority.crl)
     return { kind: 'verify', caFile: context.addFile('ca', authority.ca), crlFile, ...wanted }
@@ -146,17 +153,21 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
   },
 }
 
-function readAuthority(name: string, context: ResolveContext): { ca: string; crl: string | undefined } | string {
+function readAuthority(
+  name: string,
+  context: ResolveContext,
+): { ca: string; crl: string | undefined } | AnnotationFault {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return `Secret ${name} is in another namespace`
+    return foreignObject('Secret', name)
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return `Secret ${name} does not exist`
+  if (data === undefined) return missingObject('Secret', name, reference)
   const ca = decodeBase64(data['ca.crt'])
-  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return `Secret ${name} has no ca.crt`
-  if (!isWholeBundle(ca, /CERTIFICATE$/)) return `ca.crt of Secret ${name} has a damaged certificate`
+  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return { message: `Secret ${name} has no ca.crt` }
+  if (!isWholeBundle(ca, /CERTIFICATE$/)) return { message: `ca.crt of Secret ${name} has a damaged certificate` }
   const crl = decodeBase64(data['ca.crl'])
-  if (crl !== undefined && !isWholeBundle(crl, /CRL$/)) return `ca.crl of Secret ${name} is not a valid revocation list`
+  if (crl !== undefined && !isWholeBundle(crl, /CRL$/))
+    return { message: `ca.crl of Secret ${name} is not a valid revocation list` }
   return { ca, crl }
 }

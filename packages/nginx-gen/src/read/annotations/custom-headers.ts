@@ -5,6 +5,7 @@ import { directive, list, literal } from '../../language/syntax/node.ts'
 import { basic, isHeaderName, isQualifiedName } from '../../language/values/values.ts'
 import { at, defineAnnotation, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { missingObject } from './reference-faults.ts'
 
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
@@ -36,7 +37,7 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
     const reference = referenceOf(name, context.namespace)
     const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
     if (data === undefined) {
-      context.deny(customHeadersAnnotation, `ConfigMap ${name} does not exist`)
+      context.deny(customHeadersAnnotation, missingObject('ConfigMap', name, reference))
       return []
     }
     const entries = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -46,7 +47,10 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
         !isHeaderName(header) || !allowed.includes(header) || !/^[\x20-\x7e]+$/.test(value) || value.length > 3000,
     )
     if (bad === undefined) return entries
-    context.deny(customHeadersAnnotation, `the header ${JSON.stringify(bad[0])} is not allowed or not a header`)
+    context.deny(customHeadersAnnotation, {
+      message: `the header ${JSON.stringify(bad[0])} is not allowed or not a header`,
+      ...(!allowed.includes(bad[0]) && { needsSetting: 'global-allowed-response-headers' }),
+    })
     return []
   },
   render: (headers) =>

@@ -77,7 +77,12 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
   resolve: (read, context) => {
     const service = read(defaultBackendAnnotation)
     if (service !== undefined && context.snapshot.services.get(service, context.namespace) === undefined) {
-      context.warn(defaultBackendAnnotation, 'the Service does not exist', 'the default backend answers')
+      const missing = { kind: 'Service', namespace: context.namespace, name: service }
+      context.warn(
+        defaultBackendAnnotation,
+        { message: 'the Service does not exist', missing },
+        'the default backend answers',
+      )
     }
     return {
       service,

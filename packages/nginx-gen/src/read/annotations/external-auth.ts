@@ -18,12 +18,19 @@ import {
 } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { whyForbiddenUrl } from '../destinations/subrequest.ts'
-import { type AnnotationReader, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
+import {
+  type AnnotationFault,
+  type AnnotationReader,
+  defineAnnotation,
+  type ResolveContext,
+  referenceOf,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { authKeepaliveAnnotations, readAuthKeepalive } from './auth-keepalive.ts'
 import { entriesWithCaptures } from './captures.ts'
 import { type ExternalAuth, renderExternalAuth } from './external-auth-render.ts'
 import { hopsHeader } from './lua-directives.ts'
+import { foreignObject, missingObject } from './reference-faults.ts'
 import { snippetDifference } from './snippet-check.ts'
 import { allowed } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
@@ -270,16 +277,16 @@ function parseDurations(text: string): readonly string[] | undefined {
 function readHeaders(name: string | undefined, context: ResolveContext): readonly (readonly [string, string])[] {
   if (name === undefined) return []
   const reference = referenceOf(name, context.namespace)
-  const deny = (reason: string): readonly (readonly [string, string])[] => {
+  const deny = (reason: string | AnnotationFault): readonly (readonly [string, string])[] => {
     context.deny(authProxySetHeaders, reason)
     return []
   }
   if (!isQualifiedName(name)) return deny('expected namespace/name')
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return deny(`ConfigMap ${name} is in another namespace`)
+    return deny(foreignObject('ConfigMap', name))
   }
   const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return deny(`ConfigMap ${name} does not exist`)
+  if (data === undefined) return deny(missingObject('ConfigMap', name, reference))
   const entries = entriesWithCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
   const bad = entries.find(
     ([header, value]) =>

@@ -5,9 +5,10 @@ import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { isWholeBundle, keyMatches } from '../../language/encoding/certificate.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { basic, hostWithVariables, integer, isQualifiedName, onOff, textOf } from '../../language/values/values.ts'
-import { at, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
+import { type AnnotationFault, at, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ProxyTls } from '../model/server.ts'
+import { foreignObject, missingObject } from './reference-faults.ts'
 import { withKnownVariables } from './variables.ts'
 
 const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
@@ -110,7 +111,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
       return undefined
     }
     const files = readFiles(name, context)
-    if (typeof files === 'string') {
+    if ('message' in files) {
       context.deny(proxySslSecret, files)
       return undefined
     }
@@ -162,23 +163,25 @@ function renderProxyTls(value: ProxyTls, filePath: (name: string) => string, isG
 function readFiles(
   name: string,
   context: ResolveContext,
-): { ca: string | undefined; pair: string | undefined } | string {
-  if (!isQualifiedName(name)) return 'expected namespace/name'
+): { ca: string | undefined; pair: string | undefined } | AnnotationFault {
+  if (!isQualifiedName(name)) return { message: 'expected namespace/name' }
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return `Secret ${name} is in another namespace`
+    return foreignObject('Secret', name)
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return `Secret ${name} does not exist`
+  if (data === undefined) return missingObject('Secret', name, reference)
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
   const ca = decodeBase64(data['ca.crt'])
   if (ca !== undefined && !isWholeBundle(ca, /CERTIFICATE$/))
-    return `ca.crt of Secret ${name} is not a valid certificate`
+    return { message: `ca.crt of Secret ${name} is not a valid certificate` }
   if (certificate === undefined || key === undefined) {
-    return ca === undefined ? `Secret ${name} has neither ca.crt nor tls.crt and tls.key` : { ca, pair: undefined }
+    return ca === undefined
+      ? { message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key` }
+      : { ca, pair: undefined }
   }
   if (!(context.options.keyMatches ?? keyMatches)(certificate, key))
-    return `tls.key of Secret ${name} does not belong to tls.crt`
+    return { message: `tls.key of Secret ${name} does not belong to tls.crt` }
   return { ca, pair: `${certificate.trimEnd()}\n${key.trimEnd()}\n` }
 }

@@ -110,7 +110,7 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     for (const path of rulePaths(context)) {
       if (!forcesRegex(value, path) || isUsablePattern(path)) continue
       const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`
-      context.refuse(value.usesRegex ? useRegex : rewriteTarget, message)
+      context.refuse(value.usesRegex ? useRegex : rewriteTarget, { message, reason: 'InvalidPathRegex' })
     }
     return value
   },

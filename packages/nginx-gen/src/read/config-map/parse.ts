@@ -65,6 +65,7 @@ export function parseSettings(
             ? 'nginx rejected the value'
             : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
         fallback: isDenied ? deniedFallback : `${used} is used`,
+        effect: isDenied ? 'denies' : 'ignored',
       })
       if (rest !== undefined) values[key] = rest
       continue
@@ -73,13 +74,15 @@ export function parseSettings(
     if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
       const wouldBlock = key === 'enable-modsecurity' && enforcesRules(data?.['modsecurity-snippet'] ?? '')
       const problem = unavailable(object, key, setting.module)
-      problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
+      problems.push(
+        wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem,
+      )
     }
   }
   if (values['enable-owasp-modsecurity-crs'] && modules.modsecurity && modules.modsecurity.coreRules === undefined) {
     const wouldBlock = values['enable-modsecurity'] && enforcesRules(data?.['modsecurity-snippet'] ?? '')
     const problem = { ...unavailable(object, 'enable-owasp-modsecurity-crs', 'modsecurity'), message: missingCoreRules }
-    problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback } : problem)
+    problems.push(wouldBlock ? { ...problem, severity: 'error', fallback: deniedFallback, effect: 'denies' } : problem)
   }
   const unread = whyUnread(String(values['modsecurity-snippet']), modules.modsecurity?.coreRulesVersion)
   if (unread !== undefined)

@@ -17,13 +17,10 @@ export const budgets = {
   captureNames: 32,
 } as const
 
-/** The start of every message about `expandedBytes`. */
-export const tooLarge = 'the object is too large'
-
 /** Why an object of this expanded size is rejected; `undefined` if it fits. */
 export function whyTooLarge(bytes: number, remedy: string): string | undefined {
   const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`
   return bytes > budgets.expandedBytes
-    ? `${tooLarge}: it expands to about ${mebibytes(bytes)}, above the limit of ${mebibytes(budgets.expandedBytes)}; ${remedy}`
+    ? `the object is too large: it expands to about ${mebibytes(bytes)}, above the limit of ${mebibytes(budgets.expandedBytes)}; ${remedy}`
     : undefined
 }

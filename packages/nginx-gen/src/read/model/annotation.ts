@@ -2,7 +2,7 @@
 // A family reads its annotations (checked one by one), resolves them with what they name in the cluster into plain
 // data, and renders that data. The model holds the data under the family's name.
 
-import type { ClusterSnapshot, Ingress, ObjectRef } from '@kubewire/kube-model'
+import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { Argument, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
@@ -28,6 +28,9 @@ export type AnnotationGroup =
  * or `deny` its locations (503). Whatever would weaken access control never is `ignore`.
  */
 export type InvalidValue = 'ignore' | 'refuse' | 'deny'
+
+/** What is wrong with an annotation, with the facts that tools decide on. */
+export type AnnotationFault = Pick<Problem, 'message' | 'missing' | 'needsSetting' | 'reason'>
 
 /** One annotation. The first name counts, further ones are aliases that are read when it is absent. */
 export interface Annotation<T> {
@@ -74,13 +77,13 @@ export interface ResolveContext {
   /** Whether the annotation is there under its first name, with nothing in it. */
   isBlank(annotation: Annotation<unknown>): boolean
   /** Reports a problem with an annotation that has no effect on the others. */
-  warn(annotation: Annotation<unknown>, message: string, fallback: string): void
+  warn(annotation: Annotation<unknown>, message: string | AnnotationFault, fallback: string): void
   /** Reports an annotation that this nginx has no module for. */
   unavailable(annotation: Annotation<unknown>, fallback: string): void
   /** Lets every location of the Ingress answer 503; `effect` where a user meets another answer first. */
-  deny(annotation: Annotation<unknown>, reason: string, effect?: string): void
+  deny(annotation: Annotation<unknown>, reason: string | AnnotationFault, effect?: string): void
   /** Sets the whole Ingress aside. */
-  refuse(annotation: Annotation<unknown>, reason: string): void
+  refuse(annotation: Annotation<unknown>, reason: string | AnnotationFault): void
   /** Adds a file to the model; the answer is its name. */
   addFile(kind: 'passwd' | 'ca' | 'crl' | 'pair', content: string): string
 }

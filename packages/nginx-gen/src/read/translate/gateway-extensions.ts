@@ -115,7 +115,7 @@ export function readAnnotations(
   if (problem !== undefined)
     return {
       ...invalid(`${label}: ${problem.path.split(prefix)[1]?.slice(0, -2)}: ${problem.message}`),
-      isMissing: problem.message.includes('does not exist'),
+      isMissing: problem.missing !== undefined,
     }
   const lacking = lackingKey(values)
   if (lacking !== undefined) return invalid(`${label}: authentication needs the key ${lacking}`)

@@ -16,6 +16,7 @@ import type { RiskLevel } from '../config-map/security.ts'
 import { budgets } from '../flags/budgets.ts'
 import {
   type Annotation,
+  type AnnotationFault,
   type AnnotationReader,
   type Family,
   featureOf,
@@ -216,10 +217,10 @@ class Reading {
         this.#find(annotation) === undefined && this.#values[this.#prefix + annotation.names[0]] !== undefined,
       has: (annotation) => this.#find(annotation) !== undefined,
       warn: (annotation, message, fallback) =>
-        this.#report('NGX_ANNOTATION_VALUE', 'warning', annotation, message, fallback),
+        this.#report('NGX_ANNOTATION_VALUE', 'ignored', annotation, message, fallback),
       unavailable: (annotation, fallback) => {
         const missing = 'the nginx module this needs is not available'
-        this.#report('NGX_ANNOTATION_UNAVAILABLE', 'warning', annotation, missing, fallback)
+        this.#report('NGX_ANNOTATION_UNAVAILABLE', 'ignored', annotation, missing, fallback)
       },
       deny: (annotation, reason, effect) => this.#deny('NGX_ANNOTATION_REFERENCE', annotation, reason, effect),
       refuse: (annotation, reason) => this.#refuse('NGX_ANNOTATION_VALUE', annotation, reason),
@@ -265,12 +266,12 @@ class Reading {
       const annotation = this.#known.annotations.get(name)
       if (annotation !== undefined && rank(annotation.risk) > rank(settings['annotations-risk-level'])) {
         const level = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
-        this.#refuse('NGX_ANNOTATION_RISK', annotation, level)
+        this.#refuse('NGX_ANNOTATION_RISK', annotation, { message: level, needsSetting: 'annotations-risk-level' })
       }
       if (!retiredAnnotations.includes(name)) continue
       this.#report(
         'NGX_ANNOTATION_UNAVAILABLE',
-        'warning',
+        'ignored',
         { names: [name] },
         'ingress-nginx has removed this annotation',
         'it is ignored',
@@ -294,7 +295,15 @@ class Reading {
     if (message === undefined) return
     this.isRefused = true
     const object = refOf(this.#ingress ?? {}, 'Ingress')
-    this.problems.push({ code: 'NGX_BUDGET', severity: 'error', object, path: 'spec', message, fallback: rejected })
+    this.problems.push({
+      code: 'NGX_BUDGET',
+      severity: 'error',
+      object,
+      path: 'spec',
+      message,
+      fallback: rejected,
+      effect: 'rejects',
+    })
   }
 
   checkBlockedWords(): void {
@@ -331,7 +340,7 @@ class Reading {
     else
       this.#report(
         'NGX_ANNOTATION_VALUE',
-        'warning',
+        'ignored',
         annotation,
         message,
         `the value is ignored (fallback: ${annotation.fallback})`,
@@ -341,28 +350,42 @@ class Reading {
   #deny(
     code: NginxProblemCode,
     annotation: Pick<Annotation<unknown>, 'names'>,
-    reason: string,
+    reason: string | AnnotationFault,
     effect = 'the locations of the Ingress answer 503',
   ): void {
-    this.denied ??= reason
-    this.#report(code, 'error', annotation, reason, effect)
+    this.denied ??= typeof reason === 'string' ? reason : reason.message
+    this.#report(code, 'denies', annotation, reason, effect)
   }
 
-  #refuse(code: NginxProblemCode, annotation: Pick<Annotation<unknown>, 'names'>, reason: string): void {
+  #refuse(
+    code: NginxProblemCode,
+    annotation: Pick<Annotation<unknown>, 'names'>,
+    reason: string | AnnotationFault,
+  ): void {
     this.isRefused = true
-    this.#report(code, 'error', annotation, reason, rejected)
+    this.#report(code, 'rejects', annotation, reason, rejected)
   }
 
   #report(
     code: NginxProblemCode,
-    severity: Problem['severity'],
+    effect: NonNullable<Problem['effect']>,
     annotation: Pick<Annotation<unknown>, 'names'>,
-    message: string,
+    fault: string | AnnotationFault,
     fallback: string,
   ): void {
     const name = this.#find(annotation)?.name ?? annotation.names[0]
     const path = `metadata.annotations["${this.#prefix}${name}"]`
-    this.problems.push({ code, severity, object: refOf(this.#ingress ?? {}, 'Ingress'), path, message, fallback })
+    const severity = effect === 'ignored' ? 'warning' : 'error'
+    const facts = typeof fault === 'string' ? { message: fault } : fault
+    this.problems.push({
+      code,
+      severity,
+      object: refOf(this.#ingress ?? {}, 'Ingress'),
+      path,
+      ...facts,
+      fallback,
+      effect,
+    })
   }
 
   #addFile(kind: string, content: string): string {

@@ -202,6 +202,7 @@ function refused(ingress: Ingress, path: string, message: string): Problem {
     object: refOf(ingress, 'Ingress'),
     path,
     message,
+    effect: 'rejects',
     fallback: 'the Ingress is rejected; other Ingresses are not affected',
   }
 }

@@ -158,6 +158,7 @@ function takenByCanary(one: ReadIngress, path: string, backend: string): Problem
     path,
     message: `the backend ${backend} belongs to an older canary Ingress`,
     fallback: 'this path is ignored',
+    effect: 'ignored',
   }
 }
 
@@ -183,6 +184,8 @@ function placePath(server: ServerDraft, placed: LocationDraft, problems: Problem
     path: placed.field,
     message: `${pathType} ${path} of ${server.host} belongs to the older Ingress ${taken.ingress?.namespace}/${taken.ingress?.name}`,
     fallback: 'this path is ignored',
+    effect: 'ignored',
+    ...(taken.ingress && { related: taken.ingress }),
   })
   return false
 }

@@ -16,11 +16,13 @@ import type { ReadContext, ReadIngress } from './drafts.ts'
 export interface CertificateStore {
   /** The certificate of a Secret, or why there is none. */
   read(namespace: string, name: string): Certificate | string
+  has(namespace: string, name: string): boolean
 }
 
 /** Reads Secrets on demand, so that only those that are referenced are ever looked at. */
 export function createCertificateStore(context: ReadContext): CertificateStore {
   return {
+    has: (namespace, name) => context.snapshot.secrets.get(name, namespace) !== undefined,
     read: (namespace, name) => {
       const secret = context.snapshot.secrets.get(name, namespace)
       return secret === undefined ? 'the Secret does not exist' : readPair(secret, context.options)
@@ -49,7 +51,11 @@ export function certificateOf(
     const reason =
       typeof found === 'string' ? found : coversHost(found.facts, host) ? undefined : `it does not cover ${host}`
     if (reason === undefined) return found as Certificate
-    problems.push(certificateProblem(one, host, secret, reason))
+    const missing = { kind: 'Secret', namespace: one.namespace, name: secret }
+    problems.push({
+      ...certificateProblem(one, host, secret, reason),
+      ...(!store.has(one.namespace, secret) && { missing }),
+    })
     return defaultCertificateId
   }
   return undefined
