@@ -11,6 +11,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { decode, encode } from 'dns-packet'
+import { workersOf } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
 import { startProgram } from '../../harness/process.ts'
 import { addresses, configMap, gateway, gatewayApi, ingress, route, service } from './objects.ts'
 
@@ -129,6 +130,24 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
     control: async (path) =>
       (await ask({ socketPath, path, headers: { authorization: `Bearer ${lab.token()}` } })).slice(4),
     health: (path = '/healthz') => ask({ port: 10254, path }),
+    /** Waits until nginx has every ConfigMap, Ingress and EndpointSlice. It sends no request, and causes no reload. */
+    synced: async () => {
+      for (const [plural, kind] of Object.entries({
+        configmaps: 'ConfigMap',
+        ingresses: 'Ingress',
+        endpointslices: 'EndpointSlice',
+      })) {
+        const wanted = Math.max(...api.list(kind).map(({ metadata }) => Number(metadata.resourceVersion)))
+        await until(
+          async () => Number(JSON.parse((await lab.health('/syncz')).slice(4)).versions[plural]) >= wanted,
+          true,
+          90_000,
+        )
+      }
+      const master = Number(readFileSync(join(runDir, 'nginx.pid'), 'utf8'))
+      // Old workers accept connections until the master tells them to exit.
+      await until(() => workersOf(master).filter(({ isExiting }) => !isExiting).length, 1)
+    },
     /** A field of the controller's /proc/PID/status, in MiB. */
     memory: (field = 'VmRSS') =>
       Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${lab.controller.pid}/status`, 'utf8'))[1]) /

@@ -1,4 +1,5 @@
 import { boundary } from './boundary.ts'
+import { clientAddressScenarios } from './client-address.ts'
 import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
@@ -14,6 +15,7 @@ import { upgrade } from './upgrade.ts'
 export const scenarios = {
   ...isolationScenarios,
   ...sharedNginxScenarios,
+  ...clientAddressScenarios,
   ...swapScenarios,
   ...gatewayScenarios,
   ...streamNginxScenarios,

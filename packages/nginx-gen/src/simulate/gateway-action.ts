@@ -8,6 +8,7 @@ import type { LuaEffect } from './lua-port.ts'
 import { type FullRequest, hostName } from './request.ts'
 import type { Trace } from './trace.ts'
 import type { RequestState } from './variables.ts'
+import { variable } from './variables.ts'
 
 /** Answers the request, or changes it for the backend. `prefix` is what the match covered, `port` the listener's. */
 export function beginAction(
@@ -43,7 +44,8 @@ export function beginAction(
   }
   if (path !== undefined) values.set('gateway_target', target)
   for (const change of requestChanges(action))
-    if (change.variable !== undefined) values.set(change.variable, changedValue(values.get(change.variable), change))
+    if (change.variable !== undefined)
+      values.set(change.variable, changedValue(variable(change.variable, state), change))
   return undefined
 }
 

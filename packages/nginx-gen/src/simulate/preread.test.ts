@@ -43,7 +43,7 @@ it.each([
 
 it.each([
   [{}, 'proxy'],
-  [{ 'use-forwarded-headers': 'true' }, 'answer'],
+  [{ 'use-forwarded-headers': 'true' }, 'proxy'],
   [{ 'use-forwarded-headers': 'true', 'use-proxy-protocol': 'true' }, 'proxy'],
 ])('under %o, an allow list behind the stream server gives its client: %s', (configMap, kind) => {
   const annotations = { 'allowlist-source-range': '10.0.0.0/8' }
@@ -52,7 +52,7 @@ it.each([
   expect(outcome.kind).toBe(kind)
 })
 
-it('an allow list with the loopback address admits every client whose address the stream server hides', () => {
+it('an allow list with the loopback address admits no client of the stream server', () => {
   const annotations = { 'allowlist-source-range': '127.0.0.1/32' }
   const { tree } = shop({
     annotations,
@@ -60,5 +60,5 @@ it('an allow list with the loopback address admits every client whose address th
     options: { sslPassthrough: true },
   })
   const { outcome } = simulateRequest(tree, { scheme: 'https', host: 'tea.example', clientAddress: '192.0.2.1' })
-  expect(outcome).toMatchObject(proxied)
+  expect(outcome).toMatchObject({ status: 403 })
 })

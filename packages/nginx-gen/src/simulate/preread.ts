@@ -40,7 +40,7 @@ export function afterPreread(http: readonly SourceNode[], request: FullRequest, 
   const knowsClient =
     header === 'proxy_protocol' ||
     request.headers.has(header) ||
-    childrenNamed(http, 'geo').some(({ args }) => args[0] === '$proxy_protocol_addr')
+    childrenNamed(http, 'geo').some(({ args }) => args[0] === '$proxy_protocol_addr' || args[0] === '$kubewire_is_hop')
   return { ...request, port, clientAddress: knowsClient ? request.clientAddress : '127.0.0.1' }
 }
 

@@ -37,7 +37,14 @@ import {
   withShadowedHost,
 } from '../../generate/routing/gateway-problems.ts'
 import { renderRoute } from '../../generate/routing/gateway-rules.ts'
-import { type EntrySource, entryOf, type RouteMatches, splitEntry } from '../../generate/routing/gateway-table.ts'
+import {
+  closedEntries,
+  closedListeners,
+  type EntrySource,
+  entryOf,
+  type RouteMatches,
+  splitEntry,
+} from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
 import { routeClaimant } from '../../read/claims/claims.ts'
 import { routeWithout } from '../../read/claims/without-claims.ts'
@@ -110,6 +117,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
   const passthrough = graph.table<readonly GatewayPassthrough[]>({ isEqual: deepEqual })
   const serving = graph.table<Serving>({ isEqual: deepEqual })
+  const closedSockets = graph.table<string>()
   const routes = graph.table<ResolvedRoute>({ hasJournal: true })
   const attached = graph.table<ResolvedRoute>()
   const features = graph.table<FeatureValues>()
@@ -163,6 +171,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     gateways.put('', gateway)
     outputs.putResources(whole)
     report(gatewayFaults(whole))
+    for (const listener of closedListeners(resolution)) closedSockets.put(listenerId(listener), listener.socket)
     const byId = new Map([...listenersByParent(resolution.gateways).values()].flat().map((one) => [one.id, one]))
     for (const port of ports)
       for (const listener of port.listeners) {
@@ -205,7 +214,12 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const marked = withConflicts(shadowed, places, resources.features, model.settings)
     routes.put(key, marked)
     report(resolutionFaults({ ...nothing, routes: [marked] }))
-    for (const { id } of listeners) attached.put(id, route)
+    for (const { id, hostname } of listeners) {
+      attached.put(id, route)
+      const socket = closedSockets.get(id)
+      if (socket !== undefined && layout.get('')?.isWhole === false)
+        outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
+    }
     if (places.length === 0) return
     for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })
     for (const file of resources.files) outputs.files.put(file.name, file)

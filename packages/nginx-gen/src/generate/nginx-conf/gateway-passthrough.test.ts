@@ -105,12 +105,12 @@ it.each([
   expect(problems).toContain(problem)
 })
 
-it('keeps X-Forwarded-For of trusted proxies, and not the TLS listener', () => {
+it('serves the TLS listener behind trusted proxies', () => {
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
   const named = { ...around[0], spec: { ...around[0].spec, parametersRef } }
   const passedWith = (data) =>
     serve(own, [https(), tls('db.test')], { more: [named, configMap('shop/class', data)] }).passed
-  expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual([])
+  expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual(['db.test'])
   expect(passedWith({ 'trusted-proxies': '10.0.0.0/8', 'use-proxy-protocol': 'true' })).toEqual(['db.test'])
 })
 

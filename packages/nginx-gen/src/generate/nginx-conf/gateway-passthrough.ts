@@ -8,6 +8,7 @@ import { behindPassthrough, type GatewayPassthrough } from '../../read/model/gat
 import type { Model } from '../../read/model/model.ts'
 import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import { gatewaySource, renderHopSource } from './real-ip.ts'
 import { renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
@@ -44,18 +45,21 @@ function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string
   const isProxied = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
+  const source = renderHopSource(clients, own.localPort, { variable, terminating: terminate.text })
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     directive('access_log', 'off'),
     directive('ssl_preread', 'on'),
     directive('proxy_protocol', 'on'),
+    ...source.server,
     directive('proxy_half_close', 'on'),
     // The second hop and the HTTPS server have the timeouts.
     directive('proxy_timeout', '7d'),
     directive('proxy_pass', variable),
   ]
-  return [renderNameMap(variable, targets), block('server', [], server)]
+  return [renderNameMap(variable, targets), ...source.stream, block('server', [], server)]
 }
 
 function renderSecondHop(one: GatewayPassthrough, model: Model, streamDir: string): readonly ConfigNode[] {

@@ -218,7 +218,8 @@ function renderSettings(placed: readonly Placed[], context: RenderContext, rende
   bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.headers, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
-  bySlot.get('rewrite')?.push(...renderDecisions(context, render))
+  // No directive runs after `rewrite … break`, whereas Lua always runs last.
+  bySlot.get(context.options.balancing === 'static' ? 'return' : 'rewrite')?.push(...renderDecisions(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 

@@ -7,6 +7,7 @@ import { type Argument, block, type ConfigNode, directive, literal, word } from 
 import type { Model } from '../../read/model/model.ts'
 import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import { renderHopSource, sharedSource } from './real-ip.ts'
 import { renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
 
@@ -38,7 +39,12 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
   // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
   const timeout = directive('proxy_timeout', '7d')
   const halfClose = directive('proxy_half_close', 'on')
+  const source = renderHopSource(sharedSource(model), options.httpsPort, {
+    variable: '$passthrough_target',
+    terminating: terminate.text,
+  })
   return [
+    ...source.stream,
     block(
       'map',
       ['$ssl_preread_server_name', '$passthrough_target'],
@@ -69,6 +75,7 @@ export function renderPassthrough(model: Model, streamDir: string): readonly Con
         directive('access_log', 'off'),
         directive('ssl_preread', 'on'),
         directive('proxy_protocol', 'on'),
+        ...source.server,
         halfClose,
         timeout,
         directive('proxy_pass', '$passthrough_target'),

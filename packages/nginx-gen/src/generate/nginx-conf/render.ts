@@ -8,7 +8,9 @@ import { type Router, renderHttp } from './http.ts'
 import { mayHoist } from './inherit.ts'
 import { renderErrorLog } from './logs.ts'
 import { type ConfigPaths, defaultConfigPaths } from './paths.ts'
+import { sharedSource } from './real-ip.ts'
 import { type RenderModel, renderModelOf } from './render-model.ts'
+import { withSecondTry } from './second-try.ts'
 import { renderSettingsOf } from './settings.ts'
 import { renderStream } from './stream.ts'
 
@@ -44,7 +46,8 @@ export function createRenderer(): Renderer {
 
 /** The tree of what has been computed; `router` and `own` are the server for hosts that are data and the hosts that are not. */
 export function renderTree(render: RenderModel, router?: Router, own: RenderModel = render): ConfigTree {
-  return [...renderMain(render), renderHttp(own, router), ...renderStream(render)]
+  const http = withSecondTry([renderHttp(own, router)], sharedSource(render.model))
+  return [...renderMain(render), ...http, ...renderStream(render)]
 }
 
 function renderMain({ model, paths }: RenderModel): ConfigNode[] {

@@ -62,7 +62,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
     [
       directive('server_name', literal(from)),
       ...renderListeners(model, from),
-      ...renderRedirectContext(render),
+      ...renderRedirectContext(from, render),
       ...withoutErrorPages(model.settings),
       ...renderBlocks(render),
       directive('return', model.settings['http-redirect-code'], target),

@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { describeRequests } from '../../testing/describe-requests.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+import { renderConfig } from './render.ts'
 
 const options = { balancing: 'static' } as const
 
@@ -57,4 +58,16 @@ describe('the form without Lua', () => {
     expect(file?.isSecret).toBe(true)
     expect(built.text).toContain(`ssl_certificate /etc/ingress-controller/files/${file?.name};`)
   })
+})
+
+describeRequests(
+  'rewrite-target without Lua',
+  shop({ options, annotations: { 'rewrite-target': '/new', 'force-ssl-redirect': 'true' } }).tree,
+  [['tea.example/', '308', 'the redirect to HTTPS comes first']],
+)
+
+it('without Lua, a www redirect has its certificate', () => {
+  const { value } = shop({ options, annotations: { 'from-to-www-redirect': 'true' } }).translation
+  const model = { ...value, tls: { ...value.tls, hosts: { 'www.tea.example': 'abc' } } }
+  expect(serverLines({ tree: renderConfig(model) }, 'www.tea.example').join()).toContain('/pair-abc.pem')
 })

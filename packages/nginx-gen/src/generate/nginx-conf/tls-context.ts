@@ -28,9 +28,11 @@ export function renderTlsContext(server: Server, { model, paths }: Rendering): r
 }
 
 /** The certificate of a server that only redirects; nothing where the default server's context does. */
-export function renderRedirectContext({ model, paths }: Rendering): readonly ConfigNode[] {
-  if (!needsEveryContext(model)) return []
-  const file = literal(paths.defaultCertificate)
+export function renderRedirectContext(host: string, { model, paths }: Rendering): readonly ConfigNode[] {
+  const certificate = model.tls.hosts[host]
+  const hasFile = model.options.balancing === 'static' && hasOwnPair({ certificate })
+  if (!hasFile && !needsEveryContext(model)) return []
+  const file = literal(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
   return model.options.balancing === 'static' ? pair : [...pair, luaCertificate(model.settings['enable-ocsp'])]
 }
@@ -65,6 +67,6 @@ function needsEveryContext(model: Model): boolean {
   return namesTls.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }
 
-function hasOwnPair({ certificate }: Server): boolean {
+function hasOwnPair({ certificate }: Pick<Server, 'certificate'>): boolean {
   return certificate !== undefined && certificate !== 'default'
 }

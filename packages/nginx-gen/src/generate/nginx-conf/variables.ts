@@ -13,6 +13,7 @@ import {
 import { literalDollar } from '../../language/syntax/quote.ts'
 import { hostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
+import { hasHidingHop } from './real-ip.ts'
 import { headerVariable } from './request-headers.ts'
 
 /** The maps of `http`. */
@@ -96,10 +97,12 @@ function renderHsts({ settings }: Model): readonly ConfigNode[] {
   ]
 }
 
-function renderFullForwardedFor({ settings }: Model): readonly ConfigNode[] {
+function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
+  const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
   // $proxy_add_x_forwarded_for would hold the address after the real-IP module has replaced it.
-  const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : '$realip_remote_addr'
+  const peer = hasHidingHop(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
+  const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')
   return [map(header, '$full_x_forwarded_for', ['default', `${header}, ${last}`], ['', last])]
 }

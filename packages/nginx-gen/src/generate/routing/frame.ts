@@ -16,8 +16,10 @@ import { luaRoute } from '../../read/annotations/lua-directives.ts'
 import { aliasPatterns, createOverlapTest, hostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
+import { sharedSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
 import type { RenderedServer } from '../nginx-conf/render-model.ts'
+import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { isGatewayClass } from './gateway-class.ts'
 import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
@@ -118,7 +120,7 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | 
       names.length > 0 ? { server: renderListingServer(renderNames(names), all, render), names } : undefined
     const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
     return withRouterHttp(withDefaultsRestored(renderTree(render, router, rest), render.model), [
-      ...renderSharedServers(gateway, all, render),
+      ...withSecondTry(renderSharedServers(gateway, all, render), sharedSource(render.model)),
       ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render),
     ])
   }

@@ -60,6 +60,11 @@ export function managedVariable(header: string): string {
   return `gateway_${header.toLowerCase().replaceAll(/\W/g, '_')}_header`
 }
 
+/** The variables of these headers are maps: `set` would read the address before nginx has replaced it. */
+export function hasClientAddress({ name }: RequestHeader): boolean {
+  return /^x-(?:real-ip|forwarded-for)$/i.test(name)
+}
+
 /** Lua tests for absence more cheaply than for emptiness. */
 export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list

@@ -21,7 +21,7 @@ import type { FeatureValues, Location, Route } from '../../read/model/location.t
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { locationSettings } from '../nginx-conf/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
-import { managedVariable } from './gateway-action.ts'
+import { hasClientAddress, managedVariable } from './gateway-action.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
@@ -150,7 +150,9 @@ function withTransport(
     redirects: [],
     body: [
       ...(hasAction
-        ? render.headers.map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
+        ? render.headers
+            .filter((one) => !hasClientAddress(one))
+            .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
         : []),
       ...mirrors.body,
       ...common.body.filter((node) => !('name' in node && replaced.has(node.name))),

@@ -13,6 +13,11 @@ export function listenerKey(socket: string, hostname: string): string {
   return `L${socket} ${hostname}`
 }
 
+/** The key that marks a hostname whose Gateway is rejected. */
+export function closedKey(socket: string, hostname: string): string {
+  return `X${socket} ${hostname}`
+}
+
 /** The key of the rules that a listener has for one route hostname. */
 export function rulesKey(socket: string, listenerHostname: string, routeHostname: string): string {
   return `R${socket} ${listenerHostname} ${routeHostname}`

@@ -1,9 +1,10 @@
 // The pure twin of lua/kubewire/gateway_match.lua: which listener and which match take a request.
 
-import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import {
+  closedKey,
   listenerKey,
   type MatchEntry,
   parseRulesEntry,
@@ -36,7 +37,7 @@ export interface GatewayMatch {
 
 const parsedEntries = oncePerObject((_: RouteTable) => new Map<string, RulesEntry>())
 
-/** `undefined` if no listener of the socket covers the host. */
+/** `undefined` if no listener of the socket covers the host, or if the Gateway of the host is rejected. */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
   const listener = names.find((name) => listenerKey(socket, name) in table)
@@ -47,6 +48,9 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
     if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
     return parsed.get(key) ?? []
   })
+  const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
+  const isClosed = !isNamed && names.some((name) => closedKey(socket, name) in table)
+  if (isClosed) return undefined
   const { uri } = request
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
   const holds = ({ value, pattern }: ValueEntry, found: string | undefined): boolean => {

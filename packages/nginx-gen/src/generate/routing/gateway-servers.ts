@@ -1,7 +1,7 @@
 // The server blocks of Gateways. Those with a Service get one for all ports, and one more for each way to validate clients.
 // Those on the shared address need their own only while every Ingress host has a server block.
 
-import { groupBy } from '@kubewire/kube-model'
+import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../../language/syntax/node.ts'
 import { luaRoute } from '../../read/annotations/lua-directives.ts'
@@ -11,9 +11,11 @@ import { behindPassthrough, type GatewayModel, type GatewayPort } from '../../re
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { backlogOf, listenAddresses, listenArgument } from '../nginx-conf/listeners.ts'
+import { type ClientSource, gatewaySource, renderFirstTry, sharedSource } from '../nginx-conf/real-ip.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { defaultServer } from '../nginx-conf/render-model.ts'
-import { quoteRegex } from './gateway-action.ts'
+import { withSecondTry } from '../nginx-conf/second-try.ts'
+import { hasClientAddress, managedVariable, quoteRegex } from './gateway-action.ts'
 import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
@@ -32,19 +34,21 @@ export function renderGatewayHttp(
     ...groupBy(own, ({ clientValidation, parameters = {}, isBehindPassthrough }) =>
       JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol, isBehindPassthrough]),
     ).values(),
-  ].map((group) => {
+  ].flatMap((group) => {
+    const source = gatewaySource(group[0] as GatewayPort, render.model)
     const head = [
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
       ...renderAdmitted(admittedHeaders(render.model)),
-      ...renderClients(group[0] as GatewayPort, render.model),
+      // What is inherited is left out, because a server-snippet may set it.
+      ...(isInherited(source, render.model) ? [] : renderFirstTry(source)),
       lua(
         'ssl_certificate_by_lua_block',
         `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
       ),
       ...renderValidation(group[0]?.clientValidation, shared, render),
     ]
-    return gatewayServer(head, classes, luaRoute('route_gateway'), render)
+    return withSecondTry([gatewayServer(head, classes, luaRoute('route_gateway'), render)], source)
   })
   const state = ['action', 'prefix', 'port', 'auth_answer']
   const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host'].map((name) =>
@@ -52,7 +56,10 @@ export function renderGatewayHttp(
   )
   // Lua can set only variables that some directive reads.
   const reader = block('map', [interpolated(state.map((name) => `$gateway_${name}`).join('')), '$gateway_state'], [])
-  return [...variables, reader, ...servers]
+  const addresses = render.headers
+    .filter(hasClientAddress)
+    .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
+  return [...variables, ...addresses, reader, ...servers]
 }
 
 /** Whether an Ingress without a host uses the default server. */
@@ -128,30 +135,8 @@ function gatewayServer(
   ).server
 }
 
-/** Whose address a request has. */
-function renderClients(
-  { parameters = {}, isBehindPassthrough }: GatewayPort,
-  { settings }: Model,
-): readonly ConfigNode[] {
-  const { trustedProxies, usesProxyProtocol } = parameters
-  const isProxied = usesProxyProtocol ?? settings['use-proxy-protocol']
-  if (isBehindPassthrough) {
-    // The load balancer's connections arrive here until the Service leads to the passthrough.
-    const trusted = ['127.0.0.1', ...(isProxied ? (trustedProxies ?? settings['proxy-real-ip-cidr']) : [])]
-    return [
-      ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
-      directive('real_ip_header', 'proxy_protocol'),
-    ]
-  }
-  return [
-    ...(trustedProxies ?? []).map((range) => directive('set_real_ip_from', literal(range))),
-    ...(trustedProxies === undefined
-      ? []
-      : [
-          directive('real_ip_header', isProxied ? 'proxy_protocol' : 'X-Forwarded-For'),
-          directive('real_ip_recursive', 'on'),
-        ]),
-  ]
+function isInherited(source: ClientSource, model: Model): boolean {
+  return deepEqual(source, { ...sharedSource(model), isBehindHop: false })
 }
 
 function renderListen(

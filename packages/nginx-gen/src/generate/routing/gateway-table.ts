@@ -1,16 +1,18 @@
 // The listeners and rules of Gateways as entries of the routing table, with the settings classes that they enter.
 
 import {
+  anyHostname,
   compareMatches,
   hostnamesIntersect,
   type ResolvedListener,
   type ResolvedRoute,
+  servedHostnames,
 } from '@kubewire/kube-model/gateway'
 import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import type { SplitTarget } from './gateway-class.ts'
-import { listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
+import { closedKey, listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -47,7 +49,33 @@ export function renderGatewayTable(
           entries.set(one.key, entryOf(one))
     }
   }
+  for (const { own, hosts, port } of gateway.passthrough ?? [])
+    for (const { hostname: name } of hosts)
+      entries.set(
+        listenerKey(String(own?.httpsPort ?? 'https'), name),
+        JSON.stringify({ name, port, isPassthrough: true }),
+      )
+  for (const listener of closedListeners(gateway.resolution))
+    for (const route of listener.routes)
+      for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
   return { entries, classes: [...classes.values()] }
+}
+
+/** The listeners on the shared address whose Gateway has a mistake in its parameters. */
+export function closedListeners({ gateways }: GatewayModel['resolution']): readonly ResolvedListener[] {
+  return gateways
+    .flatMap(({ listeners }) => listeners)
+    .filter(({ fault, socket }) => fault?.reason === 'InvalidParameters' && (socket === 'http' || socket === 'https'))
+}
+
+/** The hosts of a route on such a listener answer 503, so that no rule without a hostname gets their requests. */
+export function closedEntries(
+  { hostnames }: ResolvedRoute,
+  { socket, hostname }: Pick<ResolvedListener, 'socket' | 'hostname'>,
+): readonly (readonly [key: string, text: string])[] {
+  return servedHostnames(hostnames, hostname)
+    .filter((name) => name !== anyHostname)
+    .map((name) => [closedKey(socket, name), '{}'])
 }
 
 /** What entries need of a route. */

@@ -2,8 +2,8 @@
 // the variable read the host's instead.
 
 import { block, type ConfigNode, type ConfigTree, directive } from '../../language/syntax/node.ts'
+import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { replaceTexts } from './settings-class.ts'
 
 /** The tree with `$serving_name` in place of `$server_name`. */
 export function withServingName(tree: ConfigTree): ConfigTree {

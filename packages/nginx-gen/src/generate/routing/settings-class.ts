@@ -2,8 +2,9 @@
 // the router enters. What belongs to one route only is taken out and replaced by the variable that carries it.
 
 import { hashText } from '../../language/encoding/hash.ts'
-import type { Argument, Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
+import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
 import { block, directive, literal, regex, word } from '../../language/syntax/node.ts'
+import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
 import { maxBodyBytes } from './max-body-bytes.ts'
 import { parseTemplate } from './template.ts'
@@ -86,7 +87,7 @@ function isSettled({ kind, text }: TextArgument): boolean {
 
 function isSettledName(name: string): boolean {
   if (/^(?:http|cookie)_/.test(name)) return true
-  return /^(?:host|best_http_host|scheme|request_uri|request_method|remote_addr|subdomain|namespace|ingress_name|service_name|service_port|location_path)$/.test(
+  return /^(?:host|best_http_host|scheme|request_uri|request_method|subdomain|namespace|ingress_name|service_name|service_port|location_path)$/.test(
     name,
   )
 }
@@ -114,20 +115,4 @@ function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boole
 
 function bare({ kind, text }: TextArgument): TextArgument {
   return { kind, text }
-}
-
-/** The node with other texts in its arguments; the same object where none changed. */
-export function replaceTexts(node: ConfigNode, replace: (text: TextArgument) => TextArgument): ConfigNode {
-  if (node.kind !== 'directive' && node.kind !== 'block') return node
-  const args = node.args.map((arg) => replaceArgument(arg, replace))
-  const isSame = args.every((arg, at) => arg === node.args[at])
-  if (node.kind === 'directive') return isSame ? node : { ...node, args }
-  const children = node.children.map((child) => replaceTexts(child, replace))
-  return isSame && children.every((child, at) => child === node.children[at]) ? node : { ...node, args, children }
-}
-
-function replaceArgument(arg: Argument, replace: (text: TextArgument) => TextArgument): Argument {
-  if (arg.kind !== 'list') return replace(arg)
-  const items = arg.items.map(replace)
-  return items.every((item, at) => item === arg.items[at]) ? arg : { ...arg, items }
 }

@@ -31,13 +31,22 @@ local function ingress_part(host, version)
   return { is_ingress = false, challenges = challenges }
 end
 
+local function has_entry(prefix, names, version)
+  for _, name in ipairs(names) do
+    if routes.get(prefix .. " " .. name, version) then
+      return true
+    end
+  end
+  return false
+end
+
 local function read_site(socket, host, version)
   local names = hostnames.covering(host)
   local site = ingress_part(host, version)
   for _, name in ipairs(names) do
     local listener = routes.get("L" .. socket .. " " .. name, version)
     if listener then
-      site.listener, site.port = name, tostring(listener.port)
+      site.listener, site.port, site.is_passthrough = name, tostring(listener.port), listener.isPassthrough
       break
     end
   end
@@ -54,6 +63,7 @@ local function read_site(socket, host, version)
       site.is_named = site.is_named or name ~= "*" or site.listener ~= "*"
     end
   end
+  site.is_closed = not site.is_named and has_entry("X" .. socket, names, version)
   return site
 end
 

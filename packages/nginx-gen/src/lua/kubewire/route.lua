@@ -86,10 +86,11 @@ function _M.route()
   return enter(var, route, uri, lacks_slash)
 end
 
--- Whether the TLS handshake was made with another listener than the host selects.
+-- Whether the TLS handshake was made with another listener than the host selects (RFC 9113, 9.1.1).
 local function is_misdirected(var, socket, site, version)
   local name = var.ssl_server_name
-  return name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
+  return site.is_passthrough
+    or name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
 end
 
 -- `restart` routes the request again; `unmatched` takes it if no rule does. Both get the remaining arguments.
@@ -160,6 +161,10 @@ function _M.route_shared(...)
   local site = version and gateway_match.site(socket, var.host, version)
   if not site or site.is_ingress or site.challenges and site.challenges[var.uri] then
     return route_ingress(...)
+  elseif site.is_passthrough then
+    return ngx.exit(421)
+  elseif site.is_closed then
+    return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not site.is_named and (not site[1] or is_caught(var.uri, version)) then
     return route_ingress(...)
   end

@@ -39,22 +39,9 @@ export function streamListenerFault(
 ): Fault | undefined {
   if (!isStreamListener(listener)) return undefined
   const { policy } = acceptedPolicy(context, reader, gateway) ?? {}
-  if (policy !== undefined && authenticates(policy)) {
-    const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
-    return { reason: 'UnsupportedProtocol', message }
-  }
-  const { snapshot, options, settings } = context
-  const { trustedProxies, usesProxyProtocol = settings['use-proxy-protocol'] } = parametersOf(
-    snapshot,
-    options.gateway as GatewayOptions,
-    gateway,
-  )
-  const isBesideHttps =
-    listener.protocol === 'TLS' &&
-    gateway.spec?.listeners.some(({ protocol, port }) => protocol === 'HTTPS' && port === listener.port)
-  if (!isBesideHttps || trustedProxies === undefined || usesProxyProtocol) return undefined
-  const message = 'a port with both TLS and HTTPS reads no X-Forwarded-For, so trusted-proxies needs use-proxy-protocol'
-  return { reason: 'UnsupportedValue', message }
+  if (policy === undefined || !authenticates(policy)) return undefined
+  const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
+  return { reason: 'UnsupportedProtocol', message }
 }
 
 /** The ports that nginx serves, but for those that have HTTPS too. */

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest'
+import { covers } from '../../simulate/address.ts'
+import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+
+const forwarded = { 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': '10.0.0.0/8' }
+const both = { ...forwarded, 'use-proxy-protocol': 'true' }
+const behindHop = (more) => shop({ configMap: { ...forwarded, ...more }, options: { sslPassthrough: true } })
+const trustedInHttp = ({ tree }) =>
+  tree
+    .find(({ name }) => name === 'http')
+    .children.flatMap(({ name, args }) => (name === 'set_real_ip_from' ? args[0].text : []))
+
+it.each([
+  ['10.0.0.0/8', ['127.0.4.44']],
+  ['127.0.0.0/8', ['127.0.0.1', '127.0.4.44', '127.0.4.46']],
+  ['0.0.0.0/0', ['127.0.0.1', '127.0.4.44', '127.0.4.46', '203.0.113.1']],
+])('with %s, the header is believed from the hop of trusted peers only', (range, believed) => {
+  const ranges = trustedInHttp(behindHop({ 'proxy-real-ip-cidr': range }))
+  const addresses = ['127.0.0.1', '127.0.4.44', '127.0.4.45', '127.0.4.46', '203.0.113.1']
+  expect(addresses.filter((address) => ranges.some((one) => covers(one, address)))).toEqual(believed)
+})
+
+it('behind the hop, locations fall back on its peer, and snippets read that address', () => {
+  const built = behindHop({
+    'server-snippet': 'if ($remote_addr = 192.0.2.1) { return 403; } location /own { deny 192.0.2.2; }',
+    'http-snippet': 'geo $office { default 0; 192.0.2.0/24 1; }',
+  })
+  for (const head of ['location /', 'location /own'])
+    expect(locationLines(built, head)).toContain('real_ip_header proxy_protocol')
+  expect(built.text).toContain('if ($kubewire_remote_addr = 192.0.2.1)')
+  expect(built.text).toContain('geo $kubewire_remote_addr $office')
+})
+
+it('with the PROXY protocol too, nobody is believed before nginx has filled its own header', () => {
+  const built = shop({ configMap: both })
+  expect(trustedInHttp(built)).toEqual([])
+  expect(locationLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
+})
+
+it('a snippet may still choose another header', () => {
+  const built = shop({ configMap: { ...both, 'server-snippet': 'real_ip_header CF-Connecting-IP;' } })
+  expect(serverLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
+  expect(locationLines(built).join()).not.toContain('real_ip')
+})
