@@ -87,6 +87,9 @@ catalogs:
     typedoc:
       specifier: 0.28.20
       version: 0.28.20
+    valibot:
+      specifier: 1.6.0
+      version: 1.6.0
     vitest:
       specifier: 4.1.12
       version: 4.1.12
@@ -368,6 +371,34 @@ importers:
         specifier: workspace:^
         version: link:../../packages/analysis
 
+  examples/miniature-daemons:
+    dependencies:
+      '@kubewire/dns-core':
+        specifier: workspace:^
+        version: link:../../packages/dns-core
+      '@kubewire/informer':
+        specifier: workspace:^
+        version: link:../../packages/informer
+      '@kubewire/iptables-gen':
+        specifier: workspace:^
+        version: link:../../packages/iptables-gen
+      '@kubewire/kube-model':
+        specifier: workspace:^
+        version: link:../../packages/kube-model
+      '@kubewire/nginx-gen':
+        specifier: workspace:^
+        version: link:../../packages/nginx-gen
+      dns-packet:
+        specifier: 'catalog:'
+        version: 5.6.1
+      rxjs:
+        specifier: 'catalog:'
+        version: 7.8.2
+    devDependencies:
+      '@types/dns-packet':
+        specifier: 'catalog:'
+        version: 5.6.5
+
   examples/names-of-a-service:
     dependencies:
       '@kubewire/dns-core':
@@ -537,6 +568,9 @@ importers:
       '@kubewire/kube-model':
         specifier: workspace:^
         version: link:../kube-model
+      '@types/dns-packet':
+        specifier: 'catalog:'
+        version: 5.6.5
       dns-packet:
         specifier: 'catalog:'
         version: 5.6.1
@@ -544,9 +578,6 @@ importers:
         specifier: 'catalog:'
         version: 2.10.0
     devDependencies:
-      '@types/dns-packet':
-        specifier: 'catalog:'
-        version: 5.6.5
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
@@ -609,6 +640,9 @@ importers:
       js-yaml:
         specifier: 'catalog:'
         version: 4.3.2
+      valibot:
+        specifier: 'catalog:'
+        version: 1.6.0(typescript@7.0.2)
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -3220,6 +3254,14 @@ packages:
     resolution: {integrity: sha512-gptHNQghINnc/vTGIk0SOFGFNXw7JVrlRUtConJRlvaw6DuX0wO5Jeko9sWrMBhh+PsYAZ7oXAiOnf/UKogyiw==}
     engines: {node: '>= 10.0.0'}
 
+  valibot@1.6.0:
+    resolution: {integrity: sha512-r8Cpu38zehdfONp8KbtWDDAFR3S3sklmSm0hAn61yC5WUKJvMr4LTds+c3kQqkjw4bKliHlo29doqZk0mbiTXQ==}
+    peerDependencies:
+      typescript: '>=5'
+    peerDependenciesMeta:
+      typescript:
+        optional: true
+
   validate-npm-package-name@5.0.1:
     resolution: {integrity: sha512-OljLrQ9SQdOUqTaQxqL5dEfZWrXExyyWsozYlAWFawPVNuD83igl7uJD2RTkNMbniIYgt8l81eCJGIdQF7avLQ==}
     engines: {node: ^14.17.0 || ^16.13.0 || >=18.0.0}
@@ -5611,6 +5653,10 @@ snapshots:
   universalify@0.1.2: {}
 
   universalify@2.0.1: {}
+
+  valibot@1.6.0(typescript@7.0.2):
+    optionalDependencies:
+      typescript: 7.0.2
 
   validate-npm-package-name@5.0.1: {}
 

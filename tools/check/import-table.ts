@@ -23,7 +23,7 @@ export interface ImportRule {
 export const importTable: Readonly<Record<string, ImportRule>> = {
   'packages/kube-model': {
     ours: [],
-    thirdParty: ['ip-address'],
+    thirdParty: ['ip-address', 'valibot'],
     only: [
       { module: 'yaml', below: ['src/decode/'] },
       { module: 'js-yaml', below: ['src/decode/'] },
@@ -49,7 +49,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
     isPure: true,
   },
   'packages/nginx-gen': {
-    groups: ['language', 'read', 'lua', 'generate', 'simulate', 'control', 'cases', 'testing'],
+    groups: ['language', 'read', 'lua', 'generate', 'simulate', 'control', 'stock', 'cases', 'testing'],
     ours: ['kube-model'],
     thirdParty: ['@noble/hashes', 're2js'],
     only: [{ module: 'vitest', below: ['src/testing/'] }],

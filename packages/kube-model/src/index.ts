@@ -5,6 +5,7 @@ export { escapeLine } from './escape-line.ts'
 export { type Explanation, printExplanation, printPercent } from './explanation.ts'
 export { parseGoDuration, printGoDuration } from './go-duration.ts'
 export { groupBy } from './group-by.ts'
+export type { ObjectSource } from './input/object-source.ts'
 export { asPortNumber, type IntOrString } from './int-or-string.ts'
 export type { Cidr, Ip, IpFamily } from './ip.ts'
 export {

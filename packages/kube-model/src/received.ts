@@ -32,7 +32,7 @@ export function withoutNulls<T>(value: T): T {
 }
 
 /** The object without null fields. An item of a client-node list has no `kind`, and gets that of its class. */
-export function receivedObject(object: AnyObject): KubeObject {
+function receivedObject(object: AnyObject): KubeObject {
   const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
   const typed = withoutNulls(kind === undefined || kind === object.kind ? object : { ...object, kind })
   return kind === 'NetworkPolicy' ? withPlainFrom(typed) : typed

@@ -23,7 +23,8 @@ import type { Secret } from './objects/secret.ts'
 import type { Service } from './objects/service.ts'
 import type { ServiceCidr } from './objects/service-cidr.ts'
 import type { ServiceImport } from './objects/service-import.ts'
-import { receivedObject } from './received.ts'
+import type { Problem } from './problem.ts'
+import { receivedObjects } from './received.ts'
 
 /** Objects of one kind by name; iteration order is not defined, use `sortedObjects` where output is text. */
 export interface ObjectCollection<T extends KubeObject> extends Iterable<T> {
@@ -106,15 +107,19 @@ export function withoutGatewayKinds(snapshot: GatewaySnapshot): ClusterSnapshot 
   ) as unknown as ClusterSnapshot
 }
 
+/** A symbol survives a copy of the snapshot, and is not among its keys. */
+const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
+
 /**
  * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`. Null fields are dropped. Of two
- * objects with one name the later counts. Other kinds, and objects without a `kind`, are ignored.
+ * objects with one name the later counts. Other kinds are ignored. An object without a `kind` is skipped, and named in
+ * the `problems` of the generators.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
-  for (const given of objects) {
-    const object = receivedObject(given)
+  const { objects: received, problems } = receivedObjects(objects)
+  for (const object of received) {
     const gatewayKind = gatewayKindOf(object)
     const name = gatewayKind === undefined ? snapshotKinds[object.kind ?? ''] : gatewayKinds[gatewayKind]
     if (name === undefined) continue
@@ -125,7 +130,12 @@ export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
     name,
     collectionOf(maps.get(name) ?? new Map()),
   ])
-  return Object.fromEntries(entries) as unknown as ClusterSnapshot
+  return { ...Object.fromEntries(entries), ...(problems.length > 0 && { [skipped]: problems }) }
+}
+
+/** An error for each object that `snapshotOf` skipped for lack of a kind. */
+export function skippedObjects(snapshot: object): readonly Problem[] {
+  return Reflect.get(snapshot, skipped) ?? []
 }
 
 /** A snapshot with no object at all. */
