@@ -2,6 +2,7 @@
 
 // What happens to a packet
 export { explainPacket, tracedObjects } from './explain.ts'
+export { type GeneratedRules, type GenerateRulesOptions, generateRules } from './generate-rules.ts'
 export type { Match } from './match/registry.ts'
 // nftables mode, from the same facts
 export {

@@ -1,6 +1,7 @@
 // The rules for objects that may not have been through an API server. The daemon's builder never meets such objects.
 
 import { type Problem, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
+import { skippedObjects } from '@kubewire/kube-model/internal'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { ProxyOptions } from './proxy/options.ts'
 
@@ -9,7 +10,13 @@ import type { ProxyOptions } from './proxy/options.ts'
  * It never throws: `problems` names what got no rule, such as a Service without a cluster IP.
  *
  * @example
- * buildRuleset(manifestSnapshot(objects).snapshot, proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset
+ * ```ts
+ * import { buildRuleset, printSave, proxyOptions } from '@kubewire/iptables-gen'
+ * import { snapshotOf } from '@kubewire/kube-model'
+ *
+ * const { ruleset, problems } = buildRuleset(snapshotOf([]), proxyOptions({ family: 4, nodeName: 'node-a' }))
+ * console.log(printSave(ruleset), problems)
+ * ```
  */
 export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): BuiltRuleset {
   const built = createRulesetBuilder().build(snapshot, options)
@@ -22,10 +29,11 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
       severity: 'warning',
       object: refOf(service, 'Service'),
       path: 'spec.clusterIP',
-      message: 'no cluster IP is set; manifestSnapshot of @kubewire/kube-model/infer assumes one',
+      message: 'no cluster IP is set; manifestSnapshot or manifestObjects of @kubewire/kube-model/infer assumes one',
       fallback: 'the Service gets no rules',
     }),
   )
+  problems.push(...skippedObjects(snapshot))
   return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
 }
 

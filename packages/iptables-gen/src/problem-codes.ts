@@ -7,6 +7,8 @@ export const problemCodes = {
   IPT_SERVICE_NAME: 'A Service, namespace or port name is invalid.',
   IPT_SERVICE_ADDRESS: 'An IP address of a Service is invalid.',
   IPT_SERVICE_NO_ADDRESS: 'A Service has no cluster IP, as is usual in manifests, so it gets no rules.',
+  IPT_SERVICE_NO_ENDPOINTS:
+    'The input of `generateRules` lacks the EndpointSlices of a Service, or the node name for its Local traffic policy.',
   IPT_SERVICE_PORT: 'A port number of a Service is outside 1 to 65535, or its protocol is unknown.',
   IPT_SOURCE_RANGE: 'A load balancer source range is not a valid CIDR.',
   IPT_ENDPOINT_ADDRESS: 'An endpoint address is invalid or does not match the addressType of its EndpointSlice.',

@@ -4,6 +4,7 @@
 
 import { deepEqual } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts, type PortsChange } from '../proxy/build-ruleset.ts'
+import type { ProxyOptions } from '../proxy/options.ts'
 import type { PortView } from '../proxy/sections/section.ts'
 import type { AnyElement, ElementChange, NewParts, NftChanges, NftContainer } from './changes.ts'
 import { diffElements } from './diff-tables.ts'
@@ -61,10 +62,10 @@ export function createNftTableBuilder(): NftTableBuilder {
  * @param ports - `ports` of `buildRuleset`: the facts are the same in both modes
  * @see kube-proxy 1.37 pkg/proxy/nftables/proxier.go
  * @example
- * buildNftTable(buildRuleset(snapshot, options).ports, { ...options, serviceCidrs: [] })
+ * buildNftTable(buildRuleset(snapshot, options).ports, options)
  */
-export function buildNftTable(ports: readonly PortView[], options: NftOptions): BuiltNftTable {
-  return tableOf(() => ports, options)
+export function buildNftTable(ports: readonly PortView[], options: ProxyOptions & Partial<NftOptions>): BuiltNftTable {
+  return tableOf(() => ports, { serviceCidrs: [], ...options })
 }
 
 function tableOf(
