@@ -10,11 +10,9 @@ export {
   readFrame,
   renderRouted,
 } from './generate/routing/render-routed.ts'
-export {
-  createTranslator,
-  type Translation,
-  type Translator,
-  translateIngresses,
+export type {
+  Translation,
+  Translator,
 } from './generate/translate-ingresses.ts'
 export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
 export { type ControllerOptions, defaultControllerOptions } from './read/flags/controller-options.ts'
@@ -148,6 +146,8 @@ export { backendsByName, type ServingBackend, servingBackends } from './simulate
 
 // Deprecated: updates planned from whole states
 
+export { createTranslator, translateIngresses } from './generate/translate-objects.ts'
 export { foundState } from './legacy/found-state.ts'
 export { planUpdate, type UpdatePlan, withChange, withDataOf } from './legacy/plan-update.ts'
 export { refreshEndpoints } from './legacy/refresh-endpoints.ts'
+export { type GeneratedNginx, type GenerateNginxOptions, generateNginx } from './stock/generate-nginx.ts'

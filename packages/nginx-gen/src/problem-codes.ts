@@ -23,6 +23,10 @@ export const nginxProblemCodes = {
     'An ExternalName Service resolves to an address that tenants may not reach; the address is not used.',
   NGX_GATEWAY: 'A Gateway API object has a condition that reports trouble; the message gives its reason and effect.',
   NGX_HOST_OWNED: 'A host or alias belongs to another namespace; the Ingress is served without it.',
+  NGX_INGRESS_NOT_SELECTED:
+    'An Ingress is ignored because it names no class, or the objects lack its IngressClass or Namespace.',
+  NGX_NEEDS_MODULE: 'A feature needs an nginx module, so `generateNginx` omits it. ingress-ts has the modules.',
+  NGX_NEEDS_OPTION: 'A feature needs an option of `generateNginx`: name servers or a default certificate.',
   NGX_INGRESS_REFUSED:
     'The Ingress was rejected: a host, path or Secret name is invalid, for example because it contains nginx directives.',
   NGX_SETTING_REFERENCE: 'A ConfigMap or Secret that a key of the main ConfigMap names cannot be used.',

@@ -2,14 +2,15 @@
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import { type ControllerOptions, imageModules, type Translation, translateIngresses } from '@kubewire/nginx-gen'
+import { type ControllerOptions, imageModules, type Translation } from '@kubewire/nginx-gen'
+import { translateCluster } from '@kubewire/nginx-gen/internal'
 
 /** The flags of the ingress controller, such as `ingressClass` and `configMap`. */
 export type IngressOptions = Partial<ControllerOptions>
 
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */
 export function translateInput(snapshot: ClusterSnapshot, options: IngressOptions = {}): Translation {
-  const translation = translateIngresses(snapshot, { modules: imageModules(snapshot), ...options })
+  const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...options })
   return { ...translation, problems: [...translation.problems, ...othersIngresses(snapshot, translation)] }
 }
 

@@ -3,7 +3,6 @@
 import {
   type ClusterSnapshot,
   compareText,
-  deepEqual,
   groupBy,
   type Ingress,
   type ObjectRef,
@@ -49,9 +48,6 @@ export interface Translator {
  * @param options - flags; the original's defaults for what is absent
  * @returns the model, with every problem met (`NGX_*`)
  * @see ingress-nginx 1.15 internal/ingress/controller
- * @example
- * const { value: model, problems } = translateIngresses(snapshotOf(objects), { watchWithoutClass: true })
- * console.log(printConfig(renderConfig(model)))
  */
 export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
   const base = baseOf(snapshot, options)
@@ -132,27 +128,4 @@ function ownIngresses({ snapshot, options }: Base['context']): {
 /** Whether an Ingress with this problem of selection may keep its last good version. A forbidden catch-all may not. */
 export function keepsLastGood({ path }: Problem): boolean {
   return path !== 'spec.defaultBackend'
-}
-
-/**
- * Creates a translator for a stream of snapshots. It says of each snapshot what `translateIngresses` says, and servers
- * and backends that are equal to those of the model before are the same objects.
- */
-export function createTranslator(options: Partial<ExtendedOptions> = {}): Translator {
-  let before: Model | undefined
-  const shared = <T>(now: readonly T[], old: readonly T[] = [], nameOf: (one: T) => string): readonly T[] => {
-    const byName = new Map(old.map((one) => [nameOf(one), one]))
-    return now.map((one) => (deepEqual(one, byName.get(nameOf(one))) ? (byName.get(nameOf(one)) as T) : one))
-  }
-  return {
-    translate: (snapshot) => {
-      const { value, ...rest } = translateIngresses(snapshot, options)
-      before = {
-        ...value,
-        servers: shared(value.servers, before?.servers, ({ host }) => host),
-        backends: shared(value.backends, before?.backends, ({ name }) => name),
-      }
-      return { ...rest, value: before }
-    },
-  }
 }

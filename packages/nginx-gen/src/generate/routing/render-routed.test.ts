@@ -8,7 +8,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { offlineGatewayOptions } from '../../read/flags/gateway-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { configMap } from '../../testing/objects.ts'
-import { createTranslator, translateIngresses } from '../translate-ingresses.ts'
+import { createTranslator, translateIngresses } from '../translate-objects.ts'
 import { createRoutedRenderer, readFrame, renderRouted } from './render-routed.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'

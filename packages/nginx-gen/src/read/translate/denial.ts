@@ -34,7 +34,7 @@ export function denialIn(ingress: Ingress): Denial | undefined {
  */
 export function denialOf(
   ingress: Ingress,
-  context: ReadContext,
+  context: Pick<ReadContext, 'options' | 'settings'>,
   form: 'whole' | 'prefixes' | 'routed' = 'whole',
 ): Ingress | undefined {
   const prefix = `${context.options.annotationsPrefix}/`
@@ -77,7 +77,7 @@ const accessAnnotations: ReadonlySet<string> = new Set(
     .filter((name) => name !== 'enable-global-auth'),
 )
 
-function hasAccessRules(own: ReadonlyMap<string, string>, { settings }: ReadContext): boolean {
+function hasAccessRules(own: ReadonlyMap<string, string>, { settings }: Pick<ReadContext, 'settings'>): boolean {
   const hasGlobalAuth = settings['global-auth-url'] !== '' && flag.parse(own.get('enable-global-auth') ?? '') !== false
   return (
     hasGlobalAuth ||

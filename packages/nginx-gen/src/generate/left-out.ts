@@ -1,0 +1,43 @@
+// The Ingresses that are not selected because the input lacks something. A controller sees the whole cluster and ignores
+// them silently; a program that gathers its own objects has more likely forgotten one.
+
+import { type ClusterSnapshot, type Problem, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
+import { classOf } from '@kubewire/kube-model/infer'
+import type { ControllerOptions } from '../read/flags/controller-options.ts'
+import { ownClass } from '../read/translate/select.ts'
+
+/** An Ingress whose IngressClass names another controller is not among them. */
+export function leftOutProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
+  const isOurs = ownClass(snapshot, options)
+  return sortedObjects(snapshot.ingresses).flatMap((ingress): Problem | [] => {
+    const leftOut = (path: string, message: string): Problem => ({
+      code: 'NGX_INGRESS_NOT_SELECTED',
+      severity: 'warning',
+      object: refOf(ingress, 'Ingress'),
+      path,
+      message,
+      fallback: 'the Ingress is ignored',
+    })
+    const { namespace = 'default' } = ingress.metadata ?? {}
+    if (options.watchNamespace && namespace !== options.watchNamespace) return []
+    if (isOurs(ingress)) {
+      const isByLabels = !options.watchNamespace && options.watchNamespaceSelector
+      if (!isByLabels || snapshot.namespaces.get(namespace) !== undefined) return []
+      return leftOut(
+        'metadata.namespace',
+        `watchNamespaceSelector needs the Namespace ${namespace}; add it to the objects`,
+      )
+    }
+    const name = classOf(ingress)
+    if (name === undefined)
+      return leftOut('spec.ingressClassName', 'it names no class; set one, or the option watchWithoutClass')
+    if (snapshot.ingressClasses.get(name) !== undefined) return []
+    if (ingress.spec?.ingressClassName === undefined)
+      return leftOut(
+        'metadata.annotations',
+        `its class is ${quoteFound(name)}; to serve it, set the option ingressClass`,
+      )
+    const remedy = `to serve it, add one with the controller ${options.controllerClass}`
+    return leftOut('spec.ingressClassName', `the objects have no IngressClass ${quoteFound(name)}; ${remedy}`)
+  })
+}

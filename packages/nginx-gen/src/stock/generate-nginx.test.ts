@@ -1,0 +1,84 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
+import { expect, it } from 'vitest'
+import { checkConfig, generateNginx, parseConfig, simulateRequest, translateIngresses } from '../index.ts'
+
+function site(name, annotations = {}, spec = {}) {
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
+  const prefixed = Object.entries(annotations).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value])
+  return ingress(
+    `shop/${name}`,
+    { ingressClassName: 'nginx', rules: [{ host: `${name}.test`, http: { paths } }], ...spec },
+    Object.fromEntries(prefixed),
+  )
+}
+
+function generate(objects, settings = {}) {
+  const data = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical', ...settings }
+  const configMap = { kind: 'ConfigMap', metadata: { name: 'main', namespace: 'edge' }, data }
+  const rest = [site('other'), service('shop/web'), endpointSlice('shop/web', ['10.244.0.1']), configMap]
+  const { files, problems } = generateNginx([rest, objects], { configMap: 'edge/main' })
+  const text = files.at(-1).content
+  const tree = parseConfig(text).value
+  expect(checkConfig(tree)).toEqual([])
+  expect(text).not.toMatch(/load_module|more_|lua|include /)
+  const statusOf = (name) => simulateRequest(tree, { host: `${name}.test`, path: '/' }).outcome.status ?? 'proxied'
+  return { files, text, codes: problems.map(({ code }) => code), statusOf }
+}
+
+it('needs one file and no HTTPS port for a plain Ingress', () => {
+  const { files, text, codes, statusOf } = generate([])
+  expect([files.length, codes, statusOf('other')]).toEqual([1, [], 'proxied'])
+  expect(text).not.toContain('listen 443')
+})
+
+it.each([
+  [{ 'configuration-snippet': 'more_clear_input_headers X-User;', 'denylist-source-range': '10.9.0.0/16' }],
+  [{ 'configuration-snippet': 'more_set_headers -s 404 "A: b"; deny 10.9.0.0/16;' }],
+  [{ 'server-snippet': 'auth_jwt on;' }],
+  [{ 'enable-modsecurity': 'true', 'modsecurity-snippet': 'SecRuleEngine On' }],
+])('denies only the Ingress with %j', (annotations) => {
+  const { codes, statusOf } = generate(site('a', annotations))
+  expect([statusOf('a'), statusOf('other')]).toEqual([503, 'proxied'])
+  expect(codes).not.toEqual([])
+})
+
+it.each([
+  [{ 'location-snippet': 'access_by_lua_block { ngx.exit(403) }' }],
+  [{ 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' }],
+])('denies every host with the setting %j', (settings) => {
+  const { codes, statusOf } = generate([], settings)
+  expect([statusOf('other'), codes]).toEqual([503, ['NGX_NEEDS_MODULE']])
+})
+
+it.each([
+  ['cookie affinity', site('other', { affinity: 'cookie' }), 'NGX_NEEDS_MODULE'],
+  ['ewma', site('other', { 'load-balance': 'ewma' }), 'NGX_NEEDS_MODULE'],
+  ['passthrough', site('a', { 'ssl-passthrough': 'true' }), 'NGX_NEEDS_MODULE'],
+  ['an ExternalName', service('shop/web', { type: 'ExternalName', externalName: 'example.org' }), 'NGX_NEEDS_MODULE'],
+  [
+    'a route',
+    { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', metadata: { name: 'a' } },
+    'NGX_NEEDS_MODULE',
+  ],
+  ['a name in auth-url', site('a', { 'auth-url': 'http://auth.example.org/' }), 'NGX_NEEDS_OPTION'],
+  ['a missing certificate', site('a', {}, { tls: [{ hosts: ['a.test'], secretName: 'a' }] }), 'NGX_NEEDS_OPTION'],
+  ['no class', site('a', {}, { ingressClassName: undefined }), 'NGX_INGRESS_NOT_SELECTED'],
+  ['an unknown class', site('a', {}, { ingressClassName: 'public' }), 'NGX_INGRESS_NOT_SELECTED'],
+])('names %s', (_, object, code) => {
+  expect(generate(object).codes).toContain(code)
+})
+
+it('rejects an invalid port', () => {
+  expect(() => generateNginx([], { httpPort: Number.NaN })).toThrow('httpPort')
+})
+
+it('translateIngresses names what it leaves out, unless it belongs to another controller', () => {
+  const ofClass = (controller) => ({ kind: 'IngressClass', metadata: { name: 'nginx' }, spec: { controller } })
+  const paths = (objects, options) => translateIngresses(snapshotOf(objects), options).problems.map(({ path }) => path)
+  expect(paths([site('a'), { metadata: { name: 'b' } }])).toEqual(['kind', 'spec.ingressClassName'])
+  expect(paths([site('a'), ofClass('k8s.io/ingress-nginx')], { watchNamespaceSelector: 'a=b' })).toEqual([
+    'metadata.namespace',
+  ])
+  expect(paths([site('a'), ofClass('example.org/other')])).toEqual([])
+})

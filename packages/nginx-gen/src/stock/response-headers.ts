@@ -1,0 +1,101 @@
+// `more_set_headers` and `more_clear_headers` in nginx's own directives: the backend's header is hidden, and ours added.
+// The module's directives add up from block to block. A block with an `add_header` of its own inherits none, and the
+// same holds for `proxy_hide_header`, so such a block repeats those of its parents.
+
+import {
+  type Block,
+  type ConfigNode,
+  type ConfigTree,
+  directive,
+  interpolated,
+  literal,
+} from '../language/syntax/node.ts'
+import { parseConfig } from '../language/syntax/parse.ts'
+import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
+
+/** An empty value removes the header. */
+interface Header {
+  readonly name: string
+  readonly value: string
+}
+
+interface Inherited {
+  readonly headers: readonly Header[]
+  /** The `add_header` and `…_hide_header` directives that were in the configuration already. */
+  readonly native: ConfigTree
+}
+
+const moduleDirectives = ['more_set_headers', 'more_clear_headers']
+const hideDirectives = ['proxy_hide_header', 'grpc_hide_header', 'fastcgi_hide_header']
+const nativeDirectives = ['add_header', ...hideDirectives]
+/** nginx writes these itself, so `add_header` would send them twice. */
+const writtenByNginx = /^(?:server|date|content-length|connection|transfer-encoding)$/i
+
+/** Whether `withoutHeadersMore` can replace a directive. Its options and wildcards have no equivalent. */
+export function hasStockForm({ name, args }: PlainNode): boolean {
+  return moduleDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
+}
+
+/** The tree with the same response headers, except that nginx keeps its `Server` header. */
+export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
+  return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))
+}
+
+function rewrite(scope: Block, inherited: Inherited): Block {
+  const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
+  const own = headersIn(children)
+  const headers = lastOfEachName([...inherited.headers, ...own])
+  const ownNative = named(children, nativeDirectives)
+  const repeated = named(
+    inherited.native,
+    nativeDirectives.filter((name) => named(ownNative, [name]).length === 0),
+  )
+  const rest = children
+    .filter((node) => !isNamed(node, moduleDirectives))
+    .map((node) => (isScope(node) ? rewrite(node, { headers, native: [...repeated, ...ownNative] }) : node))
+
+  // An `if` cannot hide a header, so its location does. One that returns has no backend.
+  const conditional = children
+    .filter(isScope)
+    .filter((node) => node.name === 'if' && named(node.children, ['return']).length === 0)
+    .flatMap((node) => headersIn(node.children))
+  if (own.length + ownNative.length + conditional.length === 0) return { ...scope, children: rest }
+
+  const added = headers
+    .filter(({ value }) => value !== '')
+    .map(({ name, value }) => directive('add_header', literal(name), interpolated(value), 'always'))
+  const hidden = lastOfEachName([...headers, ...conditional]).flatMap(({ name }) =>
+    hideDirectives.map((hide) => directive(hide, literal(name))),
+  )
+  // An empty value sends nothing, and stops the inheritance of a header that this block removes.
+  const stop = added.length === 0 ? own.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
+  const all = [...repeated, ...added, ...stop, ...hidden]
+  return { ...scope, children: [...(scope.name === 'if' ? named(all, ['add_header']) : all), ...rest] }
+}
+
+function headersIn(nodes: ConfigTree): readonly Header[] {
+  return plainTree(named(nodes, moduleDirectives))
+    .flatMap(({ name: action, args }) =>
+      args.map((text) => {
+        const [name = '', ...value] = text.split(':')
+        return { name: name.trim(), value: action === 'more_set_headers' ? value.join(':').trim() : '' }
+      }),
+    )
+    .filter(({ name }) => !writtenByNginx.test(name))
+}
+
+function lastOfEachName(headers: readonly Header[]): readonly Header[] {
+  return [...new Map(headers.map((header) => [header.name.toLowerCase(), header])).values()]
+}
+
+function isScope(node: ConfigNode): node is Block {
+  return node.kind === 'block' && ['http', 'server', 'location', 'if'].includes(node.name)
+}
+
+function isNamed(node: ConfigNode, names: readonly string[]): boolean {
+  return node.kind === 'directive' && names.includes(node.name)
+}
+
+function named(nodes: ConfigTree, names: readonly string[]): ConfigTree {
+  return nodes.filter((node) => isNamed(node, names))
+}

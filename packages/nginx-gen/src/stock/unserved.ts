@@ -1,0 +1,88 @@
+// Warnings for what ingress-ts would serve and stock nginx does not. None of them lets a request past an access rule.
+
+import { type KubeObject, type ObjectRef, type Problem, printRef, refOf } from '@kubewire/kube-model'
+import { gatewayKindOf } from '@kubewire/kube-model/gateway'
+import { staticEndpoints } from '../generate/nginx-conf/static-balancing.ts'
+import type { Translation } from '../generate/translate-ingresses.ts'
+import type { Backend } from '../read/model/backend.ts'
+import type { Model } from '../read/model/model.ts'
+import { defaultCertificateId } from '../read/model/tls.ts'
+
+/** `objects` are the ones that were translated. */
+export function unservedProblems(
+  objects: readonly KubeObject[],
+  { value: model, accepted }: Translation,
+  resolvers: readonly string[],
+): readonly Problem[] {
+  const served = new Set(accepted.map(printRef))
+  const [namespace = '', name = ''] = (model.options.configMap ?? '').split('/')
+  const prefix = `${model.options.annotationsPrefix}/`
+  return [
+    ...objects
+      .filter((object) => gatewayKindOf(object)?.endsWith('Route'))
+      .map((route) => needsModule(refOf(route), 'Gateway API', 'the route is not served')),
+    ...model.backends.flatMap(backendProblems),
+    ...Object.entries(model.settings).flatMap(([key, value]) =>
+      settingProblems({ kind: 'ConfigMap', namespace, name }, key, String(value), resolvers),
+    ),
+    ...objects
+      .filter((object) => served.has(printRef(refOf(object))))
+      .flatMap((ingress) =>
+        Object.entries(ingress.metadata?.annotations ?? {})
+          .filter(([key]) => key.startsWith(prefix))
+          .flatMap(([key, value]) => settingProblems(refOf(ingress), key.slice(prefix.length), value, resolvers)),
+      ),
+    ...certificateProblems(model),
+  ]
+}
+
+function backendProblems(backend: Backend): readonly Problem[] {
+  const { service, affinity, balancing, endpoints } = backend
+  if (service === undefined) return []
+  const problems: Problem[] = []
+  if (affinity !== undefined) problems.push(needsModule(service, 'cookie affinity', 'sessions are not sticky'))
+  if (balancing.kind === 'ewma') problems.push(needsModule(service, 'load-balance: ewma', 'round robin is used'))
+  if (balancing.kind === 'hash' && balancing.subsetSize !== undefined)
+    problems.push(needsModule(service, 'upstream-hash-by-subset', 'each key has one endpoint'))
+  if (staticEndpoints(backend).length < endpoints.length)
+    problems.push(needsModule(service, 'resolving an ExternalName', 'requests get 503'))
+  return problems
+}
+
+/** For an annotation or a key of the ConfigMap. */
+function settingProblems(
+  object: ObjectRef,
+  key: string,
+  value: string,
+  resolvers: readonly string[],
+): readonly Problem[] {
+  if (value === '' || value === 'false') return []
+  if (['ssl-passthrough', 'stream-snippet', 'enable-ocsp'].includes(key))
+    return [needsModule(object, key, 'it is ignored')]
+  const isLookedUp =
+    ['auth-url', 'global-auth-url', 'mirror-target'].includes(key) && !/^\w+:\/\/(?:\[|[\d.]+(?:[:/$]|$))/.test(value)
+  if (!isLookedUp || resolvers.length > 0) return []
+  const fallback = key === 'mirror-target' ? 'nothing is mirrored' : 'requests get 500'
+  return [warning('NGX_NEEDS_OPTION', object, `the host name in ${key} needs the option resolvers`, fallback)]
+}
+
+function certificateProblems({ servers, tls }: Model): readonly Problem[] {
+  if (tls.defaultCertificate !== undefined) return []
+  return servers
+    .filter(({ certificate }) => certificate === defaultCertificateId)
+    .flatMap(({ host, locations }) => {
+      const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
+      const message = `${host} has no certificate; pass its Secret, or name one in the option defaultCertificate`
+      return ingress === undefined || host === '_'
+        ? []
+        : warning('NGX_NEEDS_OPTION', ingress, message, 'HTTPS connections are rejected')
+    })
+}
+
+function needsModule(object: ObjectRef, feature: string, fallback: string): Problem {
+  return warning('NGX_NEEDS_MODULE', object, `${feature} needs a module that stock nginx lacks`, fallback)
+}
+
+function warning(code: string, object: ObjectRef, message: string, fallback: string): Problem {
+  return { code, severity: 'warning', object, path: '', message, fallback }
+}
