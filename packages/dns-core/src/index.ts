@@ -53,6 +53,7 @@ export { isKubernetes, type KubernetesPlugin } from './plugins/kubernetes/kubern
 export type { KubernetesConfig } from './plugins/kubernetes/kubernetes-config.ts'
 export { pluginRegistry, unsupportedPlugins } from './plugins/registry.ts'
 export type { BindConfig, TimeoutsConfig, TlsConfig } from './plugins/settings.ts'
+export { createResolver, type Resolver, type ResolverOptions, type ResponsePacket } from './server/create-resolver.ts'
 export type { Answer, DnsServer, Listener, RunningBlock } from './server/dns-server.ts'
 export { createDnsServer } from './server/dns-server.ts'
 export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'

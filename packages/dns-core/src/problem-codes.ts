@@ -9,4 +9,6 @@ export const dnsProblemCodes = {
   DNS_BLOCK_KEY: 'A server block key is not a valid zone, or the same zone, port and transport is served twice.',
   DNS_PLUGIN_CONFIG:
     'The arguments or a property of a plugin are invalid, so the Corefile is rejected. The message follows that of CoreDNS.',
+  DNS_SERVICE_NO_RECORDS:
+    'A Service has no records because the objects lack its Namespace, cluster IP or EndpointSlices.',
 } as const

@@ -308,7 +308,24 @@ export interface Ports {
   fatal(message: string): void
 }
 
-/** Declares a plugin; only gives the configuration its type. */
+/**
+ * Declares a plugin; only gives the configuration its type.
+ *
+ * @example
+ * ```ts
+ * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
+ *
+ * const mail = definePlugin({
+ *   name: 'mail',
+ *   create: () => ({
+ *     handle({ name, type }) {
+ *       if (type !== dns.rrType.MX) return dns.next
+ *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
+ *     },
+ *   }),
+ * })
+ * ```
+ */
 export function definePlugin<C>(definition: PluginDefinition<C>): PluginDefinition<C> {
   return definition
 }

@@ -4,9 +4,13 @@
 import { recordFamily } from '../kube/go-ip.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
 import { drop, next, type Outcome, replied } from '../message/outcome.ts'
+import { queryOf } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
-import { rcode, rrType } from '../message/record-types.ts'
-import { mapRecords, type Reply } from '../message/reply.ts'
+import { rcode, rrType, typeName } from '../message/record-types.ts'
+import { authoritativeReply, mapRecords, type Reply } from '../message/reply.ts'
+import { toOwnRecord } from '../packet/packet-record.ts'
+import { decodeMessage } from '../wire/decode-message.ts'
+import { encodeReply } from '../wire/writer.ts'
 
 const knownCodes: readonly unknown[] = Object.values(rcode)
 
@@ -51,12 +55,14 @@ function copyData(data: RecordData): RecordData {
   return data.kind === 'text' ? { ...data, strings: [...data.strings] } : { ...data }
 }
 
-function checkRecord(record: DnsRecord): DnsRecord {
+function checkRecord(given: DnsRecord): DnsRecord {
+  const record = toOwnRecord(given)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
   checkName(record.name)
   checkNumbers(16, 'a record type and class', record.type, record.class)
   checkNumbers(32, 'a TTL in seconds', record.ttlSeconds)
   checkData(record)
+  checkLayout(record)
   return { ...record, name: absoluteName(record.name), data: copyData(record.data) }
 }
 
@@ -97,6 +103,28 @@ function checkData({ type, data }: DnsRecord): void {
       check(data.kind === 'name', 'a known kind of record data', data.kind)
   }
   checkName(data.target)
+}
+
+/** The types that each kind of data is made for. */
+const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } = {
+  address: [rrType.A, rrType.AAAA],
+  name: [rrType.CNAME, rrType.PTR, rrType.NS, rrType.DNAME],
+  text: [rrType.TXT, rrType.SPF, rrType.HINFO],
+  srv: [rrType.SRV],
+  mx: [rrType.MX],
+  soa: [rrType.SOA],
+  naptr: [rrType.NAPTR],
+  opaque: [],
+}
+
+/** Any other pair of type and data must at least decode, as KX does with the data of MX. */
+function checkLayout(record: DnsRecord): void {
+  if (usualTypes[record.data.kind].includes(record.type)) return
+  const bytes = encodeReply(
+    queryOf('.', record.type, { transport: 'tcp' }),
+    authoritativeReply([{ ...record, name: '.' }]),
+  )
+  check(decodeMessage(bytes) !== undefined, `data that fits the type ${typeName(record.type)}`, record.data)
 }
 
 function checkName(name: unknown): void {

@@ -10,7 +10,7 @@ import { rcode } from '../message/record-types.ts'
 import { guardHandle } from './guard-handle.ts'
 import { createOwnTimers } from './own-timers.ts'
 import { createClusterReader, NotSyncedError, type PluginCluster } from './plugin-cluster.ts'
-import { type PluginWatch, resourcesOf } from './watched-kinds.ts'
+import { type PluginWatch, resourcesOf, unknownWatchKeys } from './watched-kinds.ts'
 
 /** A plugin as its author writes it. `C` is what `configure` returns and `create` receives. */
 export interface PluginSpec<C> {
@@ -92,8 +92,12 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
 
 const anyCount: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
 
-function resourcesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly WatchedResource[] {
-  return resourcesOf(typeof watch === 'function' ? watch(config) : watch)
+function resourcesFor<C>(spec: PluginSpec<C>, config: C): readonly WatchedResource[] {
+  return resourcesOf(watchesFor(spec, config))
+}
+
+function watchesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
+  return typeof watch === 'function' ? watch(config) : watch
 }
 
 function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
@@ -102,6 +106,11 @@ function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFact
     ports.log('error', `plugin/${name}: a timer failed: ${messageOf(cause)}`),
   )
   const resources = resourcesFor(spec, config)
+  for (const key of unknownWatchKeys(watchesFor(spec, config)))
+    ports.log(
+      'warning',
+      `plugin/${name}: ignoring the unknown key ${key} in watch; it takes namespace and labelSelector`,
+    )
   const reader = createClusterReader(resources, (where, cause) =>
     ports.log('error', `plugin/${name}: failed to index ${where}, ignoring it: ${messageOf(cause)}`),
   )

@@ -5,14 +5,17 @@ import { absoluteName, foldName, isUnder, type Name } from '../message/name.ts'
 import { drop, failed, next, type Outcome, replied } from '../message/outcome.ts'
 import { addressRecord, type DnsRecord, nameRecord, textRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
-import { emptyReply, type Reply } from '../message/reply.ts'
 import { definePlugin } from './define-plugin.ts'
+import { buildReply, type ReplyParts } from './reply-parts.ts'
 
 /** Everything needed to write a plugin. */
 export interface PluginKit {
   readonly definePlugin: typeof definePlugin
-  /** Answers the query. The default is an authoritative NOERROR without records. */
-  reply(parts?: Partial<Reply>): Outcome
+  /**
+   * Answers the query with records of dns-packet: `reply({ answers: [{ name, type: 'A', ttl: 30, data: '192.0.2.7' }] })`.
+   * The default is an authoritative NOERROR without records. Throws when a record is invalid.
+   */
+  reply(parts?: ReplyParts): Outcome
   /** Answers with an error code and no records. The `errors` plugin logs the message. */
   fail(code: number, message?: string): Outcome
   /** Passes the query to the next plugin. */
@@ -36,8 +39,7 @@ export interface PluginKit {
 /** The kit that an extension file receives. Import it to write a plugin in your own program. */
 export const pluginKit: PluginKit = {
   definePlugin,
-  reply: (parts = {}) =>
-    replied({ ...emptyReply, answer: [], authority: [], additional: [], authoritative: true, ...parts }),
+  reply: (parts) => replied(buildReply(parts ?? {})),
   fail: failed,
   next,
   drop,

@@ -50,6 +50,14 @@ export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedRe
   return resources
 }
 
+/** The keys that have no effect, such as `fieldSelector`. The plugin then gets more objects than its author expects. */
+export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly string[] {
+  const known = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural']
+  return watches
+    .flatMap((watch) => (typeof watch === 'string' ? [] : Object.keys(watch)))
+    .filter((key) => !known.includes(key))
+}
+
 /** The collection of a snapshot that holds a resource's objects, if there is one. */
 export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
   const names: { readonly [kind: string]: string } = { ...snapshotKinds, ...gatewayKinds }

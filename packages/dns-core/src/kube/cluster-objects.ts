@@ -132,7 +132,7 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   const ports = (slice.ports ?? []).map((p) => ({
     name: p.name ?? '',
     port: p.port ?? noPort,
-    protocol: p.protocol ?? '',
+    protocol: p.protocol ?? 'TCP',
   }))
   return {
     name: slice.metadata?.name ?? '',
@@ -161,5 +161,5 @@ function namedPorts(
   ports: readonly { readonly name?: string; readonly port: number; readonly protocol?: string }[] | undefined,
 ): readonly NamedPort[] {
   if (ports === undefined || ports.length === 0) return placeholder
-  return ports.map((p) => ({ name: p.name ?? '', port: p.port, protocol: p.protocol ?? '' }))
+  return ports.map((p) => ({ name: p.name ?? '', port: p.port, protocol: p.protocol ?? 'TCP' }))
 }

@@ -1,6 +1,6 @@
 // One question with the facts of its transport. Readonly: a plugin that asks something else makes a new value.
 
-import { type Name, nameBytes } from './name.ts'
+import { absoluteName, type Name, nameBytes } from './name.ts'
 
 /** The protocol over which a query arrived. */
 export type Transport = 'udp' | 'tcp' | 'tls' | 'https'
@@ -47,7 +47,7 @@ export interface Query {
   readonly aliasSteps?: number
 }
 
-/** Builds a query for a name that ends with a dot. By default it comes over UDP from 192.0.2.1. */
+/** Builds a query for a name, with or without its final dot. By default it comes over UDP from 192.0.2.1. */
 export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Query {
   return {
     id: 0,
@@ -55,7 +55,7 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
     recursionDesired: true,
     checkingDisabled: false,
     authenticData: false,
-    name,
+    name: absoluteName(name),
     type,
     class: 1,
     transport: 'udp',

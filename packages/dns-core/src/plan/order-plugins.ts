@@ -9,6 +9,8 @@ export function orderPlugins(extra: readonly AnyPluginDefinition[]): readonly An
   const ordered = pluginRegistry.filter(({ name }) => name !== 'k8s_gateway' || !extra.some((own) => own.name === name))
   for (const plugin of extra) {
     const { name, before = 'cache' } = plugin
+    if (plugin.args === undefined || typeof plugin.configure !== 'function')
+      throw new Error(`expected plugin ${name} to be made with definePlugin`)
     if (name === 'import' || ordered.some((known) => known.name === name)) {
       throw new Error(`a plugin named ${name} already exists`)
     }

@@ -6,13 +6,16 @@ import {
   emptySnapshot,
   type KubeObject,
   matchesSelector,
+  type Problem,
   parseSelector,
 } from '@kubewire/kube-model'
+import { skippedObjects } from '@kubewire/kube-model/internal'
 import type { Ports } from '../chain/plugin.ts'
 import { importedServiceLabel } from '../kube/cluster-objects.ts'
 import type { WatchedKind, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import { fillSink } from './plain-objects.ts'
+import { unansweredServices } from './unanswered.ts'
 
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
@@ -27,10 +30,14 @@ export interface PlainWorld {
   readonly files?: { readonly [path: string]: string }
 }
 
-/** Ports for offline use: a fixed snapshot, files from a map, a stopped clock and no network. */
-export function plainPorts(world: PlainWorld = {}): Ports {
+/**
+ * Ports for offline use: a fixed snapshot, files from a map, a stopped clock and no network.
+ * `problems` names the objects that get no records, such as a Service without its Namespace.
+ */
+export function plainPorts(world: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
   const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = world
   return {
+    problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)],
     nowMs: () => nowMs,
     random: () => 0,
     log: () => {},

@@ -1,21 +1,19 @@
 // One query against a Corefile and manifests, without a cluster or a network.
 
-import type { AnyObject } from '@kubewire/kube-model'
+import type { AnyObject, Problem } from '@kubewire/kube-model'
 import { appliedObjects, manifestSnapshot } from '@kubewire/kube-model/infer'
+import { receivedObjects } from '@kubewire/kube-model/internal'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import type { PluginDefinition } from '../chain/plugin.ts'
-import { printCorefileProblem } from '../corefile/corefile-problem.ts'
-import { noSurroundings } from '../corefile/parse.ts'
+import type { PluginDefinition, Ports } from '../chain/plugin.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
 import { rcodeName, typeNumber } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
-import { serverPlans } from '../plan/server-plans.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
 import { encodeReply } from '../wire/writer.ts'
 import { printRecord } from '../zone/print-record.ts'
-import { createDnsServer } from './dns-server.ts'
+import { startOfflineServer } from './offline-server.ts'
 import { plainPorts } from './plain-ports.ts'
 
 /** The query, and the server that answers it. */
@@ -43,6 +41,8 @@ export interface DnsResponse {
   readonly answer: readonly string[]
   readonly authority: readonly string[]
   readonly additional: readonly string[]
+  /** Present if objects were skipped for lack of a `kind`. */
+  readonly problems?: readonly Problem[]
 }
 
 /**
@@ -51,48 +51,45 @@ export interface DnsResponse {
  *
  * @throws Error when the Corefile, the manifests or the query are invalid, or when a plugin throws
  * @example
- * const { answer } = await queryDns({ corefile, manifests, name: 'tea.shop.svc.cluster.local' })
+ * ```ts
+ * import { queryDns } from '@kubewire/dns-core'
+ *
+ * const corefile = '. {\n hosts {\n 192.0.2.7 nas.example.org\n }\n}'
+ * const { rcode, answer } = await queryDns({ corefile, name: 'nas.example.org' })
+ * ```
  */
 export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const { name, type = 'A', corefile, manifests = [], files = {}, client = '192.0.2.1', plugins } = options
   const number = typeNumber(type)
   if (number === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
-  const plans = serverPlans(corefile, {
-    fileName: 'Corefile',
-    root: '',
-    defaultPort: 53,
-    surroundings: noSurroundings,
-    plugins,
-  })
-  const errors = plans.problems.filter(({ severity }) => severity === 'error')
-  if (errors.length > 0) throw new Error(errors.map(printCorefileProblem).join('\n'))
-  const objects = objectsOf(manifests)
-  const { snapshot } = manifestSnapshot(objects)
-  const exceptions: string[] = []
-  const server = createDnsServer(plans.value, {
-    ...plainPorts({ snapshot, objects: appliedObjects(objects), files }),
-    log(_level, message) {
-      if (message.startsWith('Recovered from panic')) exceptions.push(message)
-    },
-  })
+  const { objects, problems } = receivedObjects(objectsOf(manifests))
+  const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects), files })
+  const errors: string[] = []
+  let hasThrown = false
+  const add = (metric: string): void => {
+    hasThrown ||= metric === 'coredns_panics_total'
+  }
+  const log: Ports['log'] = (level, message) => {
+    if (level === 'error') errors.push(message)
+  }
+  const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, plugins)
   try {
-    for (const { name, plugin } of server.blocks.flatMap((block) => block.plugins)) {
-      const isOwn = plugins?.some((one) => one.name === name)
-      if (isOwn && plugin.startError !== undefined) throw new Error(`plugin/${name}: ${plugin.startError}`)
-    }
-    const listener = server.listeners.find(({ scheme }) => scheme === 'dns')
-    if (listener === undefined) throw new Error('expected a Corefile with a server block for plain DNS')
     // Over TCP, a large response is not truncated.
     const query = queryOf(absoluteName(name), number, { transport: 'tcp', client: { address: client, port: 53000 } })
-    const result = await listener.answer(query)
-    if (exceptions.length > 0) throw new Error(exceptions.join('\n'))
-    const sent = result.kind === 'none' ? [] : result.kind === 'reply' ? [result.reply] : result.replies
+    const sent = await server.ask(query)
+    if (hasThrown) throw new Error(errors.join('\n'))
     const replies = sent.map((reply) => asReceived(query, reply))
     const lines = (section: 'answer' | 'authority' | 'additional'): string[] =>
       replies.flatMap((reply) => reply[section].map((record) => printRecord(record)))
     const rcode = replies[0] === undefined ? 'DROPPED' : rcodeName(replies[0].rcode)
-    return { rcode, answer: lines('answer'), authority: lines('authority'), additional: lines('additional') }
+    return {
+      rcode,
+      answer: lines('answer'),
+      authority: lines('authority'),
+      additional: lines('additional'),
+      ...(problems.length > 0 && { problems }),
+    }
   } finally {
     server.close()
   }

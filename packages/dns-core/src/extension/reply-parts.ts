@@ -1,0 +1,55 @@
+// The argument of `dns.reply`, which may be spelled as a `Reply` or as a packet of dns-packet.
+
+import type { Answer } from 'dns-packet'
+import type { DnsRecord } from '../message/record.ts'
+import { emptyReply, type Reply } from '../message/reply.ts'
+import { toOwnRecord } from '../packet/packet-record.ts'
+
+/** The fields of a reply. Each section has two names, and takes the records of dns-packet and those of the kit. */
+export type ReplyParts = Partial<Omit<Reply, 'answer' | 'authority' | 'additional'>> & {
+  readonly [section in 'answers' | 'authorities' | 'additionals' | 'answer' | 'authority' | 'additional']?:
+    | readonly (Answer | DnsRecord)[]
+    | undefined
+}
+
+const replyFields: { readonly [field in keyof Reply]-?: unknown } = {
+  ...emptyReply,
+  recursionDesired: undefined,
+  hasQuestion: undefined,
+  ednsOptions: undefined,
+  saysDnssecOk: undefined,
+  ednsSize: undefined,
+  repeatedOptions: undefined,
+  udpSize: undefined,
+  encoded: undefined,
+}
+
+/** @throws Error when the reply would lose what the plugin meant to say */
+export function buildReply(parts: ReplyParts): Reply {
+  if (typeof parts !== 'object' || Array.isArray(parts) || parts instanceof Promise)
+    throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
+  const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
+  // A stray key beside valid ones is harmless, unless it holds records.
+  const unknown = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
+  const lost =
+    unknown.length === Object.keys(parts).length ? unknown[0] : unknown.find(([, value]) => holdsRecords(value))
+  if (lost !== undefined)
+    throw new Error(`expected answers, authorities, additionals or rcode in reply(), got ${JSON.stringify(lost[0])}`)
+  return {
+    ...emptyReply,
+    authoritative: true,
+    ...rest,
+    answer: section('answer', answers ?? answer),
+    authority: section('authority', authorities ?? authority),
+    additional: section('additional', additionals ?? additional),
+  }
+}
+
+function holdsRecords(value: unknown): boolean {
+  return [value].flat().some((item) => typeof item === 'object' && item !== null && 'data' in item)
+}
+
+function section(name: string, records: ReplyParts['answers'] = []): DnsRecord[] {
+  if (!Array.isArray(records)) throw new Error(`expected a list of records as ${name}`)
+  return records.map(toOwnRecord)
+}
