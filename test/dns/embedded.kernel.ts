@@ -92,3 +92,22 @@ it.each([
 ])('rejects %j', async (options, message) => {
   await expect(start('whoami', options)).rejects.toThrow(message)
 })
+
+it('gives a port to only one of two servers, and starts a third afterwards', async () => {
+  const { addresses, close } = await start('whoami')
+  await close()
+  const both = await Promise.allSettled([1, 2].map(() => start('whoami', { port: addresses[0].port })))
+  expect(both.map(({ reason }) => reason?.code ?? 'started').sort()).toEqual(['EADDRINUSE', 'started'])
+  expect((await start('whoami')).isReady()).toBe(true)
+})
+
+it('is ready only while its plugins are, and until it closes', async () => {
+  let isLoaded = false
+  const slow = definePlugin({ name: 'slow', create: () => ({ handle: () => dns.next, isReady: () => isLoaded }) })
+  const { isReady, close } = await start('slow', { plugins: [slow] })
+  expect(isReady()).toBe(false)
+  isLoaded = true
+  expect(isReady()).toBe(true)
+  await close()
+  expect(isReady()).toBe(false)
+})

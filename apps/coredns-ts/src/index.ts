@@ -24,6 +24,8 @@ export async function startDnsServer(options: {
 }): Promise<{
   /** Where it listens. The address `::` stands for all addresses, and the scheme `dns` for both UDP and TCP. */
   readonly addresses: readonly { readonly scheme: string; readonly address: string; readonly port: number }[]
+  /** Whether it is open and every plugin is ready, as `/ready` would say. Until then, cluster names may get SERVFAIL. */
+  isReady(): boolean
   /** Answers the queries in flight, then closes every socket and watch. */
   close(): Promise<void>
 }> {
@@ -43,6 +45,7 @@ export async function startDnsServer(options: {
     extension: '',
     udpBackend: 'auto',
     workers: 1,
+    isExclusive: true,
     isQuiet: true,
     log,
     fatal(message) {
@@ -50,11 +53,13 @@ export async function startDnsServer(options: {
       close().catch((cause: unknown) => log.error(`failed to close the server: ${cause}`))
     },
   })
-  const { listeners } = (await started).server()
-  const addresses = listeners.flatMap(({ scheme, bind, port }) =>
-    (bind.length === 0 ? ['::'] : bind).map((address) => ({ scheme, address, port })),
-  )
-  return { addresses, close }
+  const serving = await started
+  const addresses = serving
+    .server()
+    .listeners.flatMap(({ scheme, bind, port }) =>
+      (bind.length === 0 ? ['::'] : bind).map((address) => ({ scheme, address, port })),
+    )
+  return { addresses, isReady: () => closing === undefined && serving.server().notReady().length === 0, close }
 }
 
 function accessOf(

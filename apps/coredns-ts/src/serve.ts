@@ -15,6 +15,7 @@ import {
 import { monotonicMs } from './clock.ts'
 import { type CorefileText, readCorefile } from './corefile-files.ts'
 import type { DaemonLog } from './daemon-log.ts'
+import { onUnusedPorts } from './free-port.ts'
 import { InFlight } from './in-flight.ts'
 import { configsOf, type Instance, startInstance } from './instance.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
@@ -53,6 +54,8 @@ export interface ServeOptions {
   readonly group?: Group
   readonly log: DaemonLog
   readonly workers: number
+  /** Fails if a port is in use. A daemon shares its ports, as CoreDNS does. */
+  readonly isExclusive?: boolean
   /** Called once the plugins have started, before their first lists arrive. */
   onLoaded?(): void
   /** Called when the process has to end at once. */
@@ -168,7 +171,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     // /health and /ready answer while the first lists are loading.
     await http.switchTo(instance.server)
     await instance.waitForClusters()
-    await enter(instance)
+    await (options.isExclusive ? onUnusedPorts(instance.server, () => enter(instance)) : enter(instance))
   } catch (error) {
     await http.close()
     await instance.close()
