@@ -55,8 +55,16 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
  * An informer over one source; nothing happens before `start`.
  *
  * @example
+ * ```ts
+ * import { createInformer } from '@kubewire/informer'
+ * import { connectCluster } from '@kubewire/informer/connect'
+ * import { Services } from '@kubewire/informer/resources'
+ *
+ * const cluster = await connectCluster()
  * const services = createInformer(cluster.source(Services)).start()
  * await services.synced()
+ * console.log(services.store.get('kubernetes', 'default')?.spec?.clusterIP)
+ * ```
  */
 export function createInformer<T extends KubeObject, Index extends string = never>(
   source: ResourceSource<T>,

@@ -20,7 +20,18 @@ export interface Resource<T extends KubeObject> {
   readonly __type?: T
 }
 
-/** Names a resource, for instance a custom one. */
+/**
+ * Names a resource, for instance a custom one.
+ *
+ * @example
+ * ```ts
+ * import { defineResource, type KubeObject } from '@kubewire/informer'
+ *
+ * type Widget = KubeObject & { readonly spec?: { readonly size?: number } }
+ * const names = { group: 'example.org', version: 'v1', kind: 'Widget', plural: 'widgets' }
+ * const Widgets = defineResource<Widget>({ ...names, isNamespaced: true })
+ * ```
+ */
 export function defineResource<T extends KubeObject>(definition: Resource<T>): Resource<T> {
   return definition
 }

@@ -14,6 +14,17 @@ export interface CoalesceOptions {
 /**
  * Emits when something came in, at most once every `minMs`, and at least once every `maxMs`; what comes in between is
  * one emission at the end of the interval (kube-proxy `pkg/proxy/runner` bounded frequency runner). Values are dropped.
+ *
+ * @example
+ * ```ts
+ * import { coalesce, createInformer } from '@kubewire/informer'
+ * import { connectCluster } from '@kubewire/informer/connect'
+ * import { Services } from '@kubewire/informer/resources'
+ *
+ * const cluster = await connectCluster()
+ * const services = createInformer(cluster.source(Services)).start()
+ * services.events$.pipe(coalesce({ minMs: 1000, maxMs: 60_000 })).subscribe(() => console.log(services.store.size))
+ * ```
  */
 export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, void> {
   const { minMs, maxMs, scheduler = asyncScheduler } = options

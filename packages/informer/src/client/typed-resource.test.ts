@@ -1,0 +1,60 @@
+import * as k8s from '@kubernetes/client-node'
+import { expect, it } from 'vitest'
+import { projectObject, resourcePath } from '../api/resource.ts'
+import { typedResource } from './typed-resource.ts'
+
+const models = { ...k8s }
+const time = '2026-01-02T03:04:05Z'
+const metadata = { name: 'a', creationTimestamp: time }
+
+it.each([
+  ['V1Deployment', 'apps/v1', '/apis/apps/v1/namespaces/shop/deployments'],
+  ['V1Endpoints', 'v1', '/api/v1/namespaces/shop/endpoints'],
+  ['CoreV1Event', 'v1', '/api/v1/namespaces/shop/events'],
+  ['V1NetworkPolicy', 'networking.k8s.io/v1', '/apis/networking.k8s.io/v1/namespaces/shop/networkpolicies'],
+  ['V1StorageClass', 'storage.k8s.io/v1', '/apis/storage.k8s.io/v1/storageclasses'],
+  ['V1ClusterRole', 'rbac.authorization.k8s.io/v1', '/apis/rbac.authorization.k8s.io/v1/clusterroles'],
+])('finds the path of %s', (name, apiVersion, path) => {
+  expect(resourcePath(typedResource(models[name], apiVersion), { namespace: 'shop' })).toBe(path)
+})
+
+it.each([
+  ['V1Deployment', 'v1'],
+  ['V1Deployment', undefined],
+  ['V1Ingress', 'networking/v1'],
+  ['V1HorizontalPodAutoscaler', 'autoscaling/v2'],
+  ['V1PodSpec', 'v1'],
+  ['KubeConfig', 'v1'],
+])('rejects %s in %s', (name, apiVersion) => {
+  expect(() => typedResource(models[name], apiVersion)).toThrow('expected')
+})
+
+it.each([
+  { apiVersion: 'v1', kind: 'Pod', metadata, status: { conditions: [{ lastTransitionTime: time }] }, unknown: 1 },
+  {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata,
+    spec: { ingress: [{ from: [{ podSelector: {} }] }] },
+  },
+  { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, status: { disruptedPods: { a: time } } },
+])('gives a $kind as client-node reads it', (object) => {
+  const resource = typedResource(models[`V1${object.kind}`], object.apiVersion)
+  expect(projectObject(resource, object)).toStrictEqual(k8s.loadYaml(JSON.stringify(object)))
+})
+
+it('keeps the types true where client-node does not', () => {
+  const renewTime = '2026-01-02T03:04:05.678000Z'
+  const lease = projectObject(typedResource(k8s.V1Lease, 'coordination.k8s.io/v1'), { metadata, spec: { renewTime } })
+  expect(lease.spec.renewTime.toISOString()).toBe(renewTime)
+  expect(projectObject(typedResource(k8s.V1EndpointSlice, 'discovery.k8s.io/v1'), { metadata }).endpoints).toEqual([])
+})
+
+it('converts only the metadata of a custom resource', () => {
+  const widgets = typedResource({ apiVersion: 'example.org/v1', kind: 'Widget', plural: 'widgets' })
+  expect(resourcePath(widgets, { namespace: 'shop' })).toBe('/apis/example.org/v1/namespaces/shop/widgets')
+  expect(projectObject(widgets, { metadata, spec: { time } })).toEqual({
+    metadata: { name: 'a', creationTimestamp: new Date(time) },
+    spec: { time },
+  })
+})

@@ -1,0 +1,114 @@
+// Entry of `@kubewire/informer/typed`: resources whose objects are the models of @kubernetes/client-node.
+
+import * as clientNode from '@kubernetes/client-node'
+import type { KubeObject } from '@kubewire/kube-model'
+import { defineResource, type Resource, transformed } from '../api/resource.ts'
+
+interface ModelClass<T> {
+  new (): T
+  getAttributeTypeMap(): readonly { readonly name: string; readonly baseName: string; readonly type: string }[]
+}
+
+/**
+ * A built-in kind, with objects as client-node's API returns and takes them: timestamps are `Date`s, and fields that its
+ * model lacks are dropped. Call it once for each kind, since a factory shares informers by this value.
+ *
+ * @throws Error when `model` is not a kind of that API version
+ * @example
+ * ```ts
+ * import { V1Deployment } from '@kubernetes/client-node'
+ * import { createInformer } from '@kubewire/informer'
+ * import { connectCluster } from '@kubewire/informer/connect'
+ * import { typedResource } from '@kubewire/informer/typed'
+ *
+ * const cluster = await connectCluster()
+ * const deployments = createInformer(cluster.source(typedResource(V1Deployment, 'apps/v1'))).start()
+ * deployments.events$.subscribe(({ object }) => console.log(object.metadata?.creationTimestamp?.getFullYear()))
+ * ```
+ */
+export function typedResource<T extends clientNode.KubernetesObject>(
+  model: new () => T,
+  apiVersion: string,
+): Resource<T>
+/** A custom resource. Its `metadata` is client-node's `V1ObjectMeta`; the other fields stay JSON and are not checked. */
+export function typedResource<T extends clientNode.KubernetesObject>(custom: {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly plural: string
+  /** The default is `true`. */
+  readonly isNamespaced?: boolean
+}): Resource<T>
+export function typedResource(
+  given: (new () => KubeObject) | { apiVersion: string; kind: string; plural: string; isNamespaced?: boolean },
+  apiVersion = '',
+): Resource<KubeObject> {
+  if (typeof given === 'function') {
+    if (!isModel(given)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
+    return transformed(builtInResource(given, apiVersion), (object) => toModel(given, object))
+  }
+  const { kind, plural, isNamespaced = true } = given
+  return transformed(defineResource({ ...splitVersion(given.apiVersion), kind, plural, isNamespaced }), (object) => ({
+    ...object,
+    metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}),
+  }))
+}
+
+const exported: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
+
+/** client-node's API classes say which kinds a group has, and whether they are namespaced. */
+function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
+  const { group, version } = splitVersion(apiVersion)
+  // A bundler may rename the class, and the caller may have another copy of client-node.
+  const modelName = [...exported].find(([, value]) => value === model)?.[0] ?? model.name
+  const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
+  const words = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
+  const api = exported.get(words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join(''))
+  const has = (method: string): boolean => typeof api === 'function' && method in api.prototype
+  const isGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) !== group.endsWith('.k8s.io')
+  const isNamespaced = has(`listNamespaced${kind}`)
+  if (!isGroup || modelVersion?.toLowerCase() !== version || !(isNamespaced || has(`list${kind}`)))
+    throw new Error(`expected the apiVersion of ${modelName}, as in its manifests, got ${JSON.stringify(apiVersion)}`)
+  return defineResource({ group, version, kind, plural: pluralOf(kind), isNamespaced })
+}
+
+function splitVersion(apiVersion: string): { readonly group: string; readonly version: string } {
+  const [version = '', group = ''] = apiVersion.split('/').reverse()
+  return { group, version }
+}
+
+function pluralOf(kind: string): string {
+  if (kind === 'Endpoints') return 'endpoints'
+  const name = kind.toLowerCase()
+  if (name.endsWith('y')) return `${name.slice(0, -1)}ies`
+  return name.endsWith('s') ? `${name}es` : `${name}s`
+}
+
+/** Lists that the models require, and that the API server sends as `null` when they are empty. */
+const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
+
+/** client-node does not export its deserializer, which also leaves each `V1MicroTime` a string. */
+function toModel<T extends object>(model: ModelClass<T>, json: object): T {
+  const instance = new model()
+  for (const { name, baseName, type } of model.getAttributeTypeMap()) {
+    const value: unknown = Reflect.get(json, baseName) ?? (requiredLists.includes(type) ? [] : undefined)
+    if (value !== undefined) Reflect.set(instance, name, toField(value, type))
+  }
+  return instance
+}
+
+function toField(value: unknown, type: string): unknown {
+  if (typeof value === 'string' && type === 'V1MicroTime') return new clientNode.V1MicroTime(value)
+  if (typeof value === 'string' && type === 'Date') return new Date(value)
+  if (typeof value !== 'object' || value === null) return value
+  const itemType = /^Array<(.+)>$/.exec(type)?.[1]
+  if (itemType !== undefined && Array.isArray(value)) return value.map((item) => toField(item, itemType))
+  const entryType = /^\{ \[key: string\]: (.+); \}$/.exec(type)?.[1]
+  if (entryType !== undefined)
+    return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, toField(entry, entryType)]))
+  const model = exported.get(type)
+  return isModel(model) ? toModel(model, value) : value
+}
+
+function isModel(value: unknown): value is ModelClass<object> {
+  return typeof value === 'function' && 'getAttributeTypeMap' in value
+}
