@@ -8,6 +8,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleEntry, executables } from '../build/bundle-entry.mjs'
+import { docCommentExamples } from './doc-comments.ts'
 import { type CodeBlock, extractCode } from './extract-code.ts'
 import { isSession, runSession } from './run-session.ts'
 
@@ -23,7 +24,10 @@ rmSync(scratch, { recursive: true, force: true })
 mkdirSync(scratch, { recursive: true })
 const blocks = markdownFiles().flatMap((file) => extractCode(file, readFileSync(join(root, file), 'utf8')))
 const programs = blocks.filter((block) => !block.isFragment)
-compile(programs)
+const mainExports = docCommentExamples(root)
+for (const { name, blocks } of mainExports)
+  if (blocks.length === 0) faults.push(`${name} has no example in its doc comment`)
+compile([...programs, ...mainExports.flatMap((one) => one.blocks)])
 for (const [at, block] of programs.entries()) await runBlock(block, at)
 const topics = await runExamples()
 const sessions = await runSessions()

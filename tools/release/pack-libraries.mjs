@@ -1,26 +1,24 @@
-// `npm run pack -- DIRECTORY`: builds the libraries and the executables and writes their tarballs there, for use in another project.
+// `npm run pack -- DIRECTORY [PACKAGE…]`: writes the tarballs of these packages and of those that they need, or of all.
 // Plain Node without dependencies, so that it works in a fresh clone.
 
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { quietEnv, root } from '../setup/set-up.mjs'
+import { neededPackages } from './needed-packages.mjs'
 import { packPackages, pnpmCommand } from './pack-packages.mjs'
 
 /** @type {import('node:child_process').ExecFileSyncOptions} */
 const options = { cwd: root, env: quietEnv, stdio: ['ignore', 2, 2] }
 const target = resolve(process.env['INIT_CWD'] ?? '.', process.argv[2] ?? 'tarballs')
+const directories = neededPackages(process.argv.slice(3))
 const install = pnpmCommand(['install', '--frozen-lockfile'])
 execFileSync(install.program, install.args, options)
-execFileSync(
-  'node_modules/.bin/tsc',
-  ['-b', ...readdirSync(join(root, 'packages')).map((name) => `packages/${name}`)],
-  options,
-)
+execFileSync('node_modules/.bin/tsc', ['-b', ...directories], options)
 // `packPackages` empties its directory, and the user's may hold other files.
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-pack-'))
-packPackages(scratch)
+packPackages(scratch, { filters: directories.map((path) => `./${path}`) })
 cpSync(scratch, target, { recursive: true })
 rmSync(scratch, { recursive: true })
 console.log(`In your project, install them together, with npm, pnpm or yarn:\n  npm add -D ${target}/kubewire-*.tgz`)

@@ -1,0 +1,91 @@
+// examples/miniature-daemons in a project of its own: installed from tarballs, compiled under `strict`, and serving real
+// traffic while an endpoint changes.
+
+import { execFileSync, spawnSync } from 'node:child_process'
+import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { neededPackages } from '../../tools/release/needed-packages.mjs'
+import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
+import { startDaemon } from '../harness/daemon.ts'
+import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+
+const scratch = mkdtempSync(join(tmpdir(), 'kwtest-miniature-'))
+chmodSync(scratch, 0o755)
+afterAll(() => rmSync(scratch, { recursive: true, force: true }))
+const tarballs = sharedTarballs()
+
+function install(libraries, ...others) {
+  const cwd = mkdtempSync(join(scratch, 'project-'))
+  writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
+  const own = neededPackages(libraries).map((path) =>
+    tarballs.find((one) => one.includes(`kubewire-${basename(path)}-`)),
+  )
+  execFileSync('npm', ['add', '--prefer-offline', '--no-audit', '--ignore-scripts', ...own, ...others], { cwd })
+  return cwd
+}
+
+it.each([
+  ['dns-core', 'createResolver'],
+  ['iptables-gen', 'generateRules'],
+  ['nginx-gen', 'generateNginx'],
+])('%s installs and runs without the other libraries and client-node', (library, call) => {
+  const cwd = install([library])
+  expect(readdirSync(join(cwd, 'node_modules/@kubewire'))).toEqual([library, 'kube-model'].sort())
+  expect(existsSync(join(cwd, 'node_modules/@kubernetes'))).toBe(false)
+  const script = `import('@kubewire/${library}').then((all) => console.log(all.${call}([]).problems))`
+  expect(execFileSync(process.execPath, ['-e', script], { cwd, encoding: 'utf8' })).toBe('[]\n')
+})
+
+describe.skipIf(whyNoNetns() !== undefined)('the miniature daemons', () => {
+  let cwd = ''
+  let netns: Netns
+
+  beforeAll(async () => {
+    cwd = install(
+      ['informer', 'dns-core', 'iptables-gen', 'nginx-gen'],
+      'typescript@5',
+      '@types/node@20',
+      'rxjs@7',
+      'dns-packet@5',
+    )
+    const sources = ['dns.ts', 'proxy.ts', 'ingress.ts']
+    for (const name of sources)
+      cpSync(join(import.meta.dirname, '../../examples/miniature-daemons', name), join(cwd, name))
+    const flags = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', 'node']
+    expect(spawnSync('node_modules/.bin/tsc', [...flags, ...sources], { cwd, encoding: 'utf8' })).toMatchObject({
+      stdout: '',
+      status: 0,
+    })
+    netns = await createNetns('mini')
+    await netns.addAddresses(['10.244.0.1', '10.244.0.2'])
+    await netns.addRoute('10.96.0.0/12', 'dev', 'lo', 'src', '10.244.0.1')
+    const kubeconfig = join(cwd, 'kubeconfig')
+    await startDaemon({
+      daemon: 'test/packages/miniature-cluster-child.ts',
+      netns,
+      args: [kubeconfig],
+      isReady: () => existsSync(kubeconfig),
+    })
+  }, 600_000)
+  afterAll(async () => {
+    await netns?.close()
+  })
+
+  it.each([
+    ['dns', 'dig +short +time=1 +tries=1 @127.0.0.1 -p 1053 pods.shop.svc.cluster.local'],
+    ['proxy', 'curl -sm 2 --noproxy * 10.96.4.4'],
+    ['ingress', 'curl -sm 2 --noproxy * -H Host:shop.example.org 127.0.0.1:8080'],
+  ])('%s.ts follows an endpoint', async (name, command) => {
+    const [program, ...args] = command.split(' ')
+    const moveTo = (address) => netns.mustRun('curl', ['-sfX', 'POST', '--noproxy', '*', `${address}:3000`])
+    const reaches = (address) => async () => (await netns.run(program, args)).stdout.trim() === address
+    await moveTo('10.244.0.1')
+    const script = `cd ${cwd} && KUBECONFIG=kubeconfig exec ${process.execPath} ${name}.js`
+    const example = netns.start({ program: 'sh', args: ['-c', script] })
+    await example.waitUntil(reaches('10.244.0.1'), 60_000)
+    await moveTo('10.244.0.2')
+    await expect.poll(reaches('10.244.0.2'), { timeout: 60_000, interval: 200 }).toBe(true)
+  })
+})
