@@ -262,6 +262,9 @@ it.runIf(hasHelm)('the chart and the manifest keep kube-proxy-ts off nodes that 
 it.runIf(hasHelm).each([true, false])('controller.hostOwnership %s sets the flag', (hostOwnership) => {
   const args = at(podOf(workload('ingress-ts', { controller: { hostOwnership } })), 'containers.0.args') as string[]
   expect(args.includes('--host-ownership=true')).toBe(hostOwnership)
+  expect(JSON.stringify(render('ingress-ts', { controller: { hostOwnership } })).includes('-host-owners')).toBe(
+    hostOwnership,
+  )
 })
 
 describe.runIf(hasHelm)('gatewayAPI', () => {

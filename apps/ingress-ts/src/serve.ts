@@ -107,6 +107,8 @@ async function run(base: Base, { found, foundStreams, extension, fallbackCertifi
     ...controllerOptions(flags, state.hasIngressClasses, zone),
     nginxVersion: await nginxVersion,
     gateway: toGatewayOptions(flags, base.pod.namespace),
+    // One namespace has nobody to keep its hosts from.
+    hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${base.pod.namespace}/${flags['election-id']}-host-owners`,
   }
   const onResult = trackPushFailures(base, () => synchronizer.dispatch({ kind: 'data-lost' }))
   const push = flags.dynamic

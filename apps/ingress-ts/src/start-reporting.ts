@@ -9,6 +9,7 @@ import { requestMetricsOf } from './controller-options.ts'
 import type { RequestMetrics } from './metrics/request-metrics.ts'
 import { serveBatches } from './nginx/serve-batches.ts'
 import { createGatewayWriter, type GatewayWriter } from './report/gateway-writer.ts'
+import { createOwnerWriter, type OwnerWriter } from './report/owner-writer.ts'
 import { createReporter, type Reporter } from './report/report.ts'
 import { createStatusWriter, type StatusWriter } from './report/status.ts'
 import { createSpanQueue } from './tracing/span-queue.ts'
@@ -31,7 +32,11 @@ export async function startReporting(
     ? createGatewayWriter({ cluster, log, pipeline, controllerService })
     : undefined
   if (gateways !== undefined) shutdown.defer('Gateway API writer', () => gateways.close())
-  const status = startStatus(base, pipeline, gateways)
+  const owners = createOwnerWriter(cluster, pipeline, log)
+  shutdown.defer('record of host owners', () => owners.close())
+  const status = startStatus(base, pipeline, gateways, owners)
+  // Without --update-status there is no election, and every replica writes.
+  if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
     gateways?.onChange(change)
     if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
@@ -43,6 +48,7 @@ export async function startReporting(
   }, sweepMs).unref()
   const report = (news: SyncReport): void => {
     reporter.report(news)
+    owners.note()
     if (news.kind !== 'accepted') return
     gateways?.onAccepted(news)
     if (news.ingresses.length > 0) status?.wake(news.ingresses.map(keyOf))
@@ -63,6 +69,7 @@ function startStatus(
   base: Base,
   { quarantine, view }: Pipeline,
   gateways: GatewayWriter | undefined,
+  owners: OwnerWriter,
 ): StatusWriter | undefined {
   const { flags, cluster, pod, log, controllerMetrics } = base
   if (!flags['update-status']) return undefined
@@ -87,6 +94,7 @@ function startStatus(
     onLeader: (isLeader) => {
       controllerMetrics.isLeader(flags['election-id'], isLeader)
       gateways?.onLeader(isLeader)
+      owners.onLeader(isLeader)
     },
     onAddresses: gateways?.onAddresses,
     onLastReplica: gateways?.release,

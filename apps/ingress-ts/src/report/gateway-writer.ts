@@ -2,17 +2,13 @@
 
 import { createSyncLoop, type Log, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
-import { ConfigMaps, EndpointSlices, gatewayResource, Services } from '@kubewire/informer/resources'
+import { gatewayResource } from '@kubewire/informer/resources'
 import { deepEqual, keyOf, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
 import type { StatusUpdate } from '@kubewire/kube-model/gateway'
-import {
-  type InfrastructureWrite,
-  planGatewayServices,
-  planGatewaySlices,
-  planGatewayStatuses,
-} from '@kubewire/nginx-gen/gateway'
+import { planGatewayServices, planGatewaySlices, planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
 import { type Accepted, type Pipeline, planClassFinalizers } from '@kubewire/nginx-gen/internal'
 import type { StateChange } from '../cluster/cluster-state.ts'
+import { writeObject } from './write-object.ts'
 import { createWriteQueue, type Write, type WriteQueue } from './write-queue.ts'
 
 /** What the writer works with. */
@@ -160,19 +156,4 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
 
 function textOf(status: object): string {
   return JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value))
-}
-
-function writeObject(cluster: Cluster, { verb, object }: InfrastructureWrite): Promise<unknown> {
-  const resource = [ConfigMaps, Services].find(({ kind }) => kind === object.kind) ?? EndpointSlices
-  const { namespace = '', name = '' } = object.metadata ?? {}
-  const path = resourcePath(resource, verb === 'create' ? { namespace } : { namespace, name })
-  if (verb === 'delete') return cluster.request({ method: 'DELETE', path })
-  if (verb !== 'apply') return cluster.request({ method: verb === 'create' ? 'POST' : 'PUT', path, body: object })
-  return cluster.request({
-    method: 'PATCH',
-    path,
-    query: { fieldManager: 'ingress-ts', force: 'true' },
-    contentType: 'application/apply-patch+yaml',
-    body: object,
-  })
 }

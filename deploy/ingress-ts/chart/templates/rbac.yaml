@@ -122,6 +122,15 @@ rules:
     resourceNames: ["{{ include "ingress.electionID" . }}-gateway-ports"]
     verbs: [update]
   {{- end }}
+  {{- if or .Values.controller.hostOwnership (contains "host-ownership" (toJson .Values.controller.extraArgs)) }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ include "ingress.electionID" . }}-host-owners"]
+    verbs: [update]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -18,7 +18,13 @@ import {
   settings,
   type Translation,
 } from '@kubewire/nginx-gen'
-import { claimantsOf, decideOwnership, differenceOfRules, gatewayEquivalentOf } from '@kubewire/nginx-gen/internal'
+import {
+  claimantsOf,
+  decideOwnership,
+  differenceOfRules,
+  gatewayEquivalentOf,
+  recordedOwners,
+} from '@kubewire/nginx-gen/internal'
 import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts'
 import type { AuditEntry, HereStatus } from './audit-entry.ts'
 import { hiddenBehaviours } from './behaviours.ts'
@@ -73,7 +79,7 @@ export function buildAudit(
 /** The claims that `--host-ownership` rejects, or would reject. */
 function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
   const claimants = claimantsOf(snapshot, options)
-  const { rejected } = decideOwnership(claimants)
+  const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
   const verb = options.hostOwnership ? 'rejects' : 'would reject'
   // A host and its certificate are two claims to one name.
   const byName = (object: string) => new Map(rejected.get(object)?.map(({ name, message }) => [name, message]))

@@ -7,6 +7,7 @@ import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import { resolveTlsPolicies, type TlsPolicies } from './backends.ts'
 import { resolveParents } from './gateways.ts'
 import { listenersByParent, withRoutes } from './parent-listeners.ts'
+import type { TakenListener } from './references.ts'
 import type { GatewayResolution, ResolvedPolicy, ResolvedRoute, ResolveOptions } from './resolution.ts'
 import { type RouteScope, resolveRoute, routeServices } from './route.ts'
 import { routeKinds } from './route-kinds.ts'
@@ -29,6 +30,11 @@ export function resolveGateways(snapshot: GatewaySnapshot, options: ResolveOptio
 
 /** Creates a resolver that returns the same `rules` for a route while its spec and what it refers to are unchanged. */
 export function createGatewayResolver(): GatewayResolver {
+  return createResolverWithout([])
+}
+
+/** The same, for a controller that rejects some listeners because of their hostnames. */
+export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
   let before = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
@@ -47,7 +53,7 @@ export function createGatewayResolver(): GatewayResolver {
         }),
     )
     before = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
-    const taken = groupBy(attached.flatMap(takenListeners), ({ id }) => id)
+    const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       taken.size === 0 ? first : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
     const final = new Map([...listenersByParent(gateways).values()].flat().map((one) => [one.id, one]))

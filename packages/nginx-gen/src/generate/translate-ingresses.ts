@@ -10,6 +10,7 @@ import {
   printRef,
 } from '@kubewire/kube-model'
 import { type Claimant, ingressClaimant } from '../read/claims/claims.ts'
+import { recordedOwners } from '../read/claims/owner-record.ts'
 import { decideAliases, decideOwnership } from '../read/claims/ownership.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
@@ -64,14 +65,16 @@ export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<E
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
   const gateways = readGateways(context, reader)
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
-  const rejected = hostOwnership ? decideOwnership(claimants).rejected : decideAliases(claimants)
+  const ownership = hostOwnership
+    ? decideOwnership(claimants, recordedOwners(snapshot, options))
+    : decideAliases(claimants)
   const wanting = groupBy(
     readings.filter((one) => wantsBlocks(one, annotationsPrefix)),
     (one) => one.namespace,
   )
   const overBudget = new Set([...wanting.values()].flatMap((all) => overBlockBudget(all, blockLimit(context.options))))
   const allowed = readings.flatMap((one) => {
-    const decisions = { rejected: rejected.get(printRef(one.ref)) ?? [], isOverBudget: overBudget.has(one) }
+    const decisions = { rejected: ownership.rejected.get(printRef(one.ref)) ?? [], isOverBudget: overBudget.has(one) }
     return allowedPart(one, decisions, base, problems) ?? []
   })
   const slicesOf = indexSlices(snapshot)
@@ -91,7 +94,7 @@ export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<E
       ...read.filter((one) => one.isRefused || overBudget.has(one)).map((one) => one.ref),
     ],
   }
-  return gateways === undefined ? translation : withGateways(translation, gateways, rejected, base, slicesOf)
+  return gateways === undefined ? translation : withGateways(translation, gateways, ownership, base, slicesOf)
 }
 
 /** The Ingresses of the controller, valid or not, and the routes on their address. */

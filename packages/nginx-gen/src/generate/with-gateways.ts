@@ -2,13 +2,14 @@
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { createResolverWithout } from '@kubewire/kube-model/internal/gateway'
 import type { Ownership } from '../read/claims/ownership.ts'
-import { routeWithout } from '../read/claims/without-claims.ts'
+import { rejectedListeners, routeWithout, withForeignHosts } from '../read/claims/without-claims.ts'
 import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
 import { withEndpoints } from '../read/translate/backends.ts'
 import type { SlicesOf } from '../read/translate/endpoints.ts'
-import { type ReadGateways, Resources, withGatewayParts } from '../read/translate/gateway.ts'
+import { type ReadGateways, Resources, resolveOptions, withGatewayParts } from '../read/translate/gateway.ts'
 import { gatewayPorts } from '../read/translate/gateway-ports.ts'
 import { gatewayPassthrough, gatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { Base } from '../read/translate/model-parts.ts'
@@ -23,15 +24,22 @@ import {
 /** The translation with the Gateways of the snapshot. */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
-  { resolution: wanted, extensions }: ReadGateways,
-  rejected: Ownership['rejected'],
+  { resolution: written, extensions }: ReadGateways,
+  { rejected, foreignHosts }: Ownership,
   { context, reader }: Pick<Base, 'context' | 'reader'>,
   slicesOf: SlicesOf,
 ): T {
   const { snapshot, options } = context
   if (options.gateway === undefined) return translation
   const { value: model } = translation
-  const allowed = oncePerObject((route: ResolvedRoute) => routeWithout(route, rejected.get(printRef(route.ref)) ?? []))
+  const lost = rejectedListeners(rejected)
+  const wanted =
+    lost.length === 0 ? written : createResolverWithout(lost)(snapshot, resolveOptions(context, reader, extensions))
+  const allowed = oncePerObject((route: ResolvedRoute) =>
+    withForeignHosts(routeWithout(route, rejected.get(printRef(route.ref)) ?? []), (namespace) =>
+      foreignHosts.get(namespace),
+    ),
+  )
   const resolved = {
     ...wanted,
     routes: wanted.routes.map(allowed),

@@ -17,6 +17,7 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 export const simulatedOptions: Partial<ControllerOptions> = {
   watchWithoutClass: true,
   configMap: 'shop/settings',
+  hostOwnersConfigMap: 'shop/host-owners',
   sslPassthrough: true,
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
 }
@@ -87,6 +88,15 @@ export class Cluster {
   updated(): Pipeline {
     this.pipeline.update()
     return this.pipeline
+  }
+
+  /** Writes the record of host owners, as the leader does. */
+  recordOwners(): this {
+    return this.put(
+      ...this.updated()
+        .outputs.ownerRecord.values()
+        .map(({ object }) => object),
+    )
   }
 
   /** The pipeline of a controller that starts now. */

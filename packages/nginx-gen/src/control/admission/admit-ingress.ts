@@ -18,6 +18,7 @@ import { claimantsOf, translateIngresses } from '../../generate/translate-ingres
 import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
+import { recordedOwners } from '../../read/claims/owner-record.ts'
 import { whyNotAdmitted } from '../../read/claims/ownership.ts'
 import { parseSettings } from '../../read/config-map/parse.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
@@ -49,7 +50,9 @@ export function admitIngress(
   ingress: Ingress,
   given: Partial<ExtendedOptions> = {},
 ): Admission {
-  return admitAmong(snapshot, ingress, given, (claimant) => whyNotAdmitted(claimant, claimantsOf(snapshot, given)))
+  return admitAmong(snapshot, ingress, given, (claimant) =>
+    whyNotAdmitted(claimant, claimantsOf(snapshot, given), recordedOwners(snapshot, given)),
+  )
 }
 
 /** The same for a snapshot of only the Ingresses that share its hosts. `whyForeign` judges its names with `--host-ownership`. */

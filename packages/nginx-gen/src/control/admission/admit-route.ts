@@ -29,6 +29,11 @@ export function admitRoute(
   const { problems } = translateIngresses(alone, options)
   const message =
     problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message ??
-    (options.hostOwnership ? claimantsOf(alone, options).map(whyForeign).find(Boolean) : undefined)
+    (options.hostOwnership
+      ? claimantsOf(alone, options)
+          .filter(({ ref }) => ref.kind === route.kind)
+          .map(whyForeign)
+          .find(Boolean)
+      : undefined)
   return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
 }

@@ -22,7 +22,6 @@ import {
   resolveRoute,
   routeKinds,
   routeScope,
-  type TakenListener,
   takenListeners,
   withAncestors,
   withLostHosts,
@@ -46,8 +45,8 @@ import {
   splitEntry,
 } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
-import { routeClaimant } from '../../read/claims/claims.ts'
-import { routeWithout } from '../../read/claims/without-claims.ts'
+import { listenerClaimants, routeClaimant, servesOthers } from '../../read/claims/gateway-claims.ts'
+import { routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import {
   type GatewayModel,
@@ -108,11 +107,11 @@ const nothing: GatewayResolution = { classes: [], gateways: [], routes: [], poli
 export function addGatewayStages({ graph, view, outputs, settings }: StageParts, layout: Table<Layout>): GatewayStages {
   const scopes = graph.table<RouteScope>()
   const parents = graph.table<readonly ParentListener[]>({ isEqual: deepEqual })
-  const shared = graph.table<true>()
+  const shared = graph.table<{ readonly servesOthers: boolean }>({ isEqual: deepEqual })
   const resolved = graph.table<AttachedRoute & { readonly extensions: Extensions }>({
     onChange: (key) => serve.dirty.add(key),
   })
-  const taken = graph.table<TakenListener>({ isEqual: deepEqual })
+  const taken = outputs.takenListeners
   const gateways = graph.table<GatewayModel>({ hasJournal: true })
   const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
   const passthrough = graph.table<readonly GatewayPassthrough[]>({ isEqual: deepEqual })
@@ -140,8 +139,11 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const scope = scopes.get('')
     const all = scope ? resolveParents(scope).gateways : []
     for (const [key, listeners] of listenersByParent(all)) parents.put(key, listeners)
-    for (const { ref, object } of all)
-      if (sharesAddress(settings().model.options.gateway as GatewayOptions, object)) shared.put(printRef(ref), true)
+    for (const gateway of all) {
+      if (!sharesAddress(settings().model.options.gateway as GatewayOptions, gateway.object)) continue
+      shared.put(printRef(gateway.ref), { servesOthers: servesOthers(gateway.object) })
+      for (const one of listenerClaimants(gateway)) outputs.gatewayClaimants.put(printRef(one.ref), one)
+    }
   })
   const routeStage = graph.stage('routes', (key) => {
     const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
@@ -152,8 +154,11 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     const options = resolveOptions(settings().context, settings().reader, extensions)
     const result = resolveRoute({ ...scope, options }, kind, object, (parent) => parents.get(parent))
     resolved.put(key, { ...result, extensions })
-    const onShared = result.listeners.filter(({ gateway }) => shared.get(printRef(gateway)))
-    if (onShared.length > 0) outputs.routeClaimants.put(key, routeClaimant(result.route, onShared))
+    const onShared = result.listeners.flatMap((listener) => {
+      const gateway = shared.get(printRef(listener.gateway))
+      return gateway === undefined ? [] : { ...listener, ...gateway }
+    })
+    if (onShared.length > 0) outputs.gatewayClaimants.put(key, routeClaimant(result.route, onShared))
     for (const one of takenListeners(result)) taken.put(one.id, one)
     for (const pattern of regexesOf(result.route.rules)) outputs.patterns.put(pattern, {})
     for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
@@ -198,7 +203,9 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     if (found === undefined) return
     const { listeners, extensions } = found
     const rejected = outputs.rejectedClaims.get(printRef(found.route.ref)) ?? []
-    const route = routeWithout(found.route, rejected)
+    const allowed = (one: ResolvedRoute): ResolvedRoute =>
+      withForeignHosts(routeWithout(one, rejected), (namespace) => outputs.foreignHosts.get(namespace))
+    const route = allowed(found.route)
     const places = listeners.flatMap(({ id }) => serving.get(id) ?? [])
     const { context, model, reader } = settings()
     const resources = new Resources(context, reader, model)
@@ -207,7 +214,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
       ({ object, gateway }) => object.protocol === 'TLS' && shared.get(printRef(gateway)),
     )
     const shadowed = withShadowedHost(
-      routeWithout(withLostHosts(found.route, places), rejected),
+      allowed(withLostHosts(found.route, places)),
       [...places.filter(({ isShared }) => isShared), ...passing],
       outputs.hosts,
     )

@@ -1,11 +1,13 @@
 // The tables that the pipeline's stages share. Those with a journal know what nginx, or a report, has not got yet.
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
+import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
 import { type DynamicData, dynamicData } from '../../generate/shared-memory/backends.ts'
 import { storedBytes } from '../../generate/shared-memory/dictionary-sizes.ts'
 import type { Claimant } from '../../read/claims/claims.ts'
+import type { planOwnerRecord } from '../../read/claims/owner-record.ts'
 import type { RejectedClaim } from '../../read/claims/ownership.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { Model, TableName } from '../../read/model/model.ts'
@@ -61,7 +63,13 @@ export class Outputs {
   readonly translated: Table<ChosenIngress>
   /** The Ingresses whose entry of `translated` has changed. */
   onTranslated: (key: string, now: ChosenIngress | undefined) => void = () => {}
-  readonly routeClaimants: Table<Claimant>
+  readonly gatewayClaimants: Table<Claimant>
+  /** The listeners that lose their hostname, by `listenerId`. */
+  readonly takenListeners: Table<TakenListener>
+  /** As in `Ownership`. */
+  readonly foreignHosts: Table<readonly string[]>
+  /** With `--host-ownership`, the write that brings the record of owners up to date. */
+  readonly ownerRecord: Table<NonNullable<ReturnType<typeof planOwnerRecord>>>
   /** By `printRef` of the object. */
   readonly rejectedClaims: Table<readonly RejectedClaim[]>
   /** The names outside the frame that one of its server blocks could take. */
@@ -94,7 +102,10 @@ export class Outputs {
     this.patterns = journaled()
     this.served = journaled()
     this.translated = graph.table({ onChange: (key, _, now) => this.onTranslated(key, now) })
-    this.routeClaimants = graph.table<Claimant>({ isEqual: deepEqual })
+    this.gatewayClaimants = graph.table<Claimant>({ isEqual: deepEqual })
+    this.takenListeners = graph.table<TakenListener>({ isEqual: deepEqual })
+    this.foreignHosts = graph.table<readonly string[]>({ isEqual: deepEqual })
+    this.ownerRecord = graph.table()
     this.rejectedClaims = graph.table<readonly RejectedClaim[]>({ isEqual: deepEqual })
     this.tableNames = graph.table<TableName>({ isEqual: deepEqual })
     this.hosts = graph.table()

@@ -10,6 +10,8 @@ import { type Routing, routingOf } from '../../generate/routing/routing.ts'
 import type { NginxState } from '../../generate/shared-memory/changes.ts'
 import { type DictionarySizes, grownDictionaries } from '../../generate/shared-memory/dictionary-sizes.ts'
 import { type Claimant, claimsOf } from '../../read/claims/claims.ts'
+import { recordedOwners } from '../../read/claims/owner-record.ts'
+import { whyNotAdmitted } from '../../read/claims/ownership.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -123,7 +125,11 @@ export class Pipeline {
 
   /** Why `--host-ownership` rejects an object that is about to be written. */
   whyNotAdmitted(claimant: Claimant): string | undefined {
-    return this.#versions.whyNotAdmitted(claimant)
+    return whyNotAdmitted(
+      claimant,
+      this.#versions.claimants(),
+      recordedOwners(this.view.snapshot(), this.options.options),
+    )
   }
 
   /** Creates the function that gives the entry which quarantines the version of an Ingress that is translated now. */

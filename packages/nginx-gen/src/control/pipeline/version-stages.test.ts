@@ -168,7 +168,7 @@ describe('without --host-ownership', () => {
 })
 
 describe('with --host-ownership', () => {
-  const owning = (...objects) => running(objects, { hostOwnership: true })
+  const owning = (...objects) => running(objects, { hostOwnership: true }).recordOwners()
   const thief = site('bar/old', {}, { ...onA, path: '/longer' })
   const longer = (cluster) => answerOf(wantedBy(cluster), 'a.example.org', '/longer')
 

@@ -3,13 +3,9 @@
 import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { keepsLastGood } from '../../generate/translate-ingresses.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
-import {
-  decideAliases,
-  decideOwnership,
-  isAliasRival,
-  type Ownership,
-  whyNotAdmitted,
-} from '../../read/claims/ownership.ts'
+import { planOwnerRecord, recordedOwners } from '../../read/claims/owner-record.ts'
+import { decideAliases, decideOwnership, isAliasRival } from '../../read/claims/ownership.ts'
+import { rejectedListeners } from '../../read/claims/without-claims.ts'
 import { allowedPart } from '../../read/translate/allowed-part.ts'
 import { blockLimit, overBlockBudget, wantsBlocks } from '../../read/translate/block-budget.ts'
 import { denialOf } from '../../read/translate/denial.ts'
@@ -26,8 +22,7 @@ export interface VersionStages {
   /** Its keys are `namespace/name`. */
   readonly ingresses: Stage
   readonly ownership: Stage
-  /** Why `--host-ownership` rejects an object that is about to be written. */
-  whyNotAdmitted(claimant: Claimant): string | undefined
+  claimants(): readonly Claimant[]
 }
 
 /** Adds the stages to the graph. */
@@ -37,8 +32,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
   const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budget.dirty.add(namespace) })
   const overBudget: Table<true> = graph.table()
-  let seniority: Ownership['seniority'] = new Map()
-  const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.routeClaimants.values()]
+  const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
 
   const ingresses = graph.stage('ingresses', (key) => {
     const { wanted, chosen } = chooseVersion(key, parts)
@@ -52,10 +46,16 @@ export function addVersionStages(parts: StageParts): VersionStages {
     if (wantsBlocks(chosen.reading, annotationsPrefix)) wantingBlocks.put(chosen.reading.namespace, chosen.reading)
   })
   const ownership = graph.stage('ownership', () => {
-    let rejected: Ownership['rejected'] = new Map()
-    if (settings().context.options.hostOwnership) ({ rejected, seniority } = decideOwnership(allClaimants(), seniority))
-    else if (claimants.values().length > 0) rejected = decideAliases(allClaimants())
+    const { snapshot, options } = settings().context
+    if (!options.hostOwnership && claimants.values().length === 0) return
+    const { rejected, owners, foreignHosts } = options.hostOwnership
+      ? decideOwnership(allClaimants(), recordedOwners(snapshot, options))
+      : decideAliases(allClaimants())
     for (const [object, claims] of rejected) outputs.rejectedClaims.put(object, claims)
+    for (const listener of rejectedListeners(rejected)) outputs.takenListeners.put(listener.id, listener)
+    for (const [namespace, names] of foreignHosts) outputs.foreignHosts.put(namespace, names)
+    const write = options.hostOwnership ? planOwnerRecord(owners, snapshot, options) : undefined
+    if (write !== undefined) outputs.ownerRecord.put('', write)
   })
   const budget = graph.stage('block-budget', (namespace) => {
     for (const { ingress } of overBlockBudget(wantingBlocks.peek(namespace), blockLimit(settings().context.options)))
@@ -75,7 +75,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
     if ((version === 'wanted' || version === 'last-good') && !isOverBudget)
       outputs.served.put(key, { ingress: chosen.reading.ingress, wanted })
   })
-  return { ingresses, ownership, whyNotAdmitted: (claimant) => whyNotAdmitted(claimant, allClaimants(), seniority) }
+  return { ingresses, ownership, claimants: allClaimants }
 }
 
 /** An Ingress of this controller, and the first usable of its own version, its last good one and a denial. */

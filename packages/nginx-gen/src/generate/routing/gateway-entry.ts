@@ -18,6 +18,11 @@ export function closedKey(socket: string, hostname: string): string {
   return `X${socket} ${hostname}`
 }
 
+/** The key that keeps a namespace's routes without hostnames from an owned hostname, on the shared address. */
+export function foreignKey(namespace: string, hostname: string): string {
+  return `O${namespace} ${hostname}`
+}
+
 /** The key of the rules that a listener has for one route hostname. */
 export function rulesKey(socket: string, listenerHostname: string, routeHostname: string): string {
   return `R${socket} ${listenerHostname} ${routeHostname}`

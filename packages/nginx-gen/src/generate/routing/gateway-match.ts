@@ -5,6 +5,7 @@ import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import {
   closedKey,
+  foreignKey,
   listenerKey,
   type MatchEntry,
   parseRulesEntry,
@@ -69,7 +70,11 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
         headers.every((one) => holds(one, request.headers.get(one.name))) &&
         query.every((one) => holds(one, parameters.get(one.name) ?? undefined)),
     )
-  return { listener, hostnames: entries.map(({ name }) => name), matches, isUncertain }
+  const [first] = matches
+  const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
+  const isForeign =
+    isHostless && socket.startsWith('http') && names.some((name) => foreignKey(first.source[1], name) in table)
+  return { listener, hostnames: entries.map(({ name }) => name), matches: isForeign ? [] : matches, isUncertain }
 }
 
 function cannotEvaluate(pattern: string, text: string): boolean {

@@ -1,15 +1,9 @@
 // The rules of one route as stored matches, with the actions and settings classes that they name.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import type {
-  BackendTls,
-  ResolvedMatch,
-  ResolvedRoute,
-  ResolvedRule,
-  ServiceBackend,
-  ValueMatch,
-} from '@kubewire/kube-model/gateway'
+import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
 import { rewrite } from '../../read/annotations/rewrite.ts'
+import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import {
@@ -25,6 +19,7 @@ import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
 import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
 import {
   type ActionEntry,
+  foreignKey,
   type MatchEntry,
   partOf,
   type StoredMatch,
@@ -64,8 +59,8 @@ export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarg
 }
 
 /** Renders the rules of a route. */
-export function renderRoute({ ref, rules }: ResolvedRoute, context: RulesContext): RenderedRoute {
-  const shared = new Map<string, string>()
+export function renderRoute({ ref, rules, foreignHosts = [] }: RestrictedRoute, context: RulesContext): RenderedRoute {
+  const shared = new Map(foreignHosts.map((name) => [foreignKey(ref.namespace ?? '', name), '{}']))
   const classes = new Set<SettingsClass>()
   const keys = new Map<string, string>()
   const store = (text: string): string => {

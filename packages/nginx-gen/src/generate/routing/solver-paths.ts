@@ -1,10 +1,8 @@
 // Ingresses that only answer ACME challenges, as cert-manager creates them. They leave the other paths of their host to routes.
 
+import { challengePath } from '../../read/claims/claims.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
-
-/** The path of one HTTP-01 token (RFC 8555, section 8.3). */
-export const challengePath: RegExp = /^\/\.well-known\/acme-challenge\/[\w-]+$/
 
 /** The paths of a host that has only challenges; `undefined` for any other host. */
 export function solverPaths({ host, aliases, locations, passthrough }: Server): readonly string[] | undefined {

@@ -6,13 +6,13 @@ import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { type SourceRanges, sourceRanges } from '../../read/annotations/source-ranges.ts'
+import { challengePath } from '../../read/claims/claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { type Family, featureOf } from '../../read/model/annotation.ts'
 import { extensionKey, type GatewayModel, type GatewayPolicy, isGiven } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { snippetControlsAccess, snippetsHave } from './gateway-snippets.ts'
-import { challengePath } from './solver-paths.ts'
 
 /** What a target's settings depend on besides its route. */
 export interface TargetContext extends Pick<GatewayModel, 'features'> {

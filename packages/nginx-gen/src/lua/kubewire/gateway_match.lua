@@ -63,6 +63,7 @@ local function read_site(socket, host, version)
       site.is_named = site.is_named or name ~= "*" or site.listener ~= "*"
     end
   end
+  site.host, site.is_shared = host, not tonumber(socket)
   site.is_closed = not site.is_named and has_entry("X" .. socket, names, version)
   return site
 end
@@ -85,9 +86,18 @@ function _M.site(socket, host, version)
   if not site then
     site = read_site(socket, host, version)
     of_socket[host] = site
-    site_bytes = site_bytes + #host + 300
+    site_bytes = site_bytes + #host + 600
   end
   return site
+end
+
+-- Whether the host belongs to a namespace that keeps it from this one's routes without hostnames.
+function _M.is_foreign(site, namespace, version)
+  site.foreign = site.foreign or {}
+  if site.foreign[namespace] == nil then
+    site.foreign[namespace] = site.is_shared and has_entry("O" .. namespace, hostnames.covering(site.host), version)
+  end
+  return site.foreign[namespace]
 end
 
 -- The match of the highest precedence, and the route hostname that has it.

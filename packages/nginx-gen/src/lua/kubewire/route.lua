@@ -112,6 +112,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     return restart(...)
   elseif not is_whole then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
+  elseif hostname == "*" and gateway_match.is_foreign(site, rule.source[2], version) then
+    return ngx.exit(ngx.HTTP_NOT_FOUND)
   end
   request_headers.drop_aliases(target.reserved and routes.get(target.reserved, version))
   var.location_path = match.path or match.prefix

@@ -1,16 +1,19 @@
 // Which host names an object claims. It reads the object as written, so an invalid object has claims too.
 
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { type ResolvedRoute, servedHostnames } from '@kubewire/kube-model/gateway'
 import { flag, splitList } from '../../language/values/values.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { aliasPatterns, hostnamePattern, hostPattern, type NamePattern } from './name-pattern.ts'
+import { aliasPatterns, hostPattern, type NamePattern } from './name-pattern.ts'
 
 /** A name, and how an object claims it. */
 export interface NameClaim extends NamePattern {
-  readonly source: 'rule' | 'canary' | 'alias' | 'redirect' | 'tls' | 'route'
+  readonly source: 'rule' | 'canary' | 'alias' | 'redirect' | 'tls' | 'route' | 'listener'
   /** The field that has the name. */
   readonly path: string
+  /** Its object answers only ACME challenges. */
+  readonly isChallenge?: boolean
+  /** For a listener: its `listenerId`. */
+  readonly listener?: string
 }
 
 /** An object with its claims. */
@@ -20,7 +23,12 @@ export interface Claimant {
   readonly claims: readonly NameClaim[]
   /** The namespaces that may also use the names that it owns, or `*`. */
   readonly sharesWith: readonly string[]
+  /** For a route: the namespaces of its Gateways and ListenerSets, which have its traffic anyway. */
+  readonly parents?: readonly string[]
 }
+
+/** The path of one HTTP-01 token (RFC 8555, section 8.3). */
+export const challengePath: RegExp = /^\/\.well-known\/acme-challenge\/[\w-]+$/
 
 /** The annotation with which an owner shares its hosts. */
 export const shareAnnotation = 'kubewire/share-hosts-with'
@@ -57,23 +65,28 @@ export function otherWwwForm(host: string): string {
 
 /** An Ingress as a claimant. While an earlier version is served, it keeps the names of that version too. */
 export function ingressClaimant(wanted: Ingress, prefix: string, served: Ingress = wanted): Claimant {
-  const claims = [...new Set([wanted, served])].flatMap((version) => claimsOf(version, prefix))
+  const claims = [...new Set([wanted, served])].flatMap((version) => {
+    const all = claimsOf(version, prefix)
+    if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
+    // A wildcard in `spec.tls` only chooses the certificate for the hosts of the Ingress itself.
+    return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
+  })
   return claimantOf(refOf(wanted, 'Ingress'), wanted, claims)
 }
 
-/** A route as a claimant. `listeners` are those of its listeners that are on the address of the Ingresses. */
-export function routeClaimant(
-  { ref, object, hostnames }: ResolvedRoute,
-  listeners: readonly { readonly hostname: string }[],
-): Claimant {
-  const names = new Set(listeners.flatMap(({ hostname }) => servedHostnames(hostnames, hostname)))
-  const claims = [...names].map(
-    (name): NameClaim => ({ ...hostnamePattern(name), source: 'route', path: 'spec.hostnames' }),
+/** As cert-manager creates it. Other annotations could change the whole host. */
+function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
+  const paths = (spec?.rules ?? []).flatMap(({ http }) =>
+    http?.paths?.length ? http.paths.map(({ path = '' }) => path) : '',
   )
-  return claimantOf(ref, object, claims)
+  const isPlain = Object.keys(metadata?.annotations ?? {}).every(
+    (key) => !key.startsWith(`${prefix}/`) || key.endsWith('-source-range'),
+  )
+  return isPlain && spec?.defaultBackend === undefined && paths.every((path) => challengePath.test(path))
 }
 
-function claimantOf(ref: ObjectRef, object: KubeObject, claims: readonly NameClaim[]): Claimant {
+/** An object with these claims. */
+export function claimantOf(ref: ObjectRef, object: KubeObject, claims: readonly NameClaim[]): Claimant {
   const sharesWith = splitList(object.metadata?.annotations?.[shareAnnotation] ?? '')
   return { ref, claims, sharesWith, createdMs: creationTimeMs(object) ?? Number.MAX_VALUE }
 }

@@ -216,9 +216,9 @@ describe('a rejected claim has no effect', () => {
 
 it('a namespace keeps its rank for a name, whatever a guest claims in between', () => {
   const [guest, ...owned] = [at('b/b', 'x.example'), at('a/a', 'x.example', share('b')), at('a/c', 'x.example')]
-  const { seniority } = decideOwnership(claimantsOf(snapshot([owned[0], guest, owned[1]]), options))
+  const { owners } = decideOwnership(claimantsOf(snapshot([owned[0], guest, owned[1]]), options))
   const later = claimantsOf(snapshot([guest, at('a/a', 'x.example')]), options)
-  expect([...decideOwnership(later, seniority).rejected.keys()]).toEqual(['Ingress b/b'])
+  expect([...decideOwnership(later, owners).rejected.keys()]).toEqual(['Ingress b/b'])
 })
 
 describe('without the flag', () => {

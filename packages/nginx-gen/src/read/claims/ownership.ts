@@ -1,10 +1,11 @@
 // Who may use a name. With `--host-ownership` it belongs to the namespace that claimed it first. Without the flag only
 // aliases give way, to older aliases and routes of other namespaces.
 
-import { compareText, printRef } from '@kubewire/kube-model'
-import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { compareText, groupBy, printRef } from '@kubewire/kube-model'
 import { type Claimant, type NameClaim, shareAnnotation } from './claims.ts'
-import { mayOverlap } from './name-pattern.ts'
+import { append, NameIndex } from './name-index.ts'
+import { hostnamePattern } from './name-pattern.ts'
+import type { RecordedOwner } from './owner-record.ts'
 
 /** A claim that has no effect. */
 export interface RejectedClaim extends NameClaim {
@@ -15,8 +16,10 @@ export interface RejectedClaim extends NameClaim {
 export interface Ownership {
   /** By `printRef` of the claimant. */
   readonly rejected: ReadonlyMap<string, readonly RejectedClaim[]>
-  /** The order in which namespaces got their names, for the next decision. */
-  readonly seniority: ReadonlyMap<string, number>
+  /** What to record, so that the next decision agrees with this one. */
+  readonly owners: readonly RecordedOwner[]
+  /** For a namespace with a route without hostnames: the hostnames of routes whose requests it must not get. */
+  readonly foreignHosts: ReadonlyMap<string, readonly string[]>
 }
 
 interface Entry {
@@ -25,17 +28,16 @@ interface Entry {
   readonly namespace: string
   /** The namespace and the name. */
   readonly key: string
+  /** It stands for a recorded owner that has no object with the name. */
+  readonly isAbsent?: boolean
 }
 
-/**
- * Decides every claim with `--host-ownership`.
- *
- * @param before - the previous `seniority`. Without it, an old object could take a name by being edited.
- */
-export function decideOwnership(claimants: readonly Claimant[], before: Ownership['seniority'] = new Map()): Ownership {
-  const rankOf = ({ key }: Entry): number => before.get(key) ?? Number.MAX_SAFE_INTEGER
-  const entries = entriesByAge(claimants).sort((a, b) => rankOf(a) - rankOf(b))
-  return decide(entries, (owner) => {
+/** Shared names that nobody uses are remembered, so that the guest does not win if it is reinstalled first. */
+const mostUnusedNames = 1000
+
+/** Decides every claim with `--host-ownership`. Recorded owners come first, and then the older objects. */
+export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
+  return decide(inOrder(entriesByAge(claimants), record), (owner) => {
     const name =
       owner.claim.match === 'unclaimed' ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
     return `${name} to namespace ${owner.namespace}, which can share it with the annotation ${shareAnnotation}`
@@ -46,12 +48,13 @@ export function decideOwnership(claimants: readonly Claimant[], before: Ownershi
 export function whyNotAdmitted(
   claimant: Claimant,
   present: readonly Claimant[],
-  seniority: Ownership['seniority'] = decideOwnership(present).seniority,
+  record: readonly RecordedOwner[] = [],
 ): string | undefined {
   const key = printRef(claimant.ref)
   const others = present.filter(({ ref }) => printRef(ref) !== key)
+  const { owners } = decideOwnership(present, record)
   const [first] =
-    decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], seniority).rejected.get(key) ?? []
+    decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], owners).rejected.get(key) ?? []
   return first && `${first.path}: ${first.message}`
 }
 
@@ -61,11 +64,11 @@ export function isAliasRival({ match, source }: NameClaim): boolean {
 }
 
 /** Decides the aliases without `--host-ownership`. */
-export function decideAliases(claimants: readonly Claimant[]): Ownership['rejected'] {
+export function decideAliases(claimants: readonly Claimant[]): Ownership {
   const entries = entriesByAge(claimants).filter(({ claim }) => isAliasRival(claim))
   return decide(entries, (owner, { source }) =>
     source === 'alias' ? `${owner.claim.name} belongs to the older ${printRef(owner.claimant.ref)}` : undefined,
-  ).rejected
+  )
 }
 
 function entriesByAge(claimants: readonly Claimant[]): Entry[] {
@@ -77,52 +80,136 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
     })
 }
 
-/** Gives names away in the order of `entries`. A canary or a TLS entry serves nothing by itself, so it never owns one. */
+/** The entries that may own a name by precedence, then the others. An absent owner keeps its place while a guest uses its name. */
+function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
+  const owning = entries.filter(mayOwn)
+  const present = new Set(owning.map(placeOf))
+  const recorded = record.map(absentOwner)
+  const absent = recorded.filter((one) => !present.has(placeOf(one)) && one.claimant.sharesWith.length > 0)
+  const index = new NameIndex<Entry>()
+  for (const one of absent) index.add(one)
+  const used = new Set(
+    owning.flatMap(({ claim, namespace }) =>
+      index.overlapping(claim).filter(({ claimant }) => lists(claimant.sharesWith, namespace)),
+    ),
+  )
+  const ranks = new Map<string, number>()
+  for (const [at, one] of [...recorded.entries()].reverse())
+    if (present.has(placeOf(one)) || used.has(one)) ranks.set(placeOf(one), at).set(slotOf(one), at + 0.5)
+  const ranked = [...owning, ...used]
+    .map((entry) => ({ entry, rank: ranks.get(placeOf(entry)) ?? ranks.get(slotOf(entry)) ?? record.length }))
+    .sort((a, b) => a.rank - b.rank)
+  return [
+    ...ranked.map(({ entry }) => entry),
+    ...entries.filter((one) => !mayOwn(one)),
+    ...absent.filter((one) => !used.has(one)).slice(0, mostUnusedNames),
+  ]
+}
+
+function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
+  const claim: NameClaim =
+    kind === 'listener'
+      ? { ...hostnamePattern(name), source: kind, path: '' }
+      : { name, match: kind, source: 'rule', path: '' }
+  const claimant = { ref: { kind: 'Namespace', name: namespace }, createdMs: 0, claims: [claim], sharesWith: guests }
+  return { claimant, claim, namespace, key: `${namespace} ${name}`, isAbsent: true }
+}
+
+/** A canary, a TLS entry or an ACME solver serves no site by itself. */
+function mayOwn({ claim }: Entry): boolean {
+  return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
+}
+
+function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
+  return source === 'listener' ? source : match
+}
+
+/** What has one owner. */
+function slotOf({ claim }: Entry): string {
+  return `${kindOf(claim)}:${claim.name}`
+}
+
+/** What has one rank. An owner keeps it when it replaces an Ingress with a route. */
+function placeOf({ key, claim }: Entry): string {
+  return claim.source === 'listener' ? `${key} listener` : key
+}
+
+function lists(namespaces: readonly string[], namespace: string): boolean {
+  return namespaces.includes(namespace) || namespaces.includes('*')
+}
+
+/** What the objects of a namespace say together about one of its names. */
+class Grants {
+  readonly #byKey: ReadonlyMap<string, Record<'guests' | 'parents', readonly string[]>>
+
+  constructor(entries: readonly Entry[]) {
+    this.#byKey = new Map(
+      Array.from(groupBy(entries, placeOf), ([key, all]) => {
+        const guests = [...new Set(all.flatMap(({ claimant }) => claimant.sharesWith))].sort()
+        return [key, { guests, parents: [...new Set(all.flatMap(({ claimant }) => claimant.parents ?? []))] }]
+      }),
+    )
+  }
+
+  guestsOf(owner: Entry): readonly string[] {
+    return this.#byKey.get(placeOf(owner))?.guests ?? []
+  }
+
+  admits(owner: Entry, namespace: string): boolean {
+    return owner.namespace === namespace || lists(this.guestsOf(owner), namespace)
+  }
+
+  /** Whether the name has a route on a Gateway or ListenerSet of that namespace. */
+  isAttachedTo(entry: Entry, namespace: string): boolean {
+    return this.#byKey.get(placeOf(entry))?.parents.includes(namespace) ?? false
+  }
+}
+
+/** Whether an owner keeps an overlapping claim out. An Ingress gets its requests before any listener does. */
+function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
+  const isOfIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
+  const { source, match, isChallenge } = entry.claim
+  if (grants.admits(owner, entry.namespace)) return false
+  if (owner.claim.source === 'listener')
+    return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
+  if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
+  return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
+}
+
+/** Gives names away in the order of `entries`. */
 function decide(entries: readonly Entry[], whyNot: (owner: Entry, claim: NameClaim) => string | undefined): Ownership {
-  const mayOwn = ({ claim }: Entry): boolean => claim.source !== 'canary' && claim.source !== 'tls'
-  const grants = new Set(entries.flatMap(({ key, claimant }) => claimant.sharesWith.map((other) => `${key} ${other}`)))
-  const admits = (owner: Entry, namespace: string): boolean =>
-    owner.namespace === namespace || grants.has(`${owner.key} ${namespace}`) || grants.has(`${owner.key} *`)
-  const owners = new Owners()
+  const grants = new Grants(entries)
+  const index = new NameIndex<Entry>()
+  const owners = new Map<string, Entry>()
   const rejected = new Map<string, RejectedClaim[]>()
-  const seniority = new Map<string, number>()
-  for (const entry of [...entries.filter(mayOwn), ...entries.filter((one) => !mayOwn(one))]) {
-    const rival = owners.overlapping(entry.claim).find((owner) => !admits(owner, entry.namespace))
+  const routed: Entry[] = []
+  for (const entry of entries) {
+    const rival = index.overlapping(entry.claim).find((owner) => excludes(owner, entry, grants))
     const message = rival && whyNot(rival, entry.claim)
-    if (message !== undefined) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
-    else if (mayOwn(entry)) {
-      owners.add(entry)
-      if (!seniority.has(entry.key)) seniority.set(entry.key, seniority.size)
+    if (message !== undefined) {
+      if (!entry.isAbsent) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
+      continue
     }
+    if (entry.claim.source === 'route') routed.push(entry)
+    if (!mayOwn(entry) || owners.has(slotOf(entry))) continue
+    owners.set(slotOf(entry), entry)
+    index.add(entry)
   }
-  return { rejected, seniority }
-}
-
-/** The first entry of each name. A regex or prefix alias only gets unclaimed hosts, so it meets only its own text. */
-class Owners {
-  readonly #byName = new Map<string, Entry[]>()
-  /** Wildcard → the owners of names below it. */
-  readonly #below = new Map<string, Entry[]>()
-
-  add(entry: Entry): void {
-    const { name, match } = entry.claim
-    if (this.#byName.get(name)?.some(({ claim }) => claim.match === match)) return
-    append(this.#byName, name, entry)
-    for (const wildcard of wildcardsAbove(entry.claim)) append(this.#below, wildcard, entry)
+  const isHostless = ({ claim }: Entry): boolean => claim.match === 'unclaimed'
+  const named = [...new Set(routed.filter((one) => !isHostless(one)).flatMap((one) => owners.get(slotOf(one)) ?? []))]
+  const foreignTo = (namespace: string): readonly string[] =>
+    named
+      .filter((one) => !grants.admits(one, namespace) && !grants.isAttachedTo(one, namespace))
+      .map(({ claim }) => claim.name)
+  const hostless = new Set(routed.filter(isHostless).map(({ namespace }) => namespace))
+  return {
+    rejected,
+    owners: Array.from(owners.values(), (one) => ({
+      name: one.claim.name,
+      kind: kindOf(one.claim),
+      namespace: one.namespace,
+      guests: grants.guestsOf(one),
+    })),
+    foreignHosts: new Map(Array.from(hostless, (namespace) => [namespace, foreignTo(namespace).toSorted()])),
   }
-
-  overlapping(claim: NameClaim): readonly Entry[] {
-    const above = [claim.name, ...wildcardsAbove(claim)].flatMap((name) => this.#byName.get(name) ?? [])
-    return [...above, ...(this.#below.get(claim.name) ?? [])].filter((owner) => mayOverlap(owner.claim, claim))
-  }
-}
-
-function wildcardsAbove({ name, match }: NameClaim): readonly string[] {
-  return match === 'regex' || match === 'prefix' ? [] : coveringHostnames(name).slice(1, -1)
-}
-
-function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
-  const list = lists.get(key)
-  if (list === undefined) lists.set(key, [item])
-  else list.push(item)
 }

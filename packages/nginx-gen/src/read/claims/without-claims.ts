@@ -1,10 +1,11 @@
 // Objects without the names that they may not use.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
-import { type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
 import { claimsOf } from './claims.ts'
 import { hostnamePattern, hostPattern } from './name-pattern.ts'
-import type { RejectedClaim } from './ownership.ts'
+import type { Ownership, RejectedClaim } from './ownership.ts'
 
 /** The Ingress without the rules, aliases and redirects of these claims; `undefined` if it has no host left. */
 export function ingressWithout(
@@ -53,4 +54,23 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
       : conditions.map((one) => (one.type === 'Accepted' ? { ...fault, type: 'Accepted', status: 'False' } : one))
   const parents = route.parents.map((parent) => ({ ...parent, conditions: marked(parent.conditions) }))
   return { ...route, hostnames, parents }
+}
+
+/** A route, and for one without hostnames the hosts of other namespaces that it must not get. */
+export type RestrictedRoute = ResolvedRoute & { readonly foreignHosts?: readonly string[] }
+
+/** The route with those. `foreignHostsOf` is asked only for a route without hostnames. */
+export function withForeignHosts(
+  route: ResolvedRoute,
+  foreignHostsOf: (namespace: string) => readonly string[] | undefined,
+): RestrictedRoute {
+  const foreignHosts = route.hostnames.includes(anyHostname)
+    ? foreignHostsOf(route.ref.namespace ?? 'default')
+    : undefined
+  return foreignHosts?.length ? { ...route, foreignHosts } : route
+}
+
+/** The listeners among rejected claims, for the resolver. */
+export function rejectedListeners(rejected: Ownership['rejected']): readonly TakenListener[] {
+  return [...rejected.values()].flat().flatMap(({ listener: id, message }) => (id === undefined ? [] : { id, message }))
 }

@@ -62,6 +62,8 @@ export interface ControllerOptions {
   readonly allowedLocalPorts?: readonly string[] | undefined
   /** Whether a host belongs to the namespace that claimed it first. */
   readonly hostOwnership?: boolean | undefined
+  /** `namespace/name` of the ConfigMap that records those namespaces. */
+  readonly hostOwnersConfigMap?: string | undefined
   /** Hosts of one namespace that may have a server block. Default: 1,000. */
   readonly maxServerBlocks?: number | undefined
   /** The highest bcrypt cost of a basic authentication password. Default: 12. */

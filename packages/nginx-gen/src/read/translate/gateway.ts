@@ -26,7 +26,8 @@ import { isWholeBundle, readCertificate } from '../../language/encoding/certific
 import { compiles } from '../../language/values/compiles.ts'
 import { balancing } from '../annotations/balancing.ts'
 import { rewrite } from '../annotations/rewrite.ts'
-import { type Claimant, routeClaimant } from '../claims/claims.ts'
+import type { Claimant } from '../claims/claims.ts'
+import { listenerClaimants, routeClaimant, servesOthers } from '../claims/gateway-claims.ts'
 import { type GatewayOptions, sharesAddress, versionKey } from '../flags/gateway-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
@@ -67,7 +68,7 @@ export function servesGateways({ options, snapshot }: ReadContext): boolean {
 export interface ReadGateways {
   readonly resolution: GatewayResolution
   readonly extensions: Extensions
-  /** The routes on the address of the Ingresses. */
+  /** The routes and listeners on the address of the Ingresses. */
   readonly claimants: readonly Claimant[]
 }
 
@@ -80,15 +81,18 @@ export function readGateways(context: ReadContext, reader: IngressReader): ReadG
   if (options === undefined || !servesGateways(context)) return undefined
   const extensions: Extensions = new Map()
   const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
-  const uses = resolution.gateways
-    .filter(({ object }) => sharesAddress(options, object))
-    .flatMap(({ listeners }) => listeners)
-    .flatMap(({ hostname, routes }) => routes.map((route) => ({ route, hostname })))
+  const shared = resolution.gateways.filter(({ object }) => sharesAddress(options, object))
+  const uses = shared.flatMap(({ ref: gateway, object, listeners }) => {
+    const parent = { gateway, servesOthers: servesOthers(object) }
+    return listeners.flatMap(({ ref, hostname, routes }) =>
+      routes.map((route) => ({ route, ref, hostname, ...parent })),
+    )
+  })
   const claimants = Array.from(
     groupBy(uses, ({ route }) => route),
     ([route, listeners]) => routeClaimant(route, listeners),
   )
-  return { resolution, extensions, claimants }
+  return { resolution, extensions, claimants: [...claimants, ...shared.flatMap(listenerClaimants)] }
 }
 
 /** The model with Gateways, and with the backends, files and certificates that they use. */

@@ -1,0 +1,21 @@
+// Sends a planned write of a ConfigMap, Service or EndpointSlice.
+
+import { type Cluster, resourcePath } from '@kubewire/informer'
+import { ConfigMaps, EndpointSlices, Services } from '@kubewire/informer/resources'
+import type { InfrastructureWrite } from '@kubewire/nginx-gen/gateway'
+
+/** Resolves when the API server has accepted it. */
+export function writeObject(cluster: Cluster, { verb, object }: InfrastructureWrite): Promise<unknown> {
+  const resource = [ConfigMaps, Services].find(({ kind }) => kind === object.kind) ?? EndpointSlices
+  const { namespace = '', name = '' } = object.metadata ?? {}
+  const path = resourcePath(resource, verb === 'create' ? { namespace } : { namespace, name })
+  if (verb === 'delete') return cluster.request({ method: 'DELETE', path })
+  if (verb !== 'apply') return cluster.request({ method: verb === 'create' ? 'POST' : 'PUT', path, body: object })
+  return cluster.request({
+    method: 'PATCH',
+    path,
+    query: { fieldManager: 'ingress-ts', force: 'true' },
+    contentType: 'application/apply-patch+yaml',
+    body: object,
+  })
+}

@@ -1,0 +1,205 @@
+// Ownership through the history of a cluster.
+
+import { snapshotOf } from '@kubewire/kube-model'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { wholeData } from '../../control/sync/pending.ts'
+import { matchGateway } from '../../generate/routing/gateway-match.ts'
+import { configMap } from '../../testing/objects.ts'
+import { withFullTranslation } from '../../testing/sync-checks.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { planOwnerRecord, recordedOwners } from './owner-record.ts'
+
+const at = (key, host, minute = 0, guests = '', path = `/${key}`) =>
+  site(key, { 'kubewire/share-hosts-with': guests }, { host, minute, path })
+const routeAt = (key, hostnames, spec = {}) => httpRoute(key, { hostnames, ...spec }, 5)
+const gone = (object) => ({ gone: object })
+const edge = gateway('shop/edge', [{}, { hostname: '*.apps.test' }])
+edge.spec.allowedListeners = { namespaces: { from: 'All' } }
+const listenerSet = (key, hostname) =>
+  gatewayObject('ListenerSet', key, {
+    parentRef: { namespace: 'shop', name: 'edge' },
+    listeners: gateway('any', [{ hostname }]).spec.listeners,
+  })
+const onSet = (namespace) => ({ parentRefs: [{ kind: 'ListenerSet', namespace, name: 'set' }] })
+const onListener = (sectionName) => ({ parentRefs: [{ namespace: 'shop', name: 'edge', sectionName }] })
+const token = '/.well-known/acme-challenge/abc'
+const solving = { rules: [{ matches: [{ path: { type: 'Exact', value: token } }] }] }
+const redirecting = (more) => ({
+  rules: [{ filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https', ...more } }] }],
+})
+const withWildcard = (one) => ({ ...one, spec: { ...one.spec, tls: [{ hosts: ['*.corp.test'], secretName: 'star' }] } })
+const step = (cluster, one) => (one.gone ? cluster.remove(one.gone) : cluster.put(one))
+
+function after(history) {
+  const hasGateways = history.some((one) => (one.gone ?? one).kind !== 'Ingress')
+  const cluster = new Cluster(hasGateways ? [...around, edge] : [], { hostOwnership: true })
+  for (const one of history) step(cluster, one).recordOwners()
+  return cluster
+}
+
+function rejectedBy(pipeline) {
+  pipeline.update()
+  return pipeline.outputs.rejectedClaims
+    .entries()
+    .map(([object]) => object.split(' ')[1])
+    .sort()
+}
+
+const [owner, guest, stranger] = [at('a/a', 'x.test', 5, 'b'), at('b/b', 'x.test'), at('c/c', 'x.test')]
+
+it.each([
+  ['a guest adds the host to an older Ingress', [owner, guest, stranger], ['c/c']],
+  ['the owner replaces its Ingress', [owner, guest, at('a/next', 'x.test', 9, 'b'), gone(owner)], []],
+  ['an older Ingress moves below a shared wildcard', [at('a/a', '*.test', 5, '*'), guest, stranger], ['c/c']],
+  ['the owner reinstalls', [owner, guest, gone(owner), stranger, owner], ['c/c']],
+  ['both reinstall, the guest first', [owner, guest, gone(owner), gone(guest), guest, owner], []],
+  ['the owner stops sharing', [owner, guest, at('a/a', 'x.test', 5)], ['b/b']],
+  ['another namespace takes a name that nobody uses', [owner, gone(owner), stranger, owner], ['a/a']],
+  [
+    'two teams list the company certificate',
+    [withWildcard(at('a/a', 'a.corp.test')), withWildcard(at('b/b', 'b.corp.test'))],
+    [],
+  ],
+  [
+    "solvers in the Gateway's namespace",
+    [
+      routeAt('shop/solver', ['x.test'], solving),
+      at('shop/ingress', 'x.test', 0, '', token),
+      routeAt('a/a', ['x.test']),
+    ],
+    [],
+  ],
+  [
+    "a neighbour's solvers",
+    [routeAt('b/solver', ['x.test'], solving), at('b/ingress', 'x.test', 0, '', token), routeAt('a/a', ['x.test'])],
+    ['b/ingress', 'b/solver'],
+  ],
+  [
+    "the platform's own site on a team's host",
+    [
+      routeAt('a/a', ['x.test']),
+      routeAt('shop/site', ['x.test']),
+      site('shop/root', { 'app-root': '/a' }, { host: 'x.test', path: token }),
+    ],
+    ['shop/root', 'shop/site'],
+  ],
+  ["the platform's redirect to HTTPS", [routeAt('shop/https', [], redirecting()), routeAt('a/a', ['a.apps.test'])], []],
+  [
+    'other redirects',
+    [
+      routeAt('a/a', ['x.test']),
+      routeAt('b/b', ['x.test'], redirecting()),
+      routeAt('shop/away', ['x.test'], redirecting({ hostname: 'y.test' })),
+    ],
+    ['b/b', 'shop/away'],
+  ],
+  [
+    "a neighbour's listeners",
+    [routeAt('a/a', ['x.test']), listenerSet('b/set', 'x.test'), listenerSet('c/set', '*.test')],
+    ['b/set', 'c/set'],
+  ],
+  ["a neighbour's own Gateway", [owner, gateway('c/own', [{ hostname: 'x.test', allowedRoutes: {} }])], ['c/own']],
+  ['a wildcard listener beside Ingresses', [owner, listenerSet('c/set', '*.test'), at('b/b', 'y.test')], []],
+  [
+    'a listener that came first',
+    [listenerSet('b/set', '*.test'), routeAt('a/a', ['x.test'], onSet('b')), routeAt('c/c', ['y.test'])],
+    ['c/c'],
+  ],
+  [
+    'a listener that the owner moves to',
+    [routeAt('a/a', ['x.test']), listenerSet('b/set', 'x.test'), routeAt('a/b', ['x.test'], onSet('b'))],
+    [],
+  ],
+])('every replica rejects the same after %s', (_, history, rejected) => {
+  const cluster = after(history)
+  expect([cluster.pipeline, cluster.newPipeline()].map(rejectedBy)).toEqual([rejected, rejected])
+})
+
+it.each([
+  ['a rejected listener takes no request', listenerSet('b/set', 'x.test'), 'x.test/own', 'a'],
+  [
+    'a route without hostnames gets no path of an owned host',
+    routeAt('b/rest', [], onListener('l0')),
+    'x.test/',
+    undefined,
+  ],
+  ['but other hosts', routeAt('b/rest', [], onListener('l0')), 'y.test/', 'b'],
+  ["the owner's does", routeAt('a/rest', [], onListener('l0')), 'x.test/', 'a'],
+  ["and the platform's", routeAt('shop/rest', [], onListener('l0')), 'x.test/', 'shop'],
+])('%s', (_, object, url, namespace) => {
+  const cluster = after([routeAt('a/a', ['x.test'], { rules: [{ matches: [{ path: { value: '/own' } }] }] }), object])
+  const [host, path] = url.split('/')
+  const request = { host, uri: `/${path}`, args: '', method: 'GET', headers: new Map() }
+  const [incremental, whole] = withFullTranslation(cluster)
+  expect(incremental.data).toEqual(whole.data)
+  expect(matchGateway(whole.data.routes, 'http', request).matches[0]?.source[1]).toBe(namespace)
+})
+
+it('after any history, a new controller answers like the running one, and the record settles', () => {
+  const change = fc
+    .tuple(
+      fc.constantFrom('a/one', 'a/two', 'b/one', 'c/one'),
+      fc.constantFrom('x.test', 'y.test', '*.test', 'x.y.test', ''),
+      fc.nat(3),
+      fc.constantFrom('', 'a', 'b', '*'),
+      fc.nat(2),
+      fc.nat(3),
+    )
+    .map(([key, host, minute, guests, kind, fate]) => {
+      const ingress = at(key, host, minute, guests)
+      const object = {
+        ...[ingress, routeAt(key, host ? [host] : []), listenerSet(key, host || 'z.test')][kind],
+        metadata: ingress.metadata,
+      }
+      return fate === 0 ? gone(object) : object
+    })
+  const property = fc.property(fc.array(fc.tuple(change, fc.boolean()), { minLength: 4, maxLength: 14 }), (history) => {
+    const cluster = after([edge])
+    for (const [one, hasLeader] of history) {
+      step(cluster, one).updated()
+      if (hasLeader) cluster.recordOwners()
+    }
+    const [running, started] = [cluster.pipeline, cluster.newPipeline()]
+    expect(rejectedBy(started)).toEqual(rejectedBy(running))
+    expect(wholeData(started.outputs)).toEqual(wholeData(running.outputs))
+    expect(cluster.recordOwners().recordOwners().updated().outputs.ownerRecord.values()).toEqual([])
+  })
+  fc.assert(property, { numRuns: 12 })
+})
+
+describe('the record', () => {
+  const options = { hostOwnersConfigMap: 'edge/leader-host-owners' }
+  const line = (name, namespace, guests = []) => ({ name, kind: 'exact', namespace, guests })
+  const stored = (owners) => snapshotOf([planOwnerRecord(owners, snapshotOf([]), options).object])
+
+  it('is found by offline tools beside the main ConfigMap, and nowhere else', () => {
+    const owners = [line('x.test', 'a', ['b', 'c'])]
+    expect(['edge/main', 'other/main'].map((name) => recordedOwners(stored(owners), { configMap: name }))).toEqual([
+      owners,
+      [],
+    ])
+  })
+
+  it('skips lines that it cannot read', () => {
+    const snapshot = snapshotOf([
+      configMap(options.hostOwnersConfigMap, { owners: 'x.test a\ny.test exact\n z.test  exact c' }),
+    ])
+    expect(recordedOwners(snapshot, options)).toEqual([line('z.test', 'c')])
+  })
+
+  it("takes no line from a tenant's text", () => {
+    const text = 'a\nx.test exact b\n'
+    expect(recordedOwners(stored([line(text, 'b'), line('b.test', 'b', [text])]), options)).toEqual([
+      line('b.test', 'b'),
+    ])
+  })
+
+  it('has room for others beside a namespace that would fill it', () => {
+    const many = Array.from({ length: 5000 }, (_, number) => line(`${'x'.repeat(240)}.${number}`, 'b'))
+    const owners = recordedOwners(stored([...many, line('x.test', 'a')]), options)
+    expect(owners.length).toBeLessThan(4100)
+    expect(owners.at(-1)).toEqual(line('x.test', 'a'))
+  })
+})
