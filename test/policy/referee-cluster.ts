@@ -71,6 +71,14 @@ export function inOrderOfPrecedence(objects: readonly KubeObject[]): readonly Ku
   return [...others, ...byName('Ingress').reverse(), ...byName('HTTPRoute')]
 }
 
+/** The objects with the ages that they get if they are created in that order. */
+export function withAges(objects: readonly KubeObject[]): readonly KubeObject[] {
+  return inOrderOfPrecedence(objects).map((one, at) => ({
+    ...one,
+    metadata: { ...one.metadata, creationTimestamp: new Date(1000 * (at + 1)).toISOString() },
+  }))
+}
+
 function pod(
   namespace: string,
   name: string,
@@ -153,6 +161,23 @@ function pathOf(random: Seeded): { path: string; pathType: string; backend: obje
   }
 }
 
+/** Broken values that deny a path or a host, reject the Ingress or are ignored, and allow lists that work. */
+function annotationsOf(random: Seeded, namespace: string): object {
+  const [name, value] = random.pick([
+    ['proxy-ssl-secret', `${namespace}/absent`],
+    ['auth-tls-secret', `${namespace}/absent`],
+    ['custom-headers', `${namespace}/service-headers`],
+    ['auth-url', 'nowhere'],
+    ['allowlist-source-range', '192.0.2.0/24,support'],
+    ['allowlist-source-range', '198.51.100.0/24'],
+    ['allowlist-source-range', '0.0.0.0/0'],
+    ['permanent-redirect', 'https://asterisk.test/a b;'],
+    ['configuration-snippet', 'return 418;'],
+    ['proxy-read-timeout', 'fast'],
+  ])
+  return { [nginx + name]: value }
+}
+
 function ingresses(random: Seeded, namespace: string): readonly KubeObject[] {
   return [0, 1, 2].flatMap((at) => {
     const host = `${random.pick(['www', 'www', 'app', '*'])}.${namespace}${random.chance(0.1) ? '.routes' : ''}.test`
@@ -172,7 +197,12 @@ function ingresses(random: Seeded, namespace: string): readonly KubeObject[] {
       ...(random.chance(0.5) && { [`${nginx}canary-by-header`]: 'x-canary' }),
     }
     return [
-      ingress(`main-${at}`, { paths: own }, {}, random.chance(0.2) ? { defaultBackend: backendOf(random) } : {}),
+      ingress(
+        `main-${at}`,
+        { paths: own },
+        random.chance(0.3) ? annotationsOf(random, namespace) : {},
+        random.chance(0.2) ? { defaultBackend: backendOf(random) } : {},
+      ),
       ...(random.chance(0.4)
         ? [ingress(`next-${at}`, { paths: [{ ...own[0], backend: backendOf(random, names) }] }, canary)]
         : []),

@@ -12,7 +12,7 @@ import { baseManifests } from '../../apps/kubewire/src/up/base-manifests.ts'
 import { seeded } from '../differential/seeded.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
 import { whyNoNetns } from '../harness/netns.ts'
-import { inOrderOfPrecedence, seededAttempt, seededCluster } from './referee-cluster.ts'
+import { inOrderOfPrecedence, seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
 
 const firstSeed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 const wanted = Number(process.env['KUBEWIRE_QUESTIONS'] ?? 100)
@@ -56,10 +56,9 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
   async function round(seed, count, child) {
     const random = seeded(seed)
     const objects = seededCluster(random)
-    const text = inOrderOfPrecedence(objects)
-      .map((object) => `---\n${JSON.stringify(object)}\n`)
-      .join('')
-    const input = readManifests(`${baseManifests}${text}`)
+    const textOf = (all) => all.map((object) => `---\n${JSON.stringify(object)}\n`).join('')
+    const text = textOf(inOrderOfPrecedence(objects))
+    const input = readManifests(`${baseManifests}${textOf(withAges(objects))}`)
     const jobs = []
     for (let at = 0; at < count; at++) {
       const attempt = seededAttempt(random, objects)

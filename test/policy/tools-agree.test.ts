@@ -6,7 +6,7 @@ import { assertThat, loadCluster } from '@kubewire/testing'
 import { expect, it } from 'vitest'
 import { createEngine } from '../../apps/kubewire/src/ui/engine/create-engine.ts'
 import { seeded } from '../differential/seeded.ts'
-import { seededAttempt, seededCluster } from './referee-cluster.ts'
+import { seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
 
 const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 1)
 const endMs = Date.now() + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
@@ -125,7 +125,7 @@ it('the matchers, lint, diff, routes() and the map agree with explain', async ()
   let [changes, listed] = [0, 0]
   for (let seed = firstSeed; seed < firstSeed + clusters || Date.now() < endMs; seed++) {
     const random = seeded(seed)
-    const objects = seededCluster(random)
+    const objects = withAges(seededCluster(random))
     const questions = questionsFor(random, objects)
     const cluster = load(objects)
     const all = await answers(cluster, questions)

@@ -6,13 +6,14 @@ import { packetMatchers } from '@kubewire/iptables-gen/testing'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import { requestMatchers } from '@kubewire/nginx-gen/testing'
 import type { ClusterUnderTest } from './load-cluster.ts'
-import { toReach } from './match-reach.ts'
+import { toIsolate, toReach } from './match-reach.ts'
 
 /** All matchers, for jest: `expect.extend(matchers)`. */
 export const matchers: typeof dnsMatchers &
   typeof packetMatchers &
-  typeof requestMatchers & { readonly toReach: typeof toReach } = {
+  typeof requestMatchers & { readonly toReach: typeof toReach; readonly toIsolate: typeof toIsolate } = {
   toReach,
+  toIsolate,
   ...dnsMatchers,
   ...packetMatchers,
   ...requestMatchers,

@@ -5,6 +5,7 @@ import { isDeniedByGateway, plainListener, requestDoubt, startClusterDns } from 
 import { explainQuery, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
 import { type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
 
 /** Another controller or routing API, input that is not rendered, or a 503 for Pods that are not in the files. */
@@ -16,13 +17,12 @@ export function servingDoubt(
   trace: Trace,
   isServed: boolean,
 ): string | undefined {
-  const { outcome, variables } = trace
-  const service = front.model.backends.find(({ name }) => name === variables['proxy_upstream_name'])?.service
-  const isUnavailable = outcome.kind === 'answer' && outcome.status === 503
+  const { kind, targets } = decideRequest(front.model, request, trace)
+  const service = targets[0]?.backend.service
   return (
     front.doubt?.(request, trace, isServed) ??
     (ingress?.ingressClass === undefined ? requestDoubt(input, request, isServed) : undefined) ??
-    (isUnavailable && service && !isComplete ? absentPods(input, service) : undefined)
+    (kind === 'no-endpoints' && service && !isComplete ? absentPods(input, service) : undefined)
   )
 }
 

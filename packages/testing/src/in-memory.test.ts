@@ -127,6 +127,7 @@ it.each([
     ['c.default.svc.cluster.local. A', 'NOERROR'],
     'isComplete',
   ],
+  ['the older of two Ingresses', [ingress('a'), ingress('b')], 'toServe', [url, 'svc/b:80'], 'older'],
   ['a name that is forwarded', [], 'toAnswer', ['example.test. A', 'NXDOMAIN'], 'forwarded'],
 ])('%s is not known, with and without not', async (_, objects, matcher, args, message) => {
   const that = assertThat(load(objects))
@@ -282,3 +283,21 @@ it('does not take a hostname for absent because its Ingress has no status yet', 
 })
 
 it('knows that a forwarded name is not a Service', () => assertThat(load([])).not.toAnswer('example.test. A', 'svc/a'))
+
+it('asserts isolation only where it is certain', () => {
+  const that = assertThat(
+    load([
+      ingress('a'),
+      workload('c'),
+      service('c'),
+      ingress('c', { 'auth-url': 'http://auth.test/' }, 'nginx', 'c.test'),
+    ]),
+  )
+  that.toIsolate('', 'svc/b')
+  expect(() => that.toIsolate('', 'svc/a')).toThrow('http://shop.test/')
+  for (const side of [that, that.not]) expect(() => side.toIsolate('', 'svc/c')).toThrow('certain verdict')
+})
+
+it('routes() marks an Ingress that an invalid value denies', () => {
+  expect(load(ingress('a', { 'allowlist-source-range': 'office' })).routes()).toContain('denied by the controller')
+})

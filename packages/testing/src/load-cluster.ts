@@ -7,6 +7,8 @@ import {
   findController,
   isReadKind,
   isUnreadable,
+  oncePer,
+  otherAgeOrders,
   printConnections,
   printRoutes,
 } from '@kubewire/analysis/internal'
@@ -93,15 +95,19 @@ export function loadCluster(
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
   const objects = input.objects.filter(isReadKind)
   const { corefile = corefileOf(snapshot).text } = options
-  const front = ingressOf(
-    objects,
-    findController(input, options.ingress).options,
-    options.ingress?.ingressClass !== undefined,
+  const frontOf = oncePer((one: Input) =>
+    ingressOf(
+      one.objects.filter(isReadKind),
+      findController(input, options.ingress).options,
+      options.ingress?.ingressClass !== undefined,
+    ),
   )
+  const front = frontOf(input)
   const isComplete = options.isComplete === true
   return {
     ...dnsOf(objects, { corefile }),
     ...front,
+    inOtherOrders: ({ host }) => otherAgeOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(frontOf),
     doubt: (request, trace, isServed) => servingDoubt(input, options, front, request, trace, isServed),
     doubtAbout: (question, assertion) => answerDoubt(input, corefile, isComplete, question, assertion),
     input,

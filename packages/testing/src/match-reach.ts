@@ -1,6 +1,7 @@
-// The matcher over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
+// The matchers over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
+import { explainAnyWay } from '@kubewire/analysis/internal'
 import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
@@ -32,4 +33,15 @@ export async function toReach(
   if (isAbsent && cause.object) throw new Error(`${printRef(cause.object)} is not in the input`)
   if (verdict === 'unknown' || verdict === 'partly') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: verdict === 'reaches', message }
+}
+
+/** The matcher `toIsolate`. It returns no promise, so a forgotten `await` cannot hide a failure. */
+export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): MatchResult {
+  if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
+  if (typeof from !== 'string' || typeof to !== 'string')
+    throw new Error(`expected a client and a Service or workload, found ${quoteFound([from, to])}`)
+  const diagnosis = explainAnyWay(cluster.input, { from, to }, cluster.explainOptions)
+  const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
+  if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)
+  return { pass: diagnosis.verdict === 'fails', message }
 }

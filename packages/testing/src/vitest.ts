@@ -4,9 +4,9 @@ import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
 import '@kubewire/nginx-gen/testing/vitest'
 import { expect } from 'vitest'
-import { type ReachOptions, toReach } from './match-reach.ts'
+import { type ReachOptions, toIsolate, toReach } from './match-reach.ts'
 
-/** The matcher that this package adds to those of the generators. */
+/** The matchers that this package adds to those of the generators. */
 export interface ReachMatchers {
   /**
    * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`, that
@@ -16,6 +16,14 @@ export interface ReachMatchers {
    * @param to - a URL, `HOST:PORT` or `svc/shop/db:5432`
    */
   toReach(from: string, to: string, options?: ReachOptions): Promise<void>
+  /**
+   * Asserts that a client has no way to the Pods of a Service or workload: on no port, and by no address, Ingress or
+   * route. It throws, also with `.not`, if that is not known or if either end is not in the input.
+   *
+   * @param from - as for `toReach`
+   * @param to - `svc/shop/db` or `sts/shop/db`
+   */
+  toIsolate(from: string, to: string): void
 }
 
 declare module 'vitest' {
@@ -23,4 +31,4 @@ declare module 'vitest' {
   interface Matchers<T = any> extends ReachMatchers {}
 }
 
-expect.extend({ toReach })
+expect.extend({ toReach, toIsolate })

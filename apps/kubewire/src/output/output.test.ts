@@ -82,7 +82,15 @@ describe('an explanation', () => {
     const chain: Explanation = {
       where: 'dns://:53: A x.',
       what: 'NXDOMAIN',
-      steps: [{ where: 'plugin errors', what: 'NXDOMAIN', steps: [{ where: 'plugin cache', what: 'NXDOMAIN' }] }],
+      steps: [
+        {
+          where: 'plugin errors',
+          kind: 'plugin',
+          name: 'errors',
+          what: 'NXDOMAIN',
+          steps: [{ where: 'plugin cache', kind: 'plugin', name: 'cache', what: 'NXDOMAIN' }],
+        },
+      ],
     }
     const output = outputOf()
     reportExplained(output, 'text', chain, [])

@@ -7,7 +7,15 @@ describe('an explanation in text', () => {
     const chain = {
       where: 'dns://:53: A x.',
       what: 'NXDOMAIN',
-      steps: [{ where: 'plugin errors', what: 'NXDOMAIN', steps: [{ where: 'plugin cache', what: 'NXDOMAIN' }] }],
+      steps: [
+        {
+          where: 'plugin errors',
+          kind: 'plugin',
+          name: 'errors',
+          what: 'NXDOMAIN',
+          steps: [{ where: 'plugin cache', kind: 'plugin', name: 'cache', what: 'NXDOMAIN' }],
+        },
+      ],
     }
     expect(printExplanation(shortenExplanation(chain))).toBe(
       'dns://:53: A x.: NXDOMAIN\n  plugin errors > cache: NXDOMAIN\n',
@@ -16,7 +24,11 @@ describe('an explanation in text', () => {
 
   it('does not print a long answer twice', () => {
     const answer = `NOERROR, ${'tea.shop.svc.cluster.local. 5 IN A 10.96.4.4 | '.repeat(3)}`
-    const chain = { where: 'q', what: `A → ${answer}`, steps: [{ where: 'plugin kubernetes', what: answer }] }
+    const chain = {
+      where: 'q',
+      what: `A → ${answer}`,
+      steps: [{ where: 'plugin kubernetes', kind: 'plugin', name: 'kubernetes', what: answer }],
+    }
     expect(shortenExplanation(chain).steps?.[0]?.what).toBe('gives this answer')
   })
 

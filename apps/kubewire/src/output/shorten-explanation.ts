@@ -13,10 +13,10 @@ export function shortenExplanation(explanation: Explanation): Explanation {
   return { ...explanation, steps: sayOnce(explanation, shortenWays(steps)) }
 }
 
-function passedOn({ where, what }: Explanation, steps: readonly Explanation[]): Explanation | undefined {
+function passedOn({ where, what, kind, name }: Explanation, steps: readonly Explanation[]): Explanation | undefined {
   const [only] = steps
-  if (only === undefined || steps.length > 1 || only.what !== what || !where.startsWith('plugin ')) return undefined
-  return { ...only, where: `${where} > ${only.where.replace(/^plugin /, '')}` }
+  if (only === undefined || steps.length > 1 || only.what !== what || kind !== 'plugin') return undefined
+  return { ...only, where: `${where} > ${only.name}`, name: `${name} > ${only.name}` }
 }
 
 // Longer than this, an answer is not worth its repetition.
@@ -24,7 +24,7 @@ const longAnswer = 60
 
 function sayOnce({ what }: Explanation, steps: readonly Explanation[]): readonly Explanation[] {
   return steps.map((step) =>
-    step.where.startsWith('plugin ') && step.what.length > longAnswer && what.endsWith(step.what)
+    step.kind === 'plugin' && step.what.length > longAnswer && what.endsWith(step.what)
       ? { ...step, what: 'gives this answer' }
       : step,
   )

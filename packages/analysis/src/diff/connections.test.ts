@@ -6,7 +6,8 @@ import { connectionChanges } from './connections.ts'
 
 const base = [...app('web'), deployment('client')]
 const compare = (before, after) => connectionChanges(toInput([...base, ...before]), toInput([...base, ...after]))
-const lines = ({ cut, opened }) => [
+const lines = ({ cut, opened, doubtful }) => [
+  ...told(doubtful).map((line) => `doubtful: ${line}`),
   ...told(cut).map((line) => `cut: ${line}`),
   ...told(opened).map((line) => `opened: ${line}`),
 ]
@@ -63,7 +64,7 @@ describe('a policy', () => {
       'whose client moves to the host network',
       [only('client')],
       [only('client'), deployment('client', { pod: { hostNetwork: true } })],
-      [`cut: ${web} Deployment client | allowed → not known`],
+      [`doubtful: ${web} Deployment client | allowed → not known`],
     ],
     [
       'that is new, and shuts out other namespaces',

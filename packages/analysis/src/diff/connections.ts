@@ -13,6 +13,8 @@ import type { EffectChange } from './effect.ts'
 export interface ConnectionChanges {
   readonly cut: readonly EffectChange[]
   readonly opened: readonly EffectChange[]
+  /** They were allowed, and may be no longer. */
+  readonly doubtful: readonly EffectChange[]
   readonly lostIsolation: readonly EffectChange[]
   readonly notCompared: readonly string[]
 }
@@ -51,17 +53,20 @@ export function connectionChanges(before: Input, after: Input, pairBudget = 20_0
   })
   const cut: EffectChange[] = [...lostBackends(before, after)]
   const opened: EffectChange[] = []
+  const doubtful: EffectChange[] = []
   for (const [first, ...more] of groupBy(differing, ({ key, was, is }) => `${key} ${was} ${is}`).values()) {
     if (first === undefined) continue
     const { callee, was, is } = first
     const clients = [first, ...more].map(({ name }) => name)
     const shown = `${clients.slice(0, 5).join(', ')}${clients.length > 5 ? ` and ${clients.length - 5} more` : ''}`
-    const section = was === 'allowed' || is === 'denied' ? cut : opened
+    const section =
+      was === 'allowed' && is === 'not known' ? doubtful : was === 'allowed' || is === 'denied' ? cut : opened
     section.push({ subject: callee.subject, question: `${callee.name} from ${shown}`, before: was, after: is })
   }
   return {
     cut,
     opened,
+    doubtful,
     lostIsolation: lostIsolation(names, old, now),
     notCompared:
       limit === undefined

@@ -35,7 +35,7 @@ describe('sections', () => {
 
   it('are empty for equal inputs', () => {
     const empty = { exposed: [], lostProtections: [], cut: [], opened: [], changes: [], notCompared: [], problems: [] }
-    expect(compare(site(), site())).toEqual({ hasChanges: false, ...empty })
+    expect(compare(site(), site())).toEqual({ hasChanges: false, hasUncomparedChanges: false, ...empty })
   })
 
   it.each([
@@ -185,7 +185,10 @@ describe('what cannot be compared', () => {
       { ...toInput([deployment('x', { pod: { hostNetwork: true } })]), skipped: ofOther },
     ]
     const wanted = doubt && expect.stringContaining(doubt)
-    expect([diff(without, withIt).exposed[0].before, diff(withIt, without).cut[0].after]).toEqual([wanted, wanted])
+    expect([
+      diff(without, withIt).exposed[0].before,
+      diff(withIt, without)[doubt ? 'changes' : 'cut'][0].after,
+    ]).toEqual([wanted, wanted])
   })
 })
 

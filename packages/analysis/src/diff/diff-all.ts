@@ -1,7 +1,6 @@
 // One comparison for a pull request: exposure first, then every other change, then what was not compared.
 
-import type { Problem } from '@kubewire/kube-model'
-import { escapeLine, printRef, refOf } from '@kubewire/kube-model'
+import { escapeLine, groupBy, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import type { Corefile } from '../input/cluster-dns.ts'
 import { listNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -17,6 +16,7 @@ import { diffEffects, type Effect, type EffectChange, leafEffects, printChanges 
 import { environmentPairs } from './environment-pairs.ts'
 import { exposureChanges } from './exposure.ts'
 import { withSortedKeys } from './flatten-value.ts'
+import { fateOf, resolverEffects, verdictChanges } from './verdicts.ts'
 
 /** The result of `diff`. */
 export interface NetworkDiff {
@@ -34,6 +34,8 @@ export interface NetworkDiff {
   readonly changes: readonly EffectChange[]
   /** Descriptions of input that could not be compared and may differ. */
   readonly notCompared: readonly string[]
+  /** Whether some of that does differ, or a connection may be cut and the input does not decide it. */
+  readonly hasUncomparedChanges?: boolean
   /** What could not be read, on either side. */
   readonly problems: readonly Problem[]
 }
@@ -49,7 +51,7 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const whole = compare(inputs, options)
+  const { doubts: _, ...whole } = compare(inputs, options)
   const { pairs, left } = environmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: own }) => ({ directory, result: compare(own, options) }))
   const sections = sectionNames.map((section) => {
@@ -66,11 +68,24 @@ export function diff(
     ...whole,
     ...Object.fromEntries(sections),
     hasChanges: whole.hasChanges || left.length > 0 || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...(left.length > 0 ? [shadowed] : []), ...whole.notCompared],
+    notCompared: [
+      ...new Set([
+        ...(left.length > 0 ? [shadowed] : []),
+        ...whole.notCompared,
+        ...environments.flatMap(({ result }) => result.doubts),
+      ]),
+    ],
+    hasUncomparedChanges:
+      whole.hasUncomparedChanges === true ||
+      left.length > 0 ||
+      environments.some(({ result }) => result.doubts.length > 0),
   }
 }
 
-function compare(inputs: readonly [Input, Input], options: NonNullable<Parameters<typeof diff>[2]>): NetworkDiff {
+function compare(
+  inputs: readonly [Input, Input],
+  options: NonNullable<Parameters<typeof diff>[2]>,
+): NetworkDiff & { readonly doubts: readonly string[] } {
   const parts = [
     diffIngress(...inputs, options.ingress),
     diffProxy(...inputs, options.proxy),
@@ -82,25 +97,53 @@ function compare(inputs: readonly [Input, Input], options: NonNullable<Parameter
   const ofRequests = modelled.filter(({ verdict }) => verdict === 'lost-protection')
   // In a move to Gateway API, only the requests show whether a protection has moved too.
   const hasMoved = inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
-  const ofObjects = exposure.lostProtections.filter(({ subject }) => !(hasMoved && subject.startsWith('host ')))
+  const ofObjects = exposure.lostProtections.filter(({ url }) => !(hasMoved && url !== undefined))
+  const verdicts = verdictChanges(...inputs, options)
+  const unrendered = onlyUnrendered(inputs[1], inputs[0])
+  const closed = groupBy(exposure.closed, ({ url, after }) => {
+    if (after !== undefined) return 'cut'
+    return unrendered.length > 0 ? 'not known' : url === undefined ? 'cut' : fateOf(url, inputs[1], options)
+  })
+  const doubtful = [
+    ...withUnknownSide(closed.get('not known') ?? [], 'after', unrendered),
+    ...verdicts.doubtful,
+    ...connections.doubtful,
+  ]
+  const doubts =
+    doubtful.length === 0
+      ? []
+      : [
+          `connections that may be cut (see the other changes): ${listNames(
+            doubtful.map(({ subject }) => subject),
+            20,
+          )}`,
+        ]
   const groups = {
     exposed: withUnknownSide(exposure.exposed, 'before', onlyUnrendered(inputs[0], inputs[1])),
     lostProtections: [...ofRequests, ...ofObjects, ...connections.lostIsolation],
-    cut: [...withUnknownSide(exposure.closed, 'after', onlyUnrendered(inputs[1], inputs[0])), ...connections.cut],
+    cut: [...(closed.get('cut') ?? []), ...connections.cut, ...verdicts.cut],
     opened: connections.opened,
     changes: [
+      ...doubtful.map((change) => ({
+        ...change,
+        after: change.after ?? 'unknown: something that is not evaluated may serve it',
+      })),
+      ...(closed.get('served') ?? []).map((change) => ({ ...change, after: 'another rule serves it' })),
+      ...verdicts.other,
+      ...diffEffects(resolverEffects(inputs[0], inputs[1]), resolverEffects(inputs[1], inputs[0])),
       ...diffEffects(policyEffects(inputs[0]), policyEffects(inputs[1])),
       ...modelled.filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
-  const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter(
-    (line) => !line.startsWith(policiesNotCompared),
-  )
+  const compared = policiesNotCompared(inputs)
+  const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   return {
     hasChanges:
       Object.values(groups).some(({ length }) => length > 0) || parts.some((part) => part.hasUncomparedChanges),
     ...groups,
-    notCompared: [...notCompared, ...connections.notCompared],
+    notCompared: [...doubts, ...notCompared, ...connections.notCompared, ...verdicts.notCompared],
+    hasUncomparedChanges: doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges),
+    doubts,
     problems: parts[0]?.problems ?? [],
   }
 }

@@ -75,8 +75,11 @@ export function diffIngress(before: Source, after: Source, options: IngressOptio
   ])
 }
 
-/** The start of the line about NetworkPolicies, which only `diff` compares. */
-export const policiesNotCompared = 'NetworkPolicies (see kubewire diff)'
+/** The line about changed NetworkPolicies, which only `diff` compares. */
+export function policiesNotCompared(inputs: readonly [Input, Input]): readonly string[] {
+  const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
+  return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${listNames(policies, 20)}`]
+}
 
 // `diff` asks once for each area.
 const uncomparedOf = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
@@ -91,11 +94,10 @@ function resultOf(
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
     return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
   }
-  const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
   const uncompared = uncomparedOf(inputs[0])(inputs[1])
   const notCompared = [
     ...more,
-    ...(policies.length === 0 ? [] : [`${policiesNotCompared}: ${listNames(policies, 20)}`]),
+    ...policiesNotCompared(inputs),
     ...uncompared,
     ...named('MODEL_YAML', 'documents that do not parse'),
     ...named('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),

@@ -32,6 +32,8 @@ export interface EffectChange {
   /** With Gateway API objects: how a request differs, and a shell command that sends it. */
   readonly verdict?: 'lost-protection' | 'different' | 'implementation-specific'
   readonly curl?: string
+  /** For a host and path that is exposed, closed or loses a protection: a URL that it matches. */
+  readonly url?: string
 }
 
 /** One effect for each leaf of a value. */

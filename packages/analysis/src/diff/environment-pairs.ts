@@ -57,9 +57,16 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
 function networkingOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
   if (template === undefined) return [contentOf(object), object.metadata?.labels]
-  const { hostNetwork, containers = [] } = template.spec ?? {}
+  const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
   const isIdle = (object as { spec?: { replicas?: number } }).spec?.replicas === 0
-  return [template.metadata?.labels, hostNetwork, isIdle, containers.map(({ ports, args }) => [ports, args])]
+  return [
+    template.metadata?.labels,
+    hostNetwork,
+    dnsPolicy,
+    dnsConfig,
+    isIdle,
+    containers.map(({ ports, args }) => [ports, args]),
+  ]
 }
 
 /** The directory whose path has the longest end in common with this one's, since the two sides have different roots. */

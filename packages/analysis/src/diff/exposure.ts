@@ -3,6 +3,7 @@
 import { type Cidr, type KubeObject, keyOf, parseCidrSloppy, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
+import { sampleUrl } from '../engine/publications.ts'
 import { servedPaths } from '../engine/served-paths.ts'
 import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../input/access.ts'
 import { routesOf, servedRules, servedStreams, writtenRoute } from '../input/gateway-input.ts'
@@ -20,6 +21,9 @@ interface Opening {
   /** With the subject, it identifies the opening. */
   readonly what: string
   readonly how: string
+  /** For a host and path. */
+  readonly url?: string
+  readonly isStream?: boolean
   readonly isInternal: boolean
   /** Empty: any client. */
   readonly ranges: readonly string[]
@@ -44,7 +48,7 @@ export function exposureChanges(before: Input, after: Input, options: IngressOpt
   const lostProtections: EffectChange[] = []
   const closed: EffectChange[] = []
   const change = (
-    { subject, what }: Opening,
+    { subject, what, url }: Opening,
     was: string | undefined,
     is: string | undefined,
     part = '',
@@ -53,8 +57,10 @@ export function exposureChanges(before: Input, after: Input, options: IngressOpt
     question: part === '' ? what : `${what}: ${part}`,
     ...(was === undefined ? {} : { before: was }),
     ...(is === undefined ? {} : { after: is }),
+    ...(url === undefined ? {} : { url }),
   })
-  for (const [key, is] of now) {
+  // A stream passes no HTTP authentication or filter, so it comes first.
+  for (const [key, is] of [...now].sort(([, a], [, b]) => Number(!a.isStream) - Number(!b.isStream))) {
     const was = old.get(key)
     if (was === undefined || (was.isInternal && !is.isInternal)) exposed.push(change(is, was?.how, is.how))
     if (was === undefined) continue
@@ -66,9 +72,7 @@ export function exposureChanges(before: Input, after: Input, options: IngressOpt
       if (!is.guards.has(name)) lostProtections.push(change(is, value, 'none', name))
   }
   for (const [key, was] of old) if (!now.has(key)) closed.push(change(was, was.how, undefined))
-  // A stream passes no HTTP authentication or filter, so it comes first.
-  const isStream = ({ subject }: EffectChange): number => Number(subject.startsWith('Gateway '))
-  return { exposed: exposed.sort((a, b) => isStream(b) - isStream(a)), lostProtections, closed }
+  return { exposed, lostProtections, closed }
 }
 
 function admitsMore(ranges: readonly string[], than: readonly string[]): boolean {
@@ -197,6 +201,7 @@ function ingressOpenings(input: Input, options: IngressOptions): readonly Openin
       const how = `${printRef(refOf(ingress))}, class ${name ?? 'default'}${isInternal ? ' (internal)' : ''}`
       return {
         subject: `host ${host || '*'}`,
+        url: sampleUrl(hasTls ? 'https' : 'http', host, path),
         what: path.replace(/(.)\/$/, '$1'),
         how,
         isInternal,
@@ -225,6 +230,7 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
         const port = number === undefined ? `listener ${listener.name}` : `port ${number}/${listener.protocol}`
         return {
           subject: `Gateway ${keyOf(object)}`,
+          isStream: true,
           what: `${port}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           how: `${printRef(route)}${isInternal ? ' (internal)' : ''}`,
           isInternal,
@@ -249,6 +255,12 @@ function routeOpenings(snapshot: GatewaySnapshot): readonly Opening[] {
       if (listener.object.protocol === 'HTTPS' || assumed.has(keyOf(object))) guards.set('TLS', 'configured')
       return {
         subject: `host ${hostname}`,
+        url: sampleUrl(
+          listener.object.protocol === 'HTTPS' ? 'https' : 'http',
+          hostname,
+          match.path,
+          listener.object.port,
+        ),
         what: match.path || '/',
         how: `${printRef(route)} on Gateway ${keyOf(object)}${isInternal ? ' (internal)' : ''}`,
         isInternal,

@@ -10,6 +10,15 @@ import type { Input } from '../input/input.ts'
 import type { Effect } from './effect.ts'
 import type { Side } from './gateway-sides.ts'
 
+const ownLimits = [
+  'UnsupportedAddress',
+  'UnsupportedProtocol',
+  'UnsupportedValue',
+  'InvalidParameters',
+  'InvalidRouteKinds',
+  'ProtocolConflict',
+]
+
 /** What is not served as written. Missing certificates are assumed to exist. */
 export function faultEffects(
   { snapshot, translation, model, foreign }: Side,
@@ -37,9 +46,8 @@ export function faultEffects(
     ),
   ]
   // What ingress-ts does not support says nothing about the Gateway of another controller.
-  const isOwnLimit = ({ object, message }: (typeof faults)[number]): boolean =>
-    foreign.has(printRef(object)) &&
-    /not supported|parametersRef|tls\.mode|unsupported route kinds|another listener uses port/.test(message)
+  const isOwnLimit = (fault: (typeof faults)[number]): boolean =>
+    foreign.has(printRef(fault.object)) && 'reason' in fault && ownLimits.includes(fault.reason ?? '')
   return faults
     .filter((fault) => !isOwnLimit(fault))
     .map(({ object, path, message, fallback }) => ({

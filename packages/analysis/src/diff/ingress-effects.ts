@@ -2,7 +2,8 @@
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
-import { backendsByName, type Model, type Server, servingBackends } from '@kubewire/nginx-gen'
+import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../input/find-controller.ts'
 import { unknownTargets } from '../input/slices-of.ts'
 import { printAnswer } from '../layers/ask-request.ts'
@@ -73,16 +74,17 @@ function requestEffects(model: Model): readonly Effect[] {
     return schemes.flatMap((scheme) =>
       [...paths].map((path): Effect => {
         const request = { scheme, host: name, path }
-        const { outcome } = simulateIngress(model, request)
-        const serving = servingBackends(model, outcome.kind === 'proxy' ? outcome.upstream : undefined, request)
+        const trace = simulateIngress(model, request)
+        const { backends: serving } = decideRequest(model, request, trace)
         // The certificate is that of the host, whatever the path.
         const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,
           question: `GET ${scheme}://${name}${path}`,
-          answer: [printAnswer(model, outcome, serving), ...behind.map(({ where, what }) => `${where}: ${what}`)].join(
-            '; ',
-          ),
+          answer: [
+            printAnswer(model, trace.outcome, serving),
+            ...behind.map(({ where, what }) => `${where}: ${what}`),
+          ].join('; '),
         }
       }),
     )

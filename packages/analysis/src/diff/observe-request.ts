@@ -16,10 +16,10 @@ import {
   type Model,
   printOutcome,
   type SimulatedRequest,
-  servingBackends,
   type Trace,
 } from '@kubewire/nginx-gen'
 import { type Protections, protectionsOf, simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import { simulateIngress } from '../layers/simulate-ingress.ts'
 import { flattenValue } from './flatten-value.ts'
 import { type Side, unknownPortsLabel } from './gateway-sides.ts'
@@ -128,17 +128,14 @@ function printCompression(settings: object): string {
 }
 
 function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) => Routed {
-  const servers = new Map(
-    model.servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server])),
-  )
   return (request) => {
     const trace = simulateIngress(model, request)
     const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
-    const server = names.map((name) => servers.get(name)).find(Boolean)
+    const decision = decideRequest(model, request, trace)
+    const { server, location, backends: serving } = decision
     const { namespace, ingress_name: name = '', location_path: path = '' } = trace.variables
     const ingress = snapshot.ingresses.get(name, namespace)
-    const { features = model.plain } =
-      server?.locations.find(({ route }) => route.ingress?.name === name && route.ingress.namespace === namespace) ?? {}
+    const { features = model.plain } = location ?? {}
     const annotations = Object.keys(ingress?.metadata?.annotations ?? {}).map((key) =>
       key.replace(`${model.options.annotationsPrefix}/`, ''),
     )
@@ -146,11 +143,10 @@ function ingressRouter({ model, snapshot }: Side): (request: SimulatedRequest) =
     // The default limit is mentioned once, not for every path.
     const hasOwnLimit = annotations.includes('proxy-body-size') || model.settings['proxy-body-size'] !== '1m'
     const protections = { ...all, hasDefaultBodyLimit: !hasOwnLimit }
-    const serving = servingBackends(model, trace.outcome.kind === 'proxy' ? trace.outcome.upstream : undefined, request)
     return {
       source: ingress && `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
       isGateway: false,
-      isUncertain: trace.steps.some(({ what }) => what.startsWith('unknown: the regex')),
+      isUncertain: decision.kind === 'unknown' && decision.by === 'regex',
       shares: (serving.length > 0 ? serving : [{ probability: 1, backend: undefined }]).map((one) => ({
         ...one,
         trace,

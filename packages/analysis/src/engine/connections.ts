@@ -15,6 +15,7 @@ export interface Callee {
   /** One for each workload behind it. */
   readonly ends: readonly { readonly peer: Peer; readonly port: number }[]
   readonly isExposed?: boolean
+  readonly service?: Service
 }
 
 /** What NetworkPolicy says about a client and a callee. */
@@ -44,7 +45,7 @@ export function calleesOf(scene: Scene): ReadonlyMap<string, Callee> {
       const [subject, name] = [printRef(refOf(service, 'Service')), `${protocol} ${port.port}`]
       const ends = endsOf(scene, service, port)
       const isExposed = type === 'LoadBalancer' || type === 'NodePort'
-      if (ends.length > 0) callees.set(`${subject} ${name}`, { subject, name, protocol, ends, isExposed })
+      if (ends.length > 0) callees.set(`${subject} ${name}`, { subject, name, protocol, ends, isExposed, service })
     }
   }
   return new Map([...callees, ...commonCallees])

@@ -1,9 +1,10 @@
 // Who gets a connection to an address or name: a Service, a Gateway, an ingress controller, a Pod, or something outside.
 
-import { contains, joinHostPort, keyOf, parseCidr } from '@kubewire/kube-model'
+import { contains, joinHostPort, keyOf, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
+import type { Peer } from '../policy/network-policy.ts'
 import { isRouted } from './dns-hop.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
 import { gatewayOfService, unclaimed as noClaim } from './gateway-hop.ts'
@@ -11,17 +12,23 @@ import { fails, type Hop, unknown } from './hop.ts'
 import type { Entrance, ServiceCall } from './plan.ts'
 import { after, type Legs, next, oneOf, type Plan, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'
-import { externalAddresses, isNode, missing, peerAt, portOf, publishedNames, type Scene, servicesAt } from './scene.ts'
+import {
+  assume,
+  externalAddresses,
+  isNode,
+  missing,
+  peerAt,
+  portOf,
+  publishedNames,
+  type Scene,
+  servicesAt,
+} from './scene.ts'
 import { closerClaimHop, entrancesFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
 
 /** To `svc/NAMESPACE/NAME:PORT`, by the address that such a client would use. */
 export function namedServiceHop(scene: Scene, { from, target, namespace: preferred }: Legs['namedService']): Plan {
   const { host, port, protocol } = target
-  const [name = '', written] = host.split('/').reverse()
-  const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
-  const namesakes =
-    written === undefined ? [...scene.snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
-  const service = scene.snapshot.services.get(name, namespace) ?? (namesakes.length === 1 ? namesakes[0] : undefined)
+  const { name, namespace, service } = namedService(scene, from, host, preferred)
   if (service === undefined) {
     const close = closestNamed([...scene.snapshot.services], name, namespace)
     return [
@@ -57,6 +64,24 @@ export function namedServiceHop(scene: Scene, { from, target, namespace: preferr
     protocol: protocol ?? found?.protocol ?? 'TCP',
     via,
   })
+}
+
+/** The Service that a client means by `[NAMESPACE/]NAME`. */
+export function namedService(
+  { snapshot }: Scene,
+  from: Peer,
+  text: string,
+  preferred: string,
+): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
+  const [name = '', written] = text.split('/').reverse()
+  const namespace = written ?? (from.kind === 'pod' ? from.pod.namespace : preferred)
+  const namesakes =
+    written === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  return {
+    name,
+    namespace,
+    service: snapshot.services.get(name, namespace) ?? (namesakes.length === 1 ? namesakes[0] : undefined),
+  }
 }
 
 /** To the Service, node port, controller or Pod that has an address. */
@@ -175,7 +200,7 @@ export function publicNameHop(scene: Scene, { from, target, name }: Legs['public
       }),
     ]
   if (entrances.length > 0) {
-    scene.notes.add(`public DNS is assumed to point ${name} at the controller`)
+    assume(scene, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
     const way = [throughBest(entrances, (entrance) => next('entrance', { from, entrance, request }))]
     // Public DNS may as well point at the other product.
     const vendor = addressed.length === 0 ? vendorHop(scene, request.host, otherRoutes(scene.input.objects)) : undefined

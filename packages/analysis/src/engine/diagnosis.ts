@@ -2,12 +2,17 @@
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
+import { atAnyAge } from './any-age.ts'
+import { namedService } from './destination.ts'
 import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
 import { follow } from './hops.ts'
 import { lookUp } from './look-up.ts'
 import { type Leg, next, type Plan, split } from './plan.ts'
+import { requestTo } from './proxy-service.ts'
+import { followPublished } from './publications.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
-import type { Scene } from './scene.ts'
+import { isOutsider, type Scene } from './scene.ts'
+import { mostOpen, publishedWays } from './ways-in.ts'
 
 /** The hops of a question; several client Pods are followed one by one. */
 export async function followQuestion(
@@ -25,7 +30,22 @@ export async function followQuestion(
     else if (target.ip !== undefined) plans.push([next('address', { from, target, ip: target.ip })])
     else plans.push([next('name', { from, target, lookup: await lookUp(scene, from, target.host, namespace) })])
   }
-  return follow(scene, [split(plans, 'client Pods')], onLeg)
+  const [first] = clients
+  if (first === undefined) return []
+  const hops = atAnyAge(scene, requestTo(first, target).host, (one) =>
+    follow(one, [split(plans, 'client Pods')], one === scene ? onLeg : undefined),
+  )
+  const { service } =
+    target.isService && isOutsider(scene, first) && verdictOf(hops) === 'fails'
+      ? namedService(scene, first, target.host, namespace)
+      : {}
+  if (service === undefined) return hops
+  // From outside, a Service that an Ingress or route publishes is reached there.
+  const way = mostOpen(publishedWays(scene, service, target.port, (one) => followPublished(scene, first, one)))
+  if (way === undefined || verdictOf(way.hops) === 'fails') return hops
+  scene.notes.add(`from outside, the way to the Service is ${way.name}`)
+  scene.arrivals.push(...way.arrivals)
+  return way.hops
 }
 
 /** What could not be read or rendered may be the very policy or Service that decides. */
@@ -52,7 +72,11 @@ export function withUnread({ problems, skipped = [] }: Input, hops: readonly Hop
 }
 
 /** Sums hops up. */
-export function diagnosisOf({ input, notes, arrivals }: Scene, asked: string, path: readonly UntriedHop[]): Diagnosis {
+export function diagnosisOf(
+  { input, notes, unobserved, arrivals }: Scene,
+  asked: string,
+  path: readonly UntriedHop[],
+): Diagnosis {
   const hops = path.map(({ edits: _, ...hop }): Hop => {
     const { cause } = hop
     const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
@@ -73,6 +97,7 @@ export function diagnosisOf({ input, notes, arrivals }: Scene, asked: string, pa
     ...(fix === undefined ? {} : { fix }),
     hops,
     backends: verdict === 'fails' ? [] : [...new Map(arrivals.map((one) => [JSON.stringify(one), one])).values()],
+    ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, about]) => ({ note, ...about })) }),
     notes: [
       ...notes,
       ...(mesh.length > 0 ? [`not evaluated: ${mesh.length} service mesh objects, such as ${mesh[0]}`] : []),

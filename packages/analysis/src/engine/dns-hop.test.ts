@@ -471,3 +471,33 @@ describe('the DNS query', () => {
     ],
   ])
 })
+
+describe('common mistakes', () => {
+  const otherDomain = configMap('kube-system/coredns', {
+    Corefile: '. {\nkubernetes corp.test\nforward . 192.0.2.53\n}',
+  })
+  const headless = [service('db', { clusterIP: 'None' }), pod('db-1', '10.1.0.5', { spec: { subdomain: 'db' } })]
+  itAnswers([deployment('shop/c')], { from: 'deploy/shop/c', isComplete: true }, [
+    [
+      'the API from the host network',
+      [deployment('shop/c', { pod: { hostNetwork: true } })],
+      'kubernetes.default:443',
+      'fails at dns: Deployment shop/c spec.template.spec.dnsPolicy',
+    ],
+    [
+      'the API by its short name',
+      [],
+      'kubernetes:443',
+      'fails at dns: Service shop/kubernetes',
+      { fix: /kubernetes\.default/ },
+    ],
+    [
+      'another cluster domain',
+      [...app('db'), otherDomain],
+      'db.default.svc.cluster.local:80',
+      'fails at dns: ConfigMap kube-system/coredns data.Corefile',
+      { says: /corp\.test/ },
+    ],
+    ['a subdomain without a hostname', headless, 'db-1.db.default.svc:8080', 'fails at dns: Pod db-1 spec.hostname'],
+  ])
+})

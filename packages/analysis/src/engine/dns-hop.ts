@@ -1,6 +1,7 @@
 // From a name to addresses: the way to the cluster's DNS Pods, the Pod's search list, and the Corefile.
 
 import { type Explanation, isOneEditAway, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { corefileOf } from '../input/cluster-dns.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { slicesOf } from '../input/slices-of.ts'
@@ -11,6 +12,9 @@ import { decidingHop, fails, type Hop, passes, type UntriedHop, unknown } from '
 import { whyNoBackend } from './no-backend.ts'
 import { after, type Legs, next, type Plan, split } from './plan.ts'
 import { isNode, isOutsider, isPrivate, missing, peerOf, type Scene } from './scene.ts'
+
+/** Every cluster has it. */
+const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 
 /** From a name to its addresses, or to the resolvers outside. */
 export function nameHop(scene: Scene, leg: Legs['name']): Plan {
@@ -101,6 +105,8 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
     )
   }
   if (meant === undefined) {
+    const misnamed = openAlias === undefined && inOtherDomain(scene, name, zone)
+    if (misnamed) return done(misnamed)
     if (isForwarded || openAlias !== undefined)
       return done(passes('dns', `${name} is left to the upstream resolvers`), ...outside(openAlias ?? name))
     const object = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
@@ -117,9 +123,29 @@ function answered(scene: Scene, { from, target, lookup }: Legs['name'], meant: O
   return done(whyNoRecord(scene, name, meant, names, zone, from.kind === 'pod' ? from.pod : undefined))
 }
 
+/** A hop if the name is that of a Service here, but for its domain. */
+function inOtherDomain({ snapshot, options }: Scene, name: string, zone: string): Hop | undefined {
+  const [, service = '', namespace, domain = ''] = /([^.]+)\.([^.]+)\.svc\.(.+?)\.?$/.exec(name) ?? []
+  const isKnown =
+    snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiService)
+  if (
+    !isKnown ||
+    isRouted({ snapshot }, name) ||
+    (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/).some((word) => word.replace(/\.$/, '') === domain)
+  )
+    return undefined
+  // Any other domain may be that of another cluster, or the Corefile may only be assumed.
+  return (domain === 'cluster.local' ? fails : unknown)('dns', {
+    what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
+    object: { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' },
+    field: 'data.Corefile',
+    fix: `use the name ${service}.${namespace}.svc.${zone.slice(0, -1)}`,
+  })
+}
+
 /** Whether k8s_gateway answered NXDOMAIN in this step. */
-export function isDeniedByGateway({ where, what, steps = [] }: Explanation): boolean {
-  return (where === 'plugin k8s_gateway' && what.startsWith('NXDOMAIN')) || steps.some(isDeniedByGateway)
+export function isDeniedByGateway({ name, result, steps = [] }: Explanation): boolean {
+  return (name === 'k8s_gateway' && result === 'NXDOMAIN') || steps.some(isDeniedByGateway)
 }
 
 /** Manifests have no status, which is where k8s_gateway finds addresses. */
@@ -141,7 +167,8 @@ function whyNoRecord(
   const service = scene.snapshot.services.get(meant.name, meant.namespace)
   const full = `${meant.name}.${meant.namespace}.svc.${zone}`
   if (service === undefined) {
-    const all = [...scene.snapshot.services]
+    const isApi = keyOf({ metadata: meant }) === keyOf(apiService)
+    const all = [...scene.snapshot.services, ...(isApi ? [] : [apiService])]
     const close =
       all.find(({ metadata }) => metadata?.name === meant.name) ??
       all.find(
@@ -168,12 +195,25 @@ function whyNoRecord(
       .select(meant.namespace, { matchLabels: service.spec.selector ?? { '': '' } })
       .filter(({ isReady }) => isReady)
     if (names.includes(full) || ready.length === 0) return whyNoBackend(scene, service)
-    const what = `no Pod of the headless ${printRef(meant)} has the hostname ${name.split('.')[0]}`
+    const [hostname] = name.split('.')
+    const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
+    const trouble = {
+      what: `no Pod of the headless ${printRef(meant)} has the hostname ${hostname}`,
+      object: named?.ref,
+    }
+    if (
+      named === undefined ||
+      [named.ref, ...(named.object.metadata?.ownerReferences ?? [])].some(({ kind }) => kind === 'StatefulSet')
+    )
+      return fails('dns', {
+        ...trouble,
+        field: named?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
+        fix: `check the replica number, and that serviceName or subdomain is ${meant.name}`,
+      })
     return fails('dns', {
-      what,
-      object: ready[0]?.ref,
-      field: 'spec.serviceName',
-      fix: `check the replica number, and that serviceName or subdomain is ${meant.name}`,
+      ...trouble,
+      field: `${podSpecField(named)}.${named.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
+      fix: `set hostname: ${hostname} and subdomain: ${meant.name}`,
     })
   }
   if (!names.includes(full))
@@ -201,7 +241,11 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
   const [last = '', before] = labels.toReversed()
   const ref = (service: string, place: string): ObjectRef => ({ kind: 'Service', namespace: place, name: service })
   if (before === undefined) return ref(last, namespace)
-  if (suffix !== undefined || (labels.length <= 3 && snapshot.services.get(before, last) !== undefined))
+  if (
+    suffix !== undefined ||
+    bare === 'kubernetes.default' ||
+    (labels.length <= 3 && snapshot.services.get(before, last) !== undefined)
+  )
     return ref(before, last)
   if (labels.length > 2 || isRouted(scene, bare)) return undefined
   if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
@@ -215,17 +259,21 @@ function serviceMeant(scene: Scene, name: string, namespace: string, zone: strin
 }
 
 /** Whether an Ingress or route names this host. */
-export function isRouted({ snapshot }: Scene, host: string): boolean {
+export function isRouted({ snapshot }: Pick<Scene, 'snapshot'>, host: string): boolean {
   return (
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
     routesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))
   )
 }
 
-function withoutClusterDns(pod: KnownPod): Hop {
+function podSpecField({ ref }: KnownPod): string {
+  return { Pod: 'spec', CronJob: 'spec.jobTemplate.spec.template.spec' }[ref.kind] ?? 'spec.template.spec'
+}
+
+/** The hop for the name of a Service, from a Pod that asks other name servers. */
+export function withoutClusterDns(pod: KnownPod): Hop {
   const { dnsPolicy = 'ClusterFirst', hostNetwork } = pod.spec
-  const template = { Pod: 'spec', CronJob: 'spec.jobTemplate.spec.template.spec' }[pod.ref.kind] ?? 'spec.template.spec'
-  const field = `${template}.dnsPolicy`
+  const field = `${podSpecField(pod)}.dnsPolicy`
   const wanted = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
   const fix = `set dnsPolicy: ${wanted}`
   const trouble = {

@@ -8,7 +8,7 @@ import { type Hop, passes, type Trouble, unknown } from './hop.ts'
 import { stateOf } from './no-backend.ts'
 import type { Legs, Plan, ServiceCall } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
-import { nameOf, portOf, type Scene } from './scene.ts'
+import { assume, nameOf, portOf, type Scene } from './scene.ts'
 
 /** One Pod or address, after the policies. */
 export function endpointHop(scene: Scene, { flow, call }: Legs['endpoint']): Plan {
@@ -72,7 +72,7 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
     })
   if (!lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
-      scene.notes.add(`${name} does not declare port ${port}; it is assumed to listen there`)
+      assume(scene, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')

@@ -30,6 +30,8 @@ export interface Hop {
   readonly cause?: Cause
   /** What to change or, for `unknown`, what would decide it. */
   readonly fix?: string
+  /** For `unknown`: some endpoints, backends or clients certainly fail, and the others are not known. */
+  readonly failsForSome?: boolean
 }
 
 /** Where a connection may end. */
@@ -64,6 +66,8 @@ export interface Diagnosis {
   readonly assumptions?: readonly Assumption[]
   /** What was assumed, and what was not evaluated. */
   readonly notes: readonly string[]
+  /** The notes that a real connection would settle, each with the stage and the objects that it is about. */
+  readonly unobserved?: readonly (Pick<Hop, 'stage' | 'objects'> & { readonly note: string })[]
 }
 
 /** A hop that the connection gets past. */
@@ -139,7 +143,12 @@ export function shared(paths: readonly (readonly Hop[])[], noun: string): readon
     verdict === 'unknown' ? `; the others are not known: ${decidingHop(having('unknown')[0] ?? [])?.what}` : ''
   return failing.map((hop) =>
     hop.verdict === 'fails'
-      ? { ...hop, verdict, what: `for ${count} of ${paths.length} ${noun}, ${hop.what}${rest}` }
+      ? {
+          ...hop,
+          verdict,
+          what: `for ${count} of ${paths.length} ${noun}, ${hop.what}${rest}`,
+          ...(verdict === 'unknown' && { failsForSome: true }),
+        }
       : hop,
   )
 }

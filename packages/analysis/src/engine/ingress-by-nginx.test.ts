@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { explain } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, configMap, ingress, object, policy, service } from '../testing/objects.ts'
+import { app, configMap, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }
@@ -37,17 +37,36 @@ describe('a canary', () => {
 describe('another Ingress with the path', () => {
   const other = (pathType, annotations = {}, more = {}) => ingress('w', [`/ ${pathType} b`], annotations, more)
   const dated = (one, year) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` } })
-  const [named, unnamed] = [{ notes: /Ingress \S*w has the same host and path/ }, { notes: /^public DNS.*$/ }]
+  const [named, unnamed] = [{ notes: /older of Ingress \S*w/ }, { notes: /^public DNS.*$/ }]
 
   itAnswers(apps, question, [
-    ['is named, since it may be older', [site(), other('Prefix')], {}, 'reaches a', named],
-    ['is named with another type of prefix', [site(), other('ImplementationSpecific')], {}, 'reaches a', named],
+    ['is named, since it may be older', [site(), other('Prefix')], {}, 'reaches a b', named],
+    ['is named with another type of prefix', [site(), other('ImplementationSpecific')], {}, 'reaches a b', named],
     [
       'is not named if the ages are known',
       [dated(site(), 2020), dated(other('Prefix'), 2021)],
       {},
       'reaches a',
       unnamed,
+    ],
+    [
+      'decides nothing if it fails',
+      [site(), other('Prefix'), policy('p', 'b')],
+      {},
+      'unknown at ingress: NetworkPolicy p spec.ingress',
+      { says: /older/ },
+    ],
+    [
+      'nor if it lies between two that work',
+      [site(), other('Prefix'), ingress('v', ['/ Prefix a']), policy('p', 'b')],
+      {},
+      'unknown at ingress: NetworkPolicy p spec.ingress',
+    ],
+    [
+      'and nor does another route',
+      [gateway('edge'), route('v', [to('a')]), route('w', [to('b')]), policy('p', 'b')],
+      {},
+      'unknown at ingress: NetworkPolicy p spec.ingress',
     ],
     ['is not named if it is a canary', [site(), other('Prefix', { canary: 'true' })], {}, 'reaches a', unnamed],
     [

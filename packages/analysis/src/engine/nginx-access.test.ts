@@ -45,7 +45,7 @@ describe('source ranges', () => {
       [settings({ [white]: `${office},10.0.0.0/8` })],
       {},
       `unknown ${setting(white)}`,
-      { says: /24,10\./ },
+      { says: /8,198\./ },
     ],
     ['nor is its deny list', [settings({ [deny]: office })], {}, `unknown ${setting(deny)}`],
     ['nor are its blocked ranges', [settings({ 'block-cidrs': office })], {}, `unknown ${setting('block-cidrs')}`],
@@ -98,7 +98,7 @@ describe('authentication', () => {
     [
       'by a CA that is no certificate',
       [verifying, authority('text')],
-      secure,
+      { to: secure, isComplete: false },
       `unknown ${annotation('auth-tls-secret')}`,
       { says: /403\n.*ca\.crt/ },
     ],
@@ -106,7 +106,7 @@ describe('authentication', () => {
       'by a URL that is none',
       [site({ 'auth-url': 'nowhere' })],
       {},
-      `unknown ${annotation('auth-url')}`,
+      `fails ${annotation('auth-url')}`,
       { says: /503/ },
     ],
     ['by a password', [basic('users'), users], {}, `unknown ${annotation('auth-secret')}`],
@@ -150,5 +150,31 @@ describe('the controller answers by itself', () => {
       { says: /403 to this client/ },
     ],
     ['if the subrequest of a snippet says so', running('auth_request /check;'), {}, 'unknown at route: Ingress x'],
+  ])
+})
+
+describe('names decide nothing', () => {
+  itAnswers(
+    app('a'),
+    { ...question, from: '192.0.2.7' },
+    [
+      ['proxy-ssl-secret', 'default/portal', {}],
+      ['custom-headers', 'default/user-service-headers', {}],
+      ['allowlist-source-range', '192.0.2.0/24,support', {}],
+      ['permanent-redirect', 'https://asterisk.test/a b;', { isComplete: false }],
+    ].map(([name, value, asked]) => [
+      `${name}: ${value}`,
+      [site({ [name]: value })],
+      asked,
+      `fails ${annotation(name)}`,
+    ]),
+  )
+})
+
+describe('satisfy any', () => {
+  const either = site({ satisfy: 'any', 'auth-url': 'http://auth.test/', 'allowlist-source-range': '192.0.2.0/24' })
+  itAnswers([...app('a'), either], question, [
+    ['admits a listed client', [], { from: '192.0.2.7' }, 'reaches a'],
+    ['asks another for credentials', [], { from: '203.0.113.7' }, `unknown ${annotation('auth-url')}`],
   ])
 })

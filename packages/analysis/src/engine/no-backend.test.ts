@@ -250,3 +250,15 @@ it.each([
 ])('the Pod %j is described as %s', (pod, wanted) => {
   expect(stateOf(pod)).toMatch(wanted)
 })
+
+describe('a selector on a role, in complete files', () => {
+  const labels = { app: 'web', role: 'replica' }
+  itAnswers(
+    [...base, service('web', { selector: { app: 'web', role: 'master' } })],
+    { ...question, isComplete: true },
+    [
+      ['fails if it misses a running Pod', [pod('web-1', '10.1.0.5', { labels })], {}, `${fails} ${selector}`],
+      ['is not known for a template', [deployment('web', { labels })], {}, `${unknown} ${selector}`],
+    ],
+  )
+})

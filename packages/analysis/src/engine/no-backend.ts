@@ -120,7 +120,8 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       ? []
       : [{ text: `select ${printLabels(miss.selector)}`, object: withField(service, 'spec.selector', miss.selector) }]
   const isSetLater = miss !== undefined && miss.selector === undefined && miss.pod.namespace === namespace
-  if (isSetLater && !scene.input.isCluster)
+  // A Pod that runs shows the labels that it was given at run time.
+  if (isSetLater && !scene.input.isCluster && !(miss.pod.ref.kind === 'Pod' && scene.knows('Pod', namespace)))
     return unknown('backend', {
       what: `the endpoints of ${printRef(object)} are not known`,
       object,

@@ -97,14 +97,17 @@ const kinds: { readonly [word: string]: string } = {
   cj: 'CronJob',
 }
 const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
-const mostClients = 20
 
 /**
  * The clients that a name stands for: one for each node and set of labels. A hop instead if they may exist unseen.
  *
  * @throws ArgumentError when the name is malformed, ambiguous or not in the input
  */
-export function readClients(scene: Scene, { from = '', namespace: preferred }: Question): readonly Peer[] | Hop {
+export function readClients(
+  scene: Scene,
+  { from = '', namespace: preferred }: Question,
+  mostClients = 20,
+): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
   const [, word = '', written, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
   const kind = Object.hasOwn(kinds, word)

@@ -1,7 +1,7 @@
 // From the rule of a route to its backends: weights, ReferenceGrants, and the Services that they name.
 
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
-import { lacksGrant, weighted } from '../input/gateway-input.ts'
+import { weighted } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { Parent } from './gateway-checks.ts'
 import { fails, unknown } from './hop.ts'
@@ -38,7 +38,7 @@ export function toRouteBackends(
         return [
           unknown('backend', { ...place, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
         ]
-      if (failure !== undefined && lacksGrant(target)) {
+      if (failure !== undefined && target?.lacksGrant) {
         const isCertain =
           scene.knows('ReferenceGrant', namespace) ||
           (!scene.input.isCluster && scene.snapshot.services.get(name, namespace) !== undefined)

@@ -40,6 +40,8 @@ export interface Scene {
   readonly pods: PodIndex
   readonly policies: PolicyIndex
   readonly notes: Set<string>
+  /** By note; see `assume`. */
+  readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** Filled in as connections arrive. */
   readonly arrivals: Arrival[]
   knows(kind: string, namespace?: string): boolean
@@ -55,9 +57,16 @@ export function sceneOf(input: Input, options: ExplainOptions): Scene {
     pods: podIndex(input.objects),
     policies: policyIndex(input, isComplete),
     notes: new Set(),
+    unobserved: new Map(),
     arrivals: [],
     knows: (kind, namespace) => knows(input, isComplete, kind, namespace),
   }
+}
+
+/** Adds a note that observing this stage would settle. */
+export function assume(scene: Scene, stage: Hop['stage'], objects: readonly ObjectRef[], note: string): void {
+  scene.notes.add(note)
+  scene.unobserved.set(note, { stage, objects })
 }
 
 /** The hop for an object that the input lacks: a failure if it is known not to exist, else a doubt. */

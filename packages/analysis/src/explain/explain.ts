@@ -56,7 +56,7 @@ async function followEverywhere(
   const first = await followQuestion(scene, question)
   const followed: { readonly scene: Scene; readonly hops: readonly Hop[] }[] = []
   for (const input of environmentsOf(scene, first, hostHeader ?? host)) {
-    const own = { ...sceneOf(input, options), notes: scene.notes }
+    const own = { ...sceneOf(input, options), notes: scene.notes, unobserved: scene.unobserved }
     try {
       followed.push({ scene: own, hops: await followQuestion(own, question) })
     } catch (error) {

@@ -42,13 +42,14 @@ async function objectionTo(
   hop: Hop,
 ): Promise<string | undefined> {
   const changed = applied(input, edit.object)
-  const { cut, lostIsolation } = connectionChanges(input, changed)
+  const { cut, doubtful, lostIsolation } = connectionChanges(input, changed)
   const listed = (changes: readonly EffectChange[]): string =>
     changes
       .slice(0, 3)
       .map(({ subject, question: what }) => `${subject} ${what}`)
       .join('; ') + (changes.length > 3 ? ` and ${changes.length - 3} more` : '')
   if (cut.length > 0) return `this would cut ${listed(cut)}`
+  if (doubtful.length > 0) return `this may cut ${listed(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
   const hops = await followQuestion(sceneOf(changed, options), question)
   // A fault further on is another one, and shows once this is fixed.

@@ -51,6 +51,7 @@ export function startClusterDns(snapshot: ClusterSnapshot, { text, fileName, plu
   const errors = problems.filter((problem) => problem.severity === 'error')
   const mayBeOwn = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
   const hint = mayBeOwn ? ['if it is a plugin of your own, the dns commands load its file with --extension'] : []
+  if (/\r(?!\n)/.test(text)) hint.push('its lines end with CR alone, which CoreDNS does not take as a line break')
   if (errors.length > 0)
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)
   const ports = plainPorts({ snapshot, localAddresses: ownAddresses(snapshot) })

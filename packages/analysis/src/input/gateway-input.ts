@@ -142,7 +142,7 @@ export function servedStreams(
         const isKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
         const backends = rules.flatMap(({ index, targets }) =>
           weighted(object.spec?.rules?.[index]?.backendRefs)
-            .filter((_, share) => !lacksGrant(targets[share]))
+            .filter((_, share) => !targets[share]?.lacksGrant)
             .map(({ reference: { kind = 'Service', namespace = ref.namespace ?? '', name, port } }) => ({
               kind,
               namespace,
@@ -162,9 +162,4 @@ export function weighted<T extends GatewayReference & { readonly weight?: number
   backendRefs: readonly T[] = [],
 ): readonly { readonly reference: T; readonly at: number }[] {
   return backendRefs.map((reference, at) => ({ reference, at })).filter(({ reference }) => (reference.weight ?? 1) > 0)
-}
-
-/** Whether a backend is in another namespace, which has no ReferenceGrant for the route. */
-export function lacksGrant(target: RuleTarget | undefined): boolean {
-  return target?.failure?.includes('ReferenceGrant') === true
 }

@@ -8,9 +8,9 @@ import {
   type RequestOutcome,
   type ServingBackend,
   type SimulatedRequest,
-  servingBackends,
   type Trace,
 } from '@kubewire/nginx-gen'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import { ArgumentError } from '../errors.ts'
 import { explainDataPlane, printServing } from './ingress-backend.ts'
 
@@ -49,8 +49,8 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
   const explanation = explainRequest(trace)
   const { steps = [] } = explanation
   const { outcome } = trace
-  const upstream = outcome.kind === 'proxy' ? outcome.upstream : undefined
-  const serving = model === undefined ? [] : servingBackends(model, upstream, request)
+
+  const serving = model === undefined ? [] : decideRequest(model, request, trace).backends
   // nginx shakes no hands where nothing listens, or where it passes TLS through.
   const isUnanswered = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
   const behind = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
@@ -70,8 +70,8 @@ export function printAnswer(model: Model, outcome: RequestOutcome, serving: read
 }
 
 // Headers are many and seldom the question: they come after who serves the request.
-function isHeader({ where }: Explanation): boolean {
-  return /^(?:request header|response header|unknown)$/.test(where)
+function isHeader({ kind }: Explanation): boolean {
+  return kind === 'detail'
 }
 
 /** The port that a URL names: that of the listener. */

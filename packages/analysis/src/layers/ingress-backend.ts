@@ -18,7 +18,7 @@ export function printServing(model: Model, upstream: string, serving: readonly S
   )
   const backends = backendsByName(model)
   const alternative = backends.get(backends.get(upstream)?.alternatives[0] ?? '')
-  const conditions = serving.some(({ why = '' }) => !why.startsWith('the weight')) ? [] : canaryConditions(alternative)
+  const conditions = serving.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(alternative)
   const also = conditions.length === 0 ? '' : ` (always to ${alternative?.name} where ${conditions.join(' or ')})`
   return `${names.join(' or ')}${also}`
 }

@@ -1,7 +1,7 @@
 // What the Gateway API rules share: the conditions that the controller would write, as findings.
 
-import { type ClusterSnapshot, keyOf } from '@kubewire/kube-model'
-import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'
+import type { ClusterSnapshot } from '@kubewire/kube-model'
+import type { ObjectFault } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
 import { oncePer } from '../input/knows.ts'
 import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
@@ -36,19 +36,15 @@ const otherFaults = oncePer((snapshot: ClusterSnapshot) =>
 )
 
 /** A ReferenceGrant lives with what it grants, so files that lack the one say nothing about the other. */
-function mayBeGranted({ services, secrets }: ClusterSnapshot, { reason, message }: ObjectFault): boolean {
-  const [, kind, namespace, name = ''] = / refer to (\w+) (\S+)\/(\S+)$/.exec(message) ?? []
-  return reason === 'RefNotPermitted' && (kind === 'Service' ? services : secrets).get(name, namespace) === undefined
+function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
+  return (
+    ungranted !== undefined &&
+    (ungranted.kind === 'Service' ? services : secrets).get(ungranted.name, ungranted.namespace) === undefined
+  )
 }
 
-function dependsOnLabels({ namespaces, gateways }: GatewaySnapshot, { reason, object, message }: ObjectFault): boolean {
-  if (reason !== 'NotAllowedByListeners' || namespaces.get(object.namespace ?? '')?.metadata?.labels !== undefined)
-    return false
-  return [...(gateways ?? [])].some(
-    (one) =>
-      message.startsWith(`Gateway ${keyOf(one)} does not admit`) &&
-      one.spec?.listeners?.some(({ allowedRoutes }) => allowedRoutes?.namespaces?.from === 'Selector'),
-  )
+function dependsOnLabels({ namespaces }: ClusterSnapshot, fault: ObjectFault): boolean {
+  return fault.dependsOnLabels === true && namespaces.get(fault.object.namespace ?? '')?.metadata?.labels === undefined
 }
 
 /** The message about a missing object, for files that may not be the whole cluster. */

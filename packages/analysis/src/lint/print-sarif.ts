@@ -36,7 +36,8 @@ function resultOf({ rule, severity, object, path, message, position, suppression
     ruleId: rule,
     ...(ruleIndex < 0 ? {} : { ruleIndex }),
     level: severity,
-    message: { text: `${name}: ${message}` },
+    // `[text](target)` is a link (SARIF 2.1.0, 3.11.6).
+    message: { text: `${name}: ${message}`.replaceAll('](', '] (') },
     locations: [
       {
         ...(physicalLocation === undefined ? {} : { physicalLocation }),

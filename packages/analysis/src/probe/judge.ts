@@ -54,11 +54,7 @@ export function judge(
     'client Pods',
   )
   const isSettled = (note: string): boolean =>
-    observed.some(
-      ({ stage }) =>
-        (stage === 'backend' && note.includes('assumed to listen')) ||
-        (stage === 'dns' && note.includes('DNS is assumed')),
-    )
+    (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
   const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...judged.flatMap((one) => one.notes)]
   const merged = merge(predicted.hops, observed, seen, works, notes)
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
@@ -145,7 +141,7 @@ function merge(
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
     if (verdict === 'unknown' && (isReplaced || (cause?.object && blamed.includes(printRef(cause.object))))) return []
     // One connection that works does not refute that some fail.
-    if (isPassed && verdict !== 'partly' && !what.includes('the others are not known')) {
+    if (isPassed && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
       if (verdict === 'fails')
         notes.push(

@@ -17,7 +17,15 @@ export function jsonValue(_key: string, value: unknown): unknown {
 
 /** Text as it must be written inside a Markdown line or table cell. */
 function escapeMarkdown(text: string): string {
+  // Code hosts turn URLs, `@team` and `#12` into links and notifications, except in code spans.
   return escapeLine(text)
+    .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>]+)/i)
+    .map((part, at) => (at % 2 === 1 ? `\`${part}\`` : escapePunctuation(part)))
+    .join('')
+}
+
+function escapePunctuation(text: string): string {
+  return text
     .replaceAll(/[\\`*_[\]|~$]/g, '\\$&')
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')

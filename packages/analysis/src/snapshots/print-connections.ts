@@ -14,7 +14,7 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
   const others = 'Pods of other namespaces'
   const lines = [...calleesOf(scene).values()].flatMap((callee) => {
     const strangers: readonly (readonly [string, Peer])[] = [
-      ...(callee.subject.startsWith('Service') ? [[others, { kind: 'unseen', name: others }] as const] : []),
+      ...(callee.service ? [[others, { kind: 'unseen', name: others }] as const] : []),
       ...(callee.isExposed ? [['clients outside the cluster', { kind: 'address' }] as const] : []),
     ]
     const clients = [...workloads, ...strangers].map(([name, peer]) => ({

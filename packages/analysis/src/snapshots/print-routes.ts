@@ -14,19 +14,24 @@ import {
 import { type GatewayRoute, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import { withSortedKeys } from '../diff/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type Rule, rulesIn } from '../engine/ingress-rules.ts'
+import { sampleUrl } from '../engine/publications.ts'
 import { type ServedPath, servedPaths } from '../engine/served-paths.ts'
 import { nameOfObject } from '../input/environments.ts'
-import { controllerConfigMaps, controllersOf } from '../input/find-controller.ts'
+import { type Controller, controllerConfigMaps, controllersOf } from '../input/find-controller.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import { hostPortsOf } from '../input/host-ports.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
+import { placeholder } from '../input/repository-files.ts'
 import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
+import { requestOf } from '../layers/ask-request.ts'
+import { simulateIngress } from '../layers/simulate-ingress.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
 
@@ -78,7 +83,15 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const services = new Map(objects.filter(({ kind }) => kind === 'Service').map((one) => [nameOfObject(one), one]))
   const sections: readonly Section[] = [
     ...sortedObjects(snapshot.ingresses).map((one) =>
-      ingressSection(one, pathsOf(one), rejected.has(nameOfObject(one))),
+      ingressSection(
+        one,
+        pathsOf(one),
+        rejected.has(nameOfObject(one))
+          ? 'rejected'
+          : controllers.some((controller) => isDenied(controller, pathsOf(one)))
+            ? 'denied'
+            : undefined,
+      ),
     ),
     ...routesOf(snapshot).map(
       (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...faultsOf(route)]],
@@ -98,6 +111,18 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     .join('')
 }
 
+/** Whether an invalid value denies the requests. What other files or a variable may cure leaves a snapshot as it is. */
+function isDenied({ translation: { value: model, problems } }: Controller, [first]: readonly ServedPath[]): boolean {
+  if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
+  const own = problems.filter(
+    ({ code, effect, object }) =>
+      code === 'NGX_ANNOTATION_VALUE' && effect === 'denies' && printRef(object) === nameOfObject(first.ingress),
+  )
+  if (own.length === 0) return false
+  const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
+  return decideRequest(model, request, simulateIngress(model, request), own).kind === 'denied'
+}
+
 /** One line for each field that is set, and for each item of a list of objects. */
 function fields(value: object): readonly string[] {
   return Object.entries(withSortedKeys(value)).flatMap(([key, part]: [string, unknown]) => {
@@ -110,7 +135,11 @@ function annotations(object: KubeObject): readonly string[] {
   return fields(trafficAnnotations(object))
 }
 
-function ingressSection(ingress: Ingress, served: readonly ServedPath[], isRejected: boolean): Section {
+function ingressSection(
+  ingress: Ingress,
+  served: readonly ServedPath[],
+  fate: 'rejected' | 'denied' | undefined,
+): Section {
   const placeOf = ({ host, path }: Pick<Rule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(served, ({ field }) => field)
   const paths = rulesIn([ingress]).map((rule) => {
@@ -122,7 +151,7 @@ function ingressSection(ingress: Ingress, served: readonly ServedPath[], isRejec
     return `${host || '*'}${path} (${pathType}) → ${to}${note}`
   })
   return [
-    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${isRejected ? ', rejected by the controller' : ''}`,
+    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${fate ? `, ${fate} by the controller` : ''}`,
     [...paths.sort(), ...fields({ tls: ingress.spec?.tls }), ...annotations(ingress)],
   ]
 }

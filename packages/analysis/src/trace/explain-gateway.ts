@@ -125,7 +125,7 @@ function branchSteps(
   const failure = model.gateway?.denied ?? target.failure
   if (failure !== undefined) return [{ where: 'why', what: failure }]
   // The rule stands for the router's own steps: server, location and class.
-  const inClass = trace.steps.slice(trace.steps.findIndex(({ what }) => what.includes('@class-')) + 1)
+  const inClass = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
   const { steps = [] } = explainAnswer(
     { ...request, scheme: 'http' },
     { ...trace, steps: inClass.filter(({ phase }) => phase !== 'content') },

@@ -43,7 +43,7 @@ function drawRow(
   const start = `question ${row}`
   const cards: Card[] = [{ ...plainCard, id: start, kind: 'question', label: type, title: name, layer: 0, row }]
   const wires: Wire[] = []
-  const answering = [...asked].findLast(([, step]) => step.what !== 'passes the query on')?.[0]
+  const answering = [...asked].findLast(([, step]) => step.result !== 'next')?.[0]
   let lastLit = start
   for (const [at, plugin] of names.entries()) {
     const step = asked.get(plugin)
@@ -70,7 +70,7 @@ function pluginCard(
       ? 'not reached'
       : isAnswering
         ? 'answers'
-        : step.what === 'passes the query on'
+        : step.result === 'next'
           ? 'passes the query on'
           : 'calls the next plugin'
   return {
@@ -116,7 +116,7 @@ function outcomeCard(
 function askedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation> {
   const asked = new Map<string, Explanation>()
   const walk = (step: Explanation): void => {
-    const [, plugin] = /^plugin (.+)$/.exec(step.where) ?? []
+    const plugin = step.kind === 'plugin' ? step.name : undefined
     if (plugin !== undefined && !asked.has(plugin)) asked.set(plugin, step)
     for (const inner of step.steps ?? []) walk(inner)
   }

@@ -1,17 +1,18 @@
 // A request's trace as a path: servers, locations of the chosen one, backends, endpoints. What nginx looked past is dim.
 
 import { explainAnswer, explainGateway, printMatch } from '@kubewire/analysis/internal'
-import { type Explanation, groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
+import { groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
 import {
   type Backend,
-  defaultBackendName,
   type Model,
   printOutcome,
+  type ServingBackend,
   type SimulatedRequest,
   type SourceNode,
   type Trace,
 } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
+import { type Decision, decideRequest, isBuiltInBackend } from '@kubewire/nginx-gen/internal'
 import { collapsePath } from './collapse-path.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type CardLine, type PathAnswer, plainCard, type Tone, type Wire } from './path.ts'
@@ -33,9 +34,10 @@ export function urlPath(
   const drawing: Drawing = { cards: [questionCard(request)], wires: [] }
   const server = drawServers(drawing, nodes, trace)
   const location = drawLocations(drawing, trace, server)
-  if (trace.outcome.kind === 'proxy') drawBackends(drawing, model, explanation, location, index)
+  const decision = decideRequest(model, request, trace)
+  if (decision.backends.length > 0) drawBackends(drawing, decision.backends, location, index)
   else drawAnswer(drawing, trace, location)
-  return { ...summary(trace, model), path: collapsePath(drawing), explanation }
+  return { ...summary(trace, decision), path: collapsePath(drawing), explanation }
 }
 
 /** The same for a Gateway: its listener, the rules that match, and each share of the first one. */
@@ -81,13 +83,16 @@ export function gatewayPath(
   const shares = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
   const answered = shares.get('')?.[0]
   if (answered !== undefined) drawAnswer(drawing, answered.trace, from)
-  const steps = [...shares].map(([name, group]) => ({
-    where: `backend ${name}`,
-    what: '',
-    probability: group.reduce((sum, one) => sum + one.probability, 0),
-  }))
-  drawBackends(drawing, model, { ...explanation, steps }, from, index)
-  const { tone, remarks } = summary((answered ?? branches[0]).trace, model)
+  const serving = [...shares.values()].flatMap((group) => {
+    const probability = group.reduce((sum, one) => sum + one.probability, 0)
+    return decideRequest(model, request, (group[0] ?? branches[0]).trace).backends.map(({ backend }) => ({
+      backend,
+      probability,
+    }))
+  })
+  drawBackends(drawing, serving, from, index)
+  const { trace } = answered ?? branches[0]
+  const { tone, remarks } = summary(trace, decideRequest(model, request, trace))
   return {
     headline: explanation.what.replace(/^./, (first) => first.toUpperCase()),
     tone,
@@ -99,7 +104,7 @@ export function gatewayPath(
 
 /** The card of a rule stands for the router's own steps, which end with the jump to its settings class. */
 function inRule(trace: Trace): Trace {
-  const last = trace.steps.findLastIndex(({ what, why }) => `${what} ${why}`.includes('@class-'))
+  const last = trace.steps.findLastIndex(({ fact }) => fact === 'enters-class')
   return { ...trace, steps: trace.steps.slice(last + 1) }
 }
 
@@ -168,18 +173,9 @@ function drawLocations(drawing: Drawing, trace: Trace, server: string): string {
   return last
 }
 
-function drawBackends(
-  drawing: Drawing,
-  model: Model,
-  explanation: Explanation,
-  from: string,
-  index: ObjectIndex,
-): void {
+function drawBackends(drawing: Drawing, serving: readonly ServingBackend[], from: string, index: ObjectIndex): void {
   const endpoints = new Map<string, Card>()
-  for (const { where, probability = 1, why } of explanation.steps ?? []) {
-    const [, name] = /^backend (.+)$/.exec(where) ?? []
-    const backend = model.backends.find((candidate) => candidate.name === name)
-    if (backend === undefined) continue
+  for (const { backend, probability, why } of serving) {
     const id = `backend ${backend.name}`
     drawing.cards.push(backendCard(id, backend, why))
     drawing.wires.push({
@@ -197,7 +193,7 @@ function drawBackends(
         kind: 'endpoint',
         label,
         title,
-        tone: isBuiltIn(backend) ? 'bad' : 'good',
+        tone: isBuiltInBackend(backend) ? 'bad' : 'good',
         layer: 4,
         objects,
         ...endpointNote(backend, objects),
@@ -210,7 +206,7 @@ function drawBackends(
 }
 
 function endpointNote(backend: Backend, objects: readonly ObjectRef[]): { readonly note?: string } {
-  if (isBuiltIn(backend)) return { note: 'answers 404' }
+  if (isBuiltInBackend(backend)) return { note: 'answers 404' }
   const pod = objects.find(({ kind }) => kind === 'Pod')
   return pod === undefined ? {} : { note: printRef(pod) }
 }
@@ -255,7 +251,7 @@ function drawAnswer(drawing: Drawing, trace: Trace, from: string): void {
   drawing.wires.push({ from, to: 'outcome', isLit: true })
 }
 
-function summary(trace: Trace, model: Model): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
+function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
   const { outcome } = trace
   // Every request gets a random ID, so that is not worth a remark.
   const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
@@ -264,22 +260,24 @@ function summary(trace: Trace, model: Model): Pick<PathAnswer, 'headline' | 'ton
       ? []
       : [`only a running nginx knows ${unknownVariables.map((name) => `$${name}`).join(', ')}`]),
   ]
-  if (outcome.kind === 'proxy') {
-    const backend = model.backends.find(({ name }) => name === outcome.upstream)
-    if (backend !== undefined && isBuiltIn(backend)) {
-      return { headline: 'No Ingress matches this request: the default backend returns 404', tone: 'bad', remarks }
-    }
-    const service = backend?.service
-    const place = service === undefined ? outcome.upstream : `Service ${service.namespace}/${service.name}`
-    return { headline: `Goes to ${place} as ${outcome.method} ${outcome.path}`, tone: 'good', remarks }
+  const service = decision.backends[0]?.backend.service
+  const text = printOutcome(outcome.kind === 'proxy' && service ? { ...outcome, upstream: printRef(service) } : outcome)
+  const headline = `${text.charAt(0).toUpperCase()}${text.slice(1)}`
+  switch (decision.kind) {
+    case 'proxied':
+      return { headline, tone: 'good', remarks }
+    case 'redirected':
+    case 'unknown':
+      return { headline, tone: 'plain', remarks }
+    case 'needs-credentials':
+      return { headline, tone: 'plain', remarks: ["the client's credentials decide", ...remarks] }
+    case 'no-endpoints':
+      return { headline, tone: 'bad', remarks }
+    case 'denied':
+      if (decision.by === 'no-rule')
+        return { headline: 'No Ingress matches this request: the default backend returns 404', tone: 'bad', remarks }
+      return { headline, tone: decision.by === 'directive' ? toneOf(decision.status) : 'bad', remarks }
   }
-  const text = printOutcome(outcome)
-  const tone = outcome.kind === 'answer' ? toneOf(outcome.status) : outcome.kind === 'refused' ? 'bad' : 'plain'
-  return { headline: `${text.charAt(0).toUpperCase()}${text.slice(1)}`, tone, remarks }
-}
-
-function isBuiltIn(backend: Backend): boolean {
-  return backend.name === defaultBackendName && backend.service === undefined
 }
 
 function toneOf(status: number | undefined): Tone {

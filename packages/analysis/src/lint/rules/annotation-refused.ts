@@ -1,7 +1,6 @@
 // Annotations whose value the controller does not accept: what holds instead is said in its log alone.
 
-import { type ClusterSnapshot, compareText, type ObjectRef, printRef } from '@kubewire/kube-model'
-import { annotationOf } from '../ingress-annotations.ts'
+import { type ClusterSnapshot, compareText, type Problem, printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -30,47 +29,27 @@ spec:
       .problems.filter(
         ({ code, path }) => /^NGX_(?:ANNOTATION_|INGRESS_REFUSED)/.test(code) && !/snippet"\]$/.test(path),
       )
-      .map(({ object, path, message, fallback }) => ({
-        object,
-        path,
-        message: `${message}; ${fallback}${there(message)}`,
-        ...absentReference(snapshot, object, path),
+      .map((problem) => ({
+        object: problem.object,
+        path: problem.path,
+        message: `${problem.message}; ${problem.fallback}${problem.reason === 'InvalidPathRegex' ? blocksUpstream : ''}`,
+        ...doubtAbout(snapshot, problem),
       }))
       .sort((a, b) => compareText(printRef(a.object), printRef(b.object))),
 }
 
-// What a bad value does that ingress-nginx writes into its file unread.
-function there(message: string): string {
-  return message.includes('makes every path a regex')
-    ? '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'
-    : ''
-}
-
-const references: { readonly [annotation: string]: 'secrets' | 'configMaps' | 'services' } = {
-  'auth-secret': 'secrets',
-  'auth-tls-secret': 'secrets',
-  'proxy-ssl-secret': 'secrets',
-  'auth-proxy-set-headers': 'configMaps',
-  'custom-headers': 'configMaps',
-  'fastcgi-params-configmap': 'configMaps',
-  'default-backend': 'services',
-}
-
 /** An annotation may be rejected only because the object that it names, or the setting that allows it, is not here. */
-function absentReference(
+function doubtAbout(
   snapshot: ClusterSnapshot,
-  ingress: ObjectRef,
-  path: string,
+  { missing, needsSetting, effect }: Problem,
 ): Pick<LintFinding, 'ifIncomplete'> {
-  const [, annotation = ''] = /\/([\w-]+)"\]$/.exec(path) ?? []
-  const collection = references[annotation]
-  const value = annotationOf(snapshot.ingresses.get(ingress.name, ingress.namespace), annotation) ?? ''
-  const [, namespace = ingress.namespace, name] = /^(?:([a-z0-9-]+)\/)?([a-z0-9.-]+)$/.exec(value) ?? []
-  if (collection === undefined || name === undefined) return {}
-  if (snapshot[collection].get(name, namespace) === undefined)
-    return { ifIncomplete: `${namespace}/${name} is not in the files; it must be defined elsewhere` }
-  const needsSetting = annotation === 'custom-headers' || namespace !== ingress.namespace
-  return needsSetting && translationOf(snapshot).value.options.configMap === undefined
+  if (missing !== undefined)
+    return { ifIncomplete: `${missing.namespace}/${missing.name} is not in the files; it must be defined elsewhere` }
+  return needsSetting !== undefined &&
+    effect === 'denies' &&
+    translationOf(snapshot).value.options.configMap === undefined
     ? { ifIncomplete: "the controller's ConfigMap must allow this; it is not in the files" }
     : {}
 }
+
+const blocksUpstream = '; in ingress-nginx this fails nginx -t and blocks updates to every Ingress'

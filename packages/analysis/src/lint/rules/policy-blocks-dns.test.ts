@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, it, test } from 'vitest'
 import { deployment, object, peer, policy } from '../../testing/objects.ts'
 import { lint } from '../lint.ts'
 
@@ -21,4 +21,14 @@ test.each([
     ...more,
   ]
   expect(lint(objects, { only: ['policy-blocks-dns'] }).findings).toHaveLength(count)
+})
+
+it('notices egress to one namespace alone, which a label called name selects', () => {
+  const egress = [{ to: [{ namespaceSelector: { matchLabels: { name: 'shop-prod' } } }] }]
+  const severities = [false, true].map(
+    (isComplete) =>
+      lint([deployment('a'), policy('p', '', { egress })], { only: ['policy-blocks-dns'], isComplete }).findings[0]
+        .severity,
+  )
+  expect(severities).toEqual(['note', 'warning'])
 })

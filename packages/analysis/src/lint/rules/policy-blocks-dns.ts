@@ -31,16 +31,24 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(usualDnsPod), port: 53, protocol: 'UDP' }
-      const { isAllowed, isolating, rules } = policies.decide(query, 'egress')
+      const { isAllowed, isolating, rules, doubted } = policies.decide(query, 'egress')
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
-      if (isAllowed !== false || rules.some(({ rule }) => mayAllowDns(rule))) continue
+      if (
+        isAllowed === true ||
+        (doubted !== undefined && doubted.kind !== 'NetworkPolicy') ||
+        pod.spec.hostNetwork ||
+        rules.some(({ peers, ports }) => peers === true && ports === true) ||
+        rules.some(({ rule }) => mayAllowDns(rule))
+      )
+        continue
       findings.set(
         policy,
         finding(
           policy,
           'spec.egress',
           `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`,
+          isAllowed === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${isAllowed}`,
         ),
       )
     }
@@ -56,7 +64,8 @@ function mayAllowDns({ peers, ports }: PolicyRule): boolean {
     return protocol === 'UDP' && (covers(53) || covers(5353))
   })
   const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
-    const name = namespaceSelector?.matchLabels?.['kubernetes.io/metadata.name']
+    const name =
+      namespaceSelector?.matchLabels?.['kubernetes.io/metadata.name'] ?? namespaceSelector?.matchLabels?.['name']
     const isApp = Object.keys(podSelector?.matchLabels ?? {}).length > 0 && !/dns/.test(JSON.stringify(podSelector))
     return (
       ipBlock !== undefined ||

@@ -1,6 +1,6 @@
 // Two rules with one host and path. The controller's model has the older one, and reports the other.
 
-import { keyOf } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -31,11 +31,12 @@ spec:
   check: (snapshot) =>
     translationOf(snapshot)
       .problems.filter(({ code }) => code === 'NGX_CONFLICT')
-      .map(({ object, path, message }) => ({
+      .map(({ object, path, message, related }) => ({
         object,
         path,
-        message: message.endsWith(` ${keyOf({ metadata: object })}`)
-          ? 'an earlier path of this Ingress matches the same requests, and is served'
-          : `${message}: only the older one is served`,
+        message:
+          related && printRef(related) === printRef(object)
+            ? 'an earlier path of this Ingress matches the same requests, and is served'
+            : `${message}: only the older one is served`,
       })),
 }

@@ -28,12 +28,8 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) => {
-    const isMissing = (message: string): boolean => {
-      const [, namespace = '', name = ''] = /^Secret ([^/]+)\/(\S+) /.exec(message) ?? []
-      return snapshot.secrets.get(name, namespace) === undefined
-    }
     return translationOf(snapshot)
-      .problems.filter(({ code, message }) => code === 'NGX_CERTIFICATE' && !isMissing(message))
+      .problems.filter(({ code, missing }) => code === 'NGX_CERTIFICATE' && missing === undefined)
       .sort((a, b) => (printRef(a.object) < printRef(b.object) ? -1 : 1))
       .map(({ object, path, message, fallback }) => ({ object, path, message: `${message}; ${fallback}` }))
   },

@@ -1,0 +1,139 @@
+// Every rule by which an Ingress or route leads to a Service, each with a request that it probably takes. Only following
+// that request says what happens to it.
+import { type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
+import {
+  routesOf,
+  type ServedRule,
+  servedRules,
+  servedStreams,
+  weighted,
+  writtenRoute,
+} from '../input/gateway-input.ts'
+import type { Input } from '../input/input.ts'
+import { oncePer } from '../input/knows.ts'
+import { resolveOtherGateways } from '../input/spec-gateways.ts'
+import { regexExample } from '../layers/regex-example.ts'
+import type { Peer } from '../policy/network-policy.ts'
+import { atAnyAge } from './any-age.ts'
+import type { Arrival, Hop } from './hop.ts'
+import { follow } from './hops.ts'
+import { nginx, rulesIn } from './ingress-rules.ts'
+import { next } from './plan.ts'
+import { type Question, readTarget } from './read-question.ts'
+import type { Scene } from './scene.ts'
+
+/** One rule and one of its backends. */
+export interface Publication {
+  readonly owner: ObjectRef
+  readonly service: ObjectRef
+  readonly port: string | number | undefined
+  readonly question: Question
+  /** A controller serves an Ingress under both schemes; this is not the one that it is written for. */
+  readonly isOtherScheme?: boolean
+}
+
+/** The hops of a connection, and where it may end. */
+export interface Followed {
+  readonly hops: readonly Hop[]
+  readonly arrivals: readonly Arrival[]
+}
+
+/** As they are written: also those that are rejected, or that another rule hides. */
+export const publicationsOf: (input: Input) => readonly Publication[] = oncePer((input: Input) => [
+  ...[...input.snapshot.ingresses].flatMap(ofIngress),
+  ...ofRoutes(input),
+])
+
+/** Follows a connection to a public name, without the client's DNS. */
+export function followPublished(scene: Scene, from: Peer, question: Question): Followed {
+  const target = readTarget(question)
+  const own: Scene = { ...scene, arrivals: [] }
+  const hops = atAnyAge(own, target.host, (one) =>
+    follow(one, [next('publicName', { from, target, name: target.host })]),
+  )
+  return { hops, arrivals: own.arrivals }
+}
+
+/** A URL for the host and path of a rule, which may be patterns. */
+export function sampleUrl(scheme: string, host: string, path: string, port?: number): string {
+  const example = /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
+  const isUsual = portNumber(port) === undefined || port === (scheme === 'https' ? 443 : 80)
+  return `${scheme}://${sampleHost(host)}${isUsual ? '' : `:${port}`}/${example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)}`
+}
+
+/** Also for a host that is no valid name, such as one with a variable. */
+function sampleHost(host: string): string {
+  const name = host.replace(/^\*\./, 'any.')
+  return name.length < 254 && /^(?:[\w-]{1,63}\.)*[a-z][\w-]{0,62}$/.test(name) ? name : 'any.invalid'
+}
+
+function ofIngress(ingress: Ingress): readonly Publication[] {
+  const owner = refOf(ingress, 'Ingress')
+  const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginx + name]
+  const [header, cookie] = [annotation('canary-by-header'), annotation('canary-by-cookie')]
+  const value = annotation('canary-by-header-value') ?? regexExample(annotation('canary-by-header-pattern') ?? 'always')
+  const headers = wellFormed([
+    ...(header ? [`${header}: ${value}`] : []),
+    ...(cookie ? [`cookie: ${cookie}=always`] : []),
+  ])
+  const { tls = [], rules = [] } = ingress.spec ?? {}
+  const schemes = tls.length > 0 || annotation('ssl-passthrough') ? ['https', 'http'] : ['http', 'https']
+  return rulesIn([ingress]).flatMap(({ host, path, pathType, backend }) => {
+    const { name, port } = backend?.service ?? {}
+    if (name === undefined) return []
+    const isDefault = pathType === 'default'
+    const hosts = isDefault && rules.length > 0 ? rules.map((rule) => rule.host ?? '') : [host]
+    return hosts.flatMap((one) =>
+      schemes.map((scheme) => ({
+        owner,
+        service: { ...owner, kind: 'Service', name },
+        port: port?.name || port?.number,
+        isOtherScheme: scheme !== schemes[0],
+        question: { to: sampleUrl(scheme, one, isDefault ? '/any' : path), headers },
+      })),
+    )
+  })
+}
+
+function ofRoutes({ snapshot }: Input): readonly Publication[] {
+  if (routesOf(snapshot).length === 0) return []
+  return resolveOtherGateways(snapshot, undefined).resolution.gateways.flatMap(({ listeners }) => [
+    ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
+      owner: route,
+      service,
+      port: servicePort,
+      question: { to: `${sampleHost(hostname)}:${portNumber(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
+    })),
+    ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) =>
+      weighted(writtenRoute(snapshot, rule.route)?.spec?.rules?.[rule.index]?.backendRefs).map(
+        ({ reference: { kind = 'Service', namespace = rule.route.namespace ?? '', name, port } }) => ({
+          owner: rule.route,
+          service: { kind, namespace, name },
+          port,
+          question: questionFor(rule),
+        }),
+      ),
+    ),
+  ])
+}
+
+function questionFor({ listener: { object: listener }, hostname, match }: ServedRule): Question {
+  const pairs = (matches: typeof match.headers, separator: string): readonly string[] =>
+    matches.map(
+      ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,
+    )
+  const query = pairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
+  const path = match.pathSuffix ? `/any${match.pathSuffix}` : match.path
+  const url = sampleUrl(listener.protocol === 'HTTPS' ? 'https' : 'http', hostname, path, listener.port)
+  return {
+    to: query ? `${url}?${query}` : url,
+    headers: wellFormed(pairs(match.headers, ': ')),
+    ...(match.method && { method: match.method }),
+  }
+}
+
+// An invalid object must not make the question invalid.
+const wellFormed = (headers: readonly string[]): readonly string[] =>
+  headers.filter((line) => /^[^:\s]+: .*$/.test(line))
+const portNumber = (port = 0): number | undefined =>
+  Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined

@@ -1,0 +1,202 @@
+// Whether a client has any way to the Pods of a Service or workload: on any port, by any address or route, and with or
+// without DNS.
+import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
+import { namedService } from '../engine/destination.ts'
+import { diagnosisOf } from '../engine/diagnosis.ts'
+import { type Diagnosis, decidingHop, fails, passes, verdictOf } from '../engine/hop.ts'
+import { follow } from '../engine/hops.ts'
+import { next, type Plan } from '../engine/plan.ts'
+import { requestTo } from '../engine/proxy-service.ts'
+import { type Followed, followPublished } from '../engine/publications.ts'
+import { type Question, readClients, readTarget } from '../engine/read-question.ts'
+import { type ExplainOptions, isOutsider, nameOf, peerOf, type Scene, sceneOf } from '../engine/scene.ts'
+import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
+import { doubtfulWay, mostOpen, publishedWays, type Way } from '../engine/ways-in.ts'
+import { entrancesFor, toRoutes } from '../engine/web-hops.ts'
+import { ArgumentError } from '../errors.ts'
+import { repeatedNames } from '../input/environments.ts'
+import { hostPortsOf } from '../input/host-ports.ts'
+import { declaredPorts } from '../input/pod-index.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+import { type Peer, rulesOf } from '../policy/network-policy.ts'
+
+/**
+ * The most open way from a client to `svc/NAMESPACE/NAME` or a workload. The verdict `fails` means that there is none.
+ *
+ * @throws ArgumentError when either end is malformed or not in the input
+ */
+export function explainAnyWay(
+  source: Source,
+  { from = '', to }: Pick<Question, 'from' | 'to'>,
+  options: ExplainOptions = {},
+): Diagnosis {
+  const scene = sceneOf(toInput(source), options)
+  if (!/^\w+\/(?:[\w.-]+\/)?[\w.-]+$/.test(to) || to.startsWith('node/'))
+    throw new ArgumentError(
+      `expected svc/NAMESPACE/NAME or a workload such as deploy/NAMESPACE/NAME, without a port, found ${quoteFound(to)}`,
+    )
+  const ways = peersNamed(scene, from).flatMap((client) => {
+    const { ends, services } = destinationOf(scene, client, to)
+    return [
+      ...ends.flatMap((end) => directWays(scene, client, end)),
+      ...services.flatMap((service) => serviceWays(scene, client, service)),
+    ]
+  })
+  const open = mostOpen([...ways, ...unreadWays(scene)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
+  const asked = `${from || 'a client outside'} → ${to}`
+  if (open !== undefined)
+    return diagnosisOf({ ...scene, arrivals: [...open.arrivals] }, `${asked} by ${open.name}`, open.hops)
+  return diagnosisOf(scene, asked, [
+    fails('client', { what: 'no port or route is open', fix: 'ask kubewire explain about one connection' }),
+  ])
+}
+
+function peersNamed(scene: Scene, name: string): readonly Peer[] {
+  const peers = readClients(scene, { from: name, to: '' }, Number.POSITIVE_INFINITY)
+  if ('stage' in peers) throw new ArgumentError(peers.what)
+  return peers
+}
+
+/** The Pods or addresses that are meant, and every Service that leads to one of them. */
+function destinationOf(
+  scene: Scene,
+  client: Peer,
+  to: string,
+): { readonly ends: readonly Peer[]; readonly services: readonly Service[] } {
+  const [, name] = /^(?:svc|services?)\/(.*)$/.exec(to) ?? []
+  const service = name === undefined ? undefined : namedService(scene, client, name, 'default').service
+  if (name !== undefined && service === undefined) throw new ArgumentError(`Service ${name} is not in the input`)
+  if (service?.spec?.type === 'ExternalName')
+    throw new ArgumentError(`Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`)
+  const ends = service ? endsOf(scene, service) : peersNamed(scene, to)
+  const names = new Set(ends.map(nameOf))
+  const all = [...scene.snapshot.services]
+  const direct = all.filter((one) => one === service || endsOf(scene, one).some((end) => names.has(nameOf(end))))
+  const aliases = all.filter(({ spec }) =>
+    direct.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
+  )
+  return { ends, services: [...direct, ...aliases] }
+}
+
+/** Also the Pods that are not ready: they may be tomorrow. */
+function endsOf(scene: Scene, service: Service): readonly Peer[] {
+  const { selector = {}, ports = [] } = service.spec ?? {}
+  const selected =
+    Object.keys(selector).length === 0 ? [] : scene.pods.select(refOf(service).namespace, { matchLabels: selector })
+  const ends =
+    selected.length > 0
+      ? selected.map(peerOf)
+      : ports.flatMap((port) => endpointsOf(scene, slicesFor(scene, service), port)).map(({ peer }) => peer)
+  return ends.length > 0 ? ends : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
+}
+
+function followed(scene: Scene, plan: Plan): Followed {
+  const own: Scene = { ...scene, arrivals: [] }
+  return { hops: follow(own, plan), arrivals: own.arrivals }
+}
+
+/** To the address of a Pod, or of its node. */
+function directWays(scene: Scene, from: Peer, to: Peer): readonly Way[] {
+  const pod = to.kind === 'pod' ? to.pod : undefined
+  const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
+  if (isOutsider(scene, from) && !isOnNode) return []
+  if (pod === undefined && to.kind === 'unseen')
+    return [doubtfulWay(`the input lacks ${to.name}, so the policies that apply are not known`)]
+  const isSelf = from.kind === 'pod' && from.pod === pod
+  return openPorts(scene, from, to, isSelf)
+}
+
+/** What policies allow is a union of ranges, so if two of them overlap, they do at the start of one. */
+function openPorts(scene: Scene, from: Peer, to: Peer, isSelf = false): readonly Way[] {
+  const listed = (
+    [
+      [from, 'egress'],
+      [to, 'ingress'],
+    ] as const
+  ).flatMap(([peer, direction]) =>
+    peer.kind === 'pod'
+      ? scene.policies
+          .isolating(peer.pod, direction)
+          .flatMap((policy) => rulesOf(policy, direction) ?? [])
+          .flatMap(({ ports }) => ports)
+      : [],
+  )
+  const numbers = [...(to.kind === 'pod' ? declaredPorts(to.pod) : []), ...listed].flatMap(({ port }) =>
+    typeof port === 'number' ? port : [],
+  )
+  return ['TCP', 'UDP', 'SCTP'].flatMap((protocol) =>
+    [...new Set([...numbers, 80])].map((port) => ({
+      name: `${protocol} port ${port}`,
+      ...followed(scene, [
+        next('policy', { flow: { from, to, port, protocol }, directions: isSelf ? [] : ['egress', 'ingress'] }),
+        passes('backend', `nothing keeps it from ${nameOf(to)}`),
+      ]),
+    })),
+  )
+}
+
+function serviceWays(scene: Scene, from: Peer, service: Service): readonly Way[] {
+  const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
+  const addresses = [
+    ...(type === 'LoadBalancer' ? [{ name: 'the load balancer', via: 'loadBalancer' } as const] : []),
+    ...(type === 'NodePort' ||
+    (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || ports.some(({ nodePort }) => nodePort)))
+      ? [{ name: 'the node port', via: 'nodePort' } as const]
+      : []),
+    ...externalIPs.map(
+      (text) => ({ name: `the external IP ${text}`, via: 'loadBalancer', ip: parseIp(text) }) as const,
+    ),
+  ]
+  const exposed = addresses.flatMap(({ name, ...address }) =>
+    ports.map(({ port, protocol = 'TCP' }) => ({
+      name: `${name} of Service ${keyOf(service)}`,
+      ...followed(scene, [next('service', { from, service, port, protocol, ...address })]),
+    })),
+  )
+  const published = [followPublished, ...(isOutsider(scene, from) ? [] : [throughControllerPods])].flatMap((send) =>
+    publishedWays(scene, service, '', (question) => send(scene, from, question)),
+  )
+  return [...exposed, ...published].map((way) => {
+    const hop = decidingHop(way.hops)
+    return hop?.verdict === 'fails' && hop.stage === 'backend'
+      ? doubtfulWay(`${way.name} is closed only while ${hop.what}`, hop.cause?.object)
+      : way
+  })
+}
+
+/** Inside the cluster, a client can pass the controller's load balancer by. */
+function throughControllerPods(scene: Scene, from: Peer, question: Question): Followed {
+  const request = requestTo(from, readTarget(question))
+  const entrances = entrancesFor(scene, request)
+  const rank = Math.min(...entrances.map((one) => one.rank))
+  const ways = entrances
+    .filter((one) => one.rank === rank)
+    .flatMap((entrance) =>
+      (entrance.pods.length > 0 ? entrance.pods : [undefined]).map((pod) => {
+        const { hops = [] } =
+          mostOpen(openPorts(scene, from, pod ? peerOf(pod) : { kind: 'unseen', name: entrance.name })) ?? {}
+        return followed(scene, [...hops, toRoutes(entrance, pod, request)])
+      }),
+    )
+  return mostOpen(ways) ?? followPublished(scene, from, question)
+}
+
+/** What was not read, or is hidden by another definition, may hold a route or a policy that allows more. */
+function unreadWays({ input, options }: Scene): readonly Way[] {
+  const unread = options.isComplete
+    ? undefined
+    : input.skipped?.find(
+        ({ digest, reason }) => digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest',
+      )
+  const repeated = [...repeatedNames(input)].find((name) => !/^(?:Namespace|Secret) /.test(name))
+  return [
+    ...(unread
+      ? [
+          doubtfulWay(
+            `${unread.name} is not rendered, and may open a way; if it does not, say that the files are complete`,
+          ),
+        ]
+      : []),
+    ...(repeated ? [doubtfulWay(`${repeated} has several definitions; name one environment`)] : []),
+  ]
+}

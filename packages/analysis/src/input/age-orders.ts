@@ -1,0 +1,117 @@
+// Of two Ingresses or routes that conflict, the older wins. Files have no ages, so names decide, which no cluster does.
+import { compareText, creationTimeMs, groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
+import { coveringHostnames, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { claimsOf } from '@kubewire/nginx-gen/internal'
+import { nameOfObject } from './environments.ts'
+import { routesOf } from './gateway-input.ts'
+import type { Input } from './input.ts'
+import { oncePer } from './knows.ts'
+
+/** An Ingress or route, and where it may conflict with others of its kind. */
+interface Contender {
+  readonly object: KubeObject
+  readonly hosts: readonly string[]
+  readonly paths: readonly string[]
+}
+
+/** The Ingresses or routes whose ages may decide about a host, of which at least one has none. */
+export function undatedContenders(input: Input, host: string): readonly Contender[] {
+  const all = new Set(
+    coveringHostnames(host)
+      .flatMap((name) => contendersByHost(input).get(name) ?? [])
+      .map(({ contender }) => contender),
+  )
+  return [...groupBy(all, ({ object }) => object.kind === 'Ingress').values()]
+    .filter((alike) => alike.length > 1 && alike.some(({ object }) => isUndated(object)))
+    .flat()
+}
+
+/**
+ * The input with other ages: the order of the names reversed, and each of three or more with one path as the oldest.
+ * Empty if age decides nothing about the host.
+ */
+export function otherAgeOrders(input: Input, host: string): readonly Input[] {
+  const contenders = undatedContenders(input, host)
+  if (contenders.length === 0) return []
+  const byPath = groupBy(
+    contenders.flatMap(({ object, paths }) => [...new Set(paths)].map((path) => ({ object, path }))),
+    ({ path }) => path,
+  )
+  const crowded = [...byPath.values()]
+    .filter(({ length }) => length > 2)
+    .flat()
+    .map(({ object }) => object)
+  return [reversed(input), ...[...new Set(crowded)].filter(isUndated).map(withOldest(input))]
+}
+
+const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined
+
+const contendersIn = oncePer(({ snapshot }: Input): readonly Contender[] => [
+  ...[...snapshot.ingresses].map((object) => {
+    const { rules = [], defaultBackend } = object.spec ?? {}
+    return {
+      object,
+      hosts: claimsOf(object).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*')),
+      paths: [
+        ...rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`),
+        ...(defaultBackend ? ['default'] : []),
+      ],
+    }
+  }),
+  ...routesOf(snapshot)
+    .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
+    .map((object) => ({
+      object,
+      hosts: object.spec?.hostnames?.length ? object.spec.hostnames : ['*'],
+      paths: (object.spec?.rules ?? []).flatMap(({ matches = [{}] }) =>
+        matches.map(({ path }) => path?.value?.replace(/\/$/, '') ?? ''),
+      ),
+    })),
+])
+
+const contendersByHost = oncePer((input: Input) =>
+  groupBy(
+    contendersIn(input).flatMap((contender) => contender.hosts.map((host) => ({ host, contender }))),
+    ({ host }) => host,
+  ),
+)
+
+const farFutureMs = 4e12
+
+/** Without an age, an Ingress counts as the oldest and the last name wins; a route counts as the newest and the first name wins. */
+const reversedAges = oncePer((input: Input): ReadonlyMap<string, number> => {
+  const undated = contendersIn(input)
+    .map(({ object }) => object)
+    .filter(isUndated)
+    .sort((a, b) => compareText(keyOf(a), keyOf(b)))
+  return new Map(
+    undated.map((object, at) => [
+      nameOfObject(object),
+      object.kind === 'Ingress' ? farFutureMs + 1000 * at : 1000 * (undated.length + 1 - at),
+    ]),
+  )
+})
+
+const reversed = oncePer((input: Input) => withAges(input, reversedAges(input)))
+const withOldest = oncePer((input: Input) =>
+  oncePer((oldest: KubeObject) => withAges(input, new Map([...reversedAges(input), [nameOfObject(oldest), 1000]]))),
+)
+
+function withAges(input: Input, agesMs: ReadonlyMap<string, number>): Input {
+  const dated = (object: KubeObject): KubeObject => {
+    const ms = agesMs.get(nameOfObject(object))
+    return ms === undefined
+      ? object
+      : { ...object, metadata: { ...object.metadata, creationTimestamp: new Date(ms).toISOString() } }
+  }
+  const { ingresses, httpRoutes, grpcRoutes }: GatewaySnapshot = snapshotOf(
+    contendersIn(input).map(({ object }) => dated(object)),
+  )
+  const snapshot = {
+    ...input.snapshot,
+    ingresses,
+    ...(httpRoutes && { httpRoutes }),
+    ...(grpcRoutes && { grpcRoutes }),
+  }
+  return { ...input, objects: input.objects.map(dated), snapshot }
+}
