@@ -36,6 +36,8 @@ catalog:
   rxjs: 7.8.2
   valibot: 1.6.0
   ignore: 7.0.5
+  "@valibot/to-json-schema": 1.8.1
+  "@dagrejs/dagre": 3.1.5
   js-yaml: 4.3.2
   "@types/js-yaml": 4.0.9
   yaml: 2.9.1

@@ -82,7 +82,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'packages/manifests': {
     ours: ['kube-model', 'analysis', 'mini-apiserver'],
-    thirdParty: ['ignore'],
+    thirdParty: ['ignore', 'valibot'],
     node: true,
   },
   'packages/testing': {
@@ -125,7 +125,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
       'mini-apiserver',
       'manifests',
     ],
-    thirdParty: ['rxjs', 'yaml', 'selfsigned'],
+    thirdParty: ['rxjs', 'yaml', 'selfsigned', 'valibot', '@valibot/to-json-schema', '@dagrejs/dagre'],
     lazy: ['selfsigned'],
     node: true,
   },

@@ -2,6 +2,7 @@
 
 import { decodeDocuments } from './decode/decode-documents.ts'
 import type { FieldPath } from './decode/document.ts'
+import { pasteHint } from './decode/paste-hint.ts'
 import type { KubeObject } from './objects/meta.ts'
 import type { Position, Problem } from './problem.ts'
 
@@ -36,11 +37,13 @@ export function parseManifests(text: string, fileName: string): Manifests {
   const placed: ManifestObject[] = []
   const problems: Problem[] = []
   const source = text.startsWith('\ufeff') ? text.slice(1) : text
+  let hint: string | undefined
   const positionAt = positionFinder(source, fileName)
   for (const document of decodeDocuments(source)) {
     const position = positionAt(document.offset)
     if ('error' in document) {
-      problems.push(manifestProblem('MODEL_YAML', `expected YAML or JSON: ${document.error}`, position))
+      hint ??= pasteHint(source)
+      problems.push(manifestProblem('MODEL_YAML', `expected YAML or JSON: ${document.error}${hint}`, position))
       continue
     }
     const { offsetOf } = document

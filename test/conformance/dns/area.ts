@@ -1,15 +1,16 @@
 // The DNS area of the conformance runner.
 
-import { createLibraryBench, dnsCaseKeys, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
-import { printCasePath, unknownKeys } from '@kubewire/kube-model/cases'
+import { createLibraryBench, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
+import { dnsSchema } from '../../../apps/kubewire/src/cases/schemas/dns.ts'
 import type { Area, AreaRun, RunOptions } from '../area.ts'
+import { schemaFaults } from '../schema-faults.ts'
 import { openRealRun } from './real-run.ts'
 
 export const area: Area = {
   name: 'dns',
   suites: ['dns', 'dns-recorded', 'field/dns'],
   claims: isDnsCase,
-  unknownKeys: (file) => unknownKeys(file.data, dnsCaseKeys).map(printCasePath),
+  unknownKeys: (file) => schemaFaults(dnsSchema, file),
   open: (options) => (options.via === 'library' ? openLibraryRun(options) : openRealRun(options)),
 }
 

@@ -2,17 +2,12 @@
 // this process keeps a child; library runs look at the rendered configuration only.
 
 import { spawnSync } from 'node:child_process'
-import { printCasePath, unknownKeys } from '@kubewire/kube-model/cases'
-import {
-  type IngressCase,
-  ingressCaseKeys,
-  isIngressCase,
-  type KeyPair,
-  runIngressCase,
-} from '@kubewire/nginx-gen/cases'
+import { type IngressCase, isIngressCase, type KeyPair, runIngressCase } from '@kubewire/nginx-gen/cases'
+import { ingressSchema } from '../../../apps/kubewire/src/cases/schemas/ingress.ts'
 import { bundleDaemon, startDaemon } from '../../harness/daemon.ts'
 import { createNetns, whyNoNetns } from '../../harness/netns.ts'
 import type { Area, AreaRun, CaseFile, ProbeResult, RunOptions } from '../area.ts'
+import { schemaFaults } from '../schema-faults.ts'
 import { makeCertificates } from './certificates.ts'
 import type { OrderAnswer } from './inside.ts'
 
@@ -20,7 +15,7 @@ export const area: Area = {
   name: 'ingress',
   suites: ['ingress', 'field/ingress', 'ingress-recorded'],
   claims: isIngressCase,
-  unknownKeys: (file) => unknownKeys(file.data, ingressCaseKeys).map(printCasePath),
+  unknownKeys: (file) => schemaFaults(ingressSchema, file),
   open,
 }
 

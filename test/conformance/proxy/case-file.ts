@@ -1,9 +1,11 @@
 // Which files are proxy cases: those of objects, whose format the library has, and those whose steps are words, each
 // with its own keys (README of the suite). A key outside these tables makes the runner fail.
 
-import { isProxyCase as isObjectCase, proxyCaseKeys } from '@kubewire/iptables-gen/cases'
+import { isProxyCase as isObjectCase } from '@kubewire/iptables-gen/cases'
 import { type CaseKeys, printCasePath, unknownKeys } from '@kubewire/kube-model/cases'
+import { proxySchema } from '../../../apps/kubewire/src/cases/schemas/proxy.ts'
 import type { CaseFile } from '../area.ts'
+import { schemaFaults } from '../schema-faults.ts'
 
 /** Files whose steps are words rather than objects, with the keys of each level (README of the suite). */
 const wordKeys: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
@@ -119,7 +121,8 @@ export function isProxyCase(data: Readonly<Record<string, unknown>>): boolean {
 /** Keys that the file's format does not have, with their paths. */
 export function unknownCaseKeys(file: CaseFile): readonly string[] {
   const word = wordFormat(file)
-  return unknownKeys(file.data, word === undefined ? proxyCaseKeys : treeOf(wordKeys[word] ?? {})).map(printCasePath)
+  if (word === undefined) return schemaFaults(proxySchema, file)
+  return unknownKeys(file.data, treeOf(wordKeys[word] ?? {})).map(printCasePath)
 }
 
 /** Levels by path (`steps.requests`) as one tree; a level that is not listed may hold anything. */

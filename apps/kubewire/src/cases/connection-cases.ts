@@ -1,40 +1,23 @@
 // Scenarios of `connections`: the questions of `kubewire explain`, each with the verdict that it must have.
 
-import { ArgumentError, explain, type Input, printDiagnosis } from '@kubewire/analysis'
-import { type KubeObject, printRef, quoteFound } from '@kubewire/kube-model'
-import { anyOf, type CaseFile, type CaseKeys, type ProbeResult } from '@kubewire/kube-model/cases'
-
-interface ConnectionCase {
-  readonly note?: string
-  readonly from?: string
-  readonly to?: string
-  readonly method?: string
-  readonly headers?: { readonly [name: string]: string }
-  readonly expect?: { readonly verdict?: string; readonly cause?: string }
-}
-
-/** The keys of such a file. */
-export const connectionCaseKeys: CaseKeys = {
-  ...anyOf('about cluster complete'),
-  connections: { ...anyOf('note from to method headers'), expect: anyOf('verdict cause') },
-}
+import { explain, type Input, printDiagnosis } from '@kubewire/analysis'
+import { explainAnyWay } from '@kubewire/analysis/internal'
+import { printRef } from '@kubewire/kube-model'
+import type { ProbeResult } from '@kubewire/kube-model/cases'
+import type { ConnectionsCase } from './schemas/connections.ts'
 
 /** @throws ArgumentError when a connection is malformed, or its client is not among the objects */
 export async function runConnections(
-  { data }: CaseFile,
+  { cluster: own = [], complete: isComplete = false, connections = [], isolated = [] }: ConnectionsCase,
   manifests: Input | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const own = (data['cluster'] ?? []) as readonly KubeObject[]
   const source = manifests !== undefined && own.length === 0 ? manifests : [...(manifests?.objects ?? []), ...own]
   const results: ProbeResult[] = []
-  for (const [at, one] of (data['connections'] as readonly ConnectionCase[]).entries()) {
-    const { from = '', to = '', method = 'GET', headers = {}, expect: { verdict, cause } = {} } = one
-    if (!['reaches', 'fails', 'partly', 'unknown'].includes(verdict ?? ''))
-      throw new ArgumentError(
-        `connections[${at}].expect.verdict: expected reaches, fails, partly or unknown, found ${quoteFound(verdict)}`,
-      )
+  for (const [at, one] of connections.entries()) {
+    const { from = '', to, method = 'GET', headers = {} } = one
+    const { verdict, cause } = one.expect
     const question = { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
-    const diagnosis = await explain(source, question, { isComplete: data['complete'] === true })
+    const diagnosis = await explain(source, question, { isComplete })
     const object = diagnosis.cause?.object
     const holds =
       diagnosis.verdict === verdict && (cause === undefined || (object !== undefined && printRef(object) === cause))
@@ -42,6 +25,14 @@ export async function runConnections(
     results.push({
       probe: `connections[${at}] ${from || 'outside'} → ${to}`,
       ...(holds ? { outcome: 'passed' } : { outcome: 'failed', detail }),
+    })
+  }
+  for (const [at, { from = '', to }] of isolated.entries()) {
+    const diagnosis = explainAnyWay(source, { from, to }, { isComplete })
+    const detail = `expected no way, found ${printDiagnosis(diagnosis).trimEnd()}`
+    results.push({
+      probe: `isolated[${at}] ${from || 'outside'} → ${to}`,
+      ...(diagnosis.verdict === 'fails' ? { outcome: 'passed' } : { outcome: 'failed', detail }),
     })
   }
   return results

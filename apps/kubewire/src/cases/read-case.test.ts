@@ -8,10 +8,14 @@ const read = (text: string): string => {
 
 describe('a scenario file is', () => {
   it.each<[string, string, string | RegExp]>([
-    ['of dns by its questions', 'queries: [{q: tea.shop A, expect: {}}]', 'dns'],
+    ['of dns by its questions', 'queries: [{q: tea.shop A, expect: {aa: true}}]', 'dns'],
     ['of proxy by its node', 'config: {nodeName: a}\nflows: []', 'proxy'],
-    ['of ingress by its requests', 'cluster: []\nrequests: [{host: a}]', 'ingress'],
-    ['of ingress with manifests alone, too', 'manifests: [../k8s]\nrequests: [{host: a}]', 'ingress ../k8s'],
+    ['of ingress by its requests', 'cluster: []\nrequests: [{host: a, expect: {status: 404}}]', 'ingress'],
+    [
+      'of ingress with manifests alone, too',
+      'manifests: [../k8s]\nrequests: [{host: a, expect: {status: 404}}]',
+      'ingress ../k8s',
+    ],
     [
       'refused for a misspelt key, with its line and the keys that would do',
       'queries:\n  - q: tea.shop A\n    expect:\n      rcod: NOERROR\n',
@@ -19,7 +23,7 @@ describe('a scenario file is', () => {
     ],
     [
       'refused once for each misspelt key',
-      'quieries: 1\nqueries: [{q: a, exspect: 1}]',
+      'quieries: 1\nqueries: [{q: a, expect: {aa: true}, exspect: 1}]',
       /a\.yaml:1: quieries.*\na\.yaml:2: queries\[0\]\.exspect/,
     ],
     [
@@ -31,11 +35,34 @@ describe('a scenario file is', () => {
     ['refused when it is no YAML, with the line', 'a: [\n', /^a\.yaml:2: expected YAML: /],
     [
       'refused when its manifests are no list of paths',
-      'manifests: x\nqueries: [{q: a}]',
-      'a.yaml:1: manifests: expected a list of files and directories',
+      'manifests: x\nqueries: []',
+      'a.yaml:1: manifests: expected a list of files and directories, found "x"',
     ],
   ])('%s', (_, text, wanted) => {
     if (typeof wanted === 'string') expect(read(text)).toBe(wanted)
     else expect(read(text)).toMatch(wanted)
   })
+})
+
+it.each([
+  ['requests: [{expect: 403}]', /requests\[0\]\.expect: expected a mapping with status, .* found 403$/],
+  ['requests: [{expect: [{status: 403}]}]', /expected a mapping .* found a list$/],
+  ['requests: [{host: a}]', /expect: expected this key/],
+  ['requests: [{expect: {status: null, absentHeaders: []}}]', /something to compare/],
+  ['requests: [{expect: {status: 200, upstream: /a}}]', /upstream: expected a mapping/],
+  ['queries: [{q: a, expect: NXDOMAIN}]', /expected a mapping with rcode/],
+  ['queries: [{q: a, expect: {ordered: true}}]', /something to compare/],
+  [
+    'config: {}\nflows: [{from: {ip: a}, to: {ip: b, port: 1, protocol: TCP}, expect: drop}]',
+    /^a\.yaml:2: .*a mapping with verdict/,
+  ],
+  ['config: {nodeName: a}\nabsent: [{table: nat}]', /something to compare/],
+  ['config: {nodeName: a}\nabsent: [{table: NAT, chain: A}]', /"nat"/],
+  ['isolated: [{form: a, to: b}]', /found "form"/],
+  ['about: a\rqueries: []\r', /^dns$/],
+  ['about:\u00a0a\nqueries: []', /no-break space/],
+  ['```yaml\nqueries: []\n```', /Markdown/],
+  [`queries: ${'['.repeat(5000)}${']'.repeat(5000)}`, /nested/],
+])('names what is wrong with scenario %#', (text, wanted) => {
+  expect(read(text)).toMatch(wanted)
 })

@@ -2,9 +2,9 @@
 // be a question that nobody asks.
 
 import { basename, dirname } from 'node:path'
-import { quoteFound } from '@kubewire/kube-model'
-import { type CaseFile, type CaseKeys, type CasePath, printCasePath, unknownKeys } from '@kubewire/kube-model/cases'
+import type { CaseFile } from '@kubewire/kube-model/cases'
 import { parseYaml } from '@kubewire/kube-model/manifest'
+import { decodeValue, isMapping, printMisfit } from '@kubewire/manifests/internal'
 import { type CaseArea, caseAreas } from './case-areas.ts'
 
 /** A file that can be run, before its manifests are read. */
@@ -24,23 +24,20 @@ export interface CaseFaults {
 export function readCase(path: string, text: string): ReadableCase | CaseFaults {
   const parsed = parseYaml(text)
   if ('error' in parsed) return { faults: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
-  const { value, lineOf } = parsed
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    return { faults: [`${path}:1: expected a mapping of keys`] }
-  }
-  const { manifests = [], ...data } = value as { readonly [key: string]: unknown }
-  const area = caseAreas.find(({ claims }) => claims(withCluster(data)))
-  if (area === undefined) return { faults: [`${path}:1: ${whatIsAsked}, found ${keysOf(data)}`] }
-  const faults = unknownKeys(data, area.keys).map(
-    (unknown) =>
-      `${path}:${lineOf(unknown)}: ${printCasePath(unknown)}: expected one of ${knownAt(area.keys, unknown)}, found ${quoteFound(String(unknown.at(-1)))}`,
-  )
-  if (!Array.isArray(manifests) || manifests.some((one) => typeof one !== 'string')) {
-    faults.push(`${path}:${lineOf(['manifests'])}: manifests: expected a list of files and directories`)
-  }
-  if (faults.length > 0) return { faults }
+  const { value } = parsed
+  if (!isMapping(value)) return { faults: [`${path}:1: expected a mapping of keys`] }
+  const area = caseAreas.find(({ claims }) => claims(withCluster(value)))
+  if (area === undefined) return { faults: [`${path}:1: ${whatIsAsked}, found ${keysOf(value)}`] }
+  const decoded = decodeValue(area.schema, value)
+  if ('misfits' in decoded)
+    return {
+      faults: decoded.misfits
+        .toSorted((a, b) => parsed.lineOf(a.path) - parsed.lineOf(b.path))
+        .map((one) => printMisfit(path, parsed, one)),
+    }
+  const { manifests = [], ...data } = decoded.value
   const file = { path, suite: dirname(path), name: basename(path).replace(/\.ya?ml$/, ''), data }
-  return { file, area, manifests: manifests as readonly string[] }
+  return { file, area, manifests }
 }
 
 const whatIsAsked =
@@ -53,12 +50,4 @@ function withCluster(data: { readonly [key: string]: unknown }): CaseFile['data'
 
 function keysOf(data: object): string {
   return Object.keys(data).slice(0, 8).join(', ') || 'none'
-}
-
-function knownAt(keys: CaseKeys, path: CasePath): string {
-  let level = keys
-  for (const step of path.slice(0, -1)) {
-    if (typeof step === 'string' && level !== 'any') level = level[step] ?? 'any'
-  }
-  return level === 'any' ? 'any' : Object.keys(level).join(', ')
 }

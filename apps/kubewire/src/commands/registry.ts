@@ -105,6 +105,12 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./lint.ts'),
   },
   {
+    name: 'schema',
+    summary: 'print the JSON Schema of a file format, for editors',
+    example: 'kubewire schema scenario',
+    load: () => import('./schema.ts'),
+  },
+  {
     name: 'audit',
     summary: 'list the ingress-nginx features in use with their support status, and what leaving IPVS mode changes',
     example: 'kubewire audit -f examples/shop',

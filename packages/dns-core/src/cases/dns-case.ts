@@ -57,7 +57,11 @@ const queryKeys: CaseKeys = {
   expect: anyOf('rcode aa tc answer authority additional ordered answerCount serial'),
 }
 
-/** The keys of a file, for `unknownKeys`. */
+/**
+ * The keys of a file, for `unknownKeys`.
+ *
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ */
 export const dnsCaseKeys: CaseKeys = {
   ...anyOf('scenario about note unsure beyondOriginal cluster corefile files env serverAddresses noApiServer'),
   queries: queryKeys,
@@ -79,7 +83,7 @@ export function isDnsCase(data: Readonly<Record<string, unknown>>): boolean {
   return lists.some((list) => asList(list).some((query) => typeof asRecord(query)['q'] === 'string'))
 }
 
-/** Reads a file; keys are checked with `dnsCaseKeys`. */
+/** Reads a file, without checking it. */
 export function readDnsCase(data: Readonly<Record<string, unknown>>): DnsCase {
   const of = <T>(key: string, fallback: T): T => (data[key] as T | undefined) ?? fallback
   return {

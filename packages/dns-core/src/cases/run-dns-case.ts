@@ -97,7 +97,8 @@ async function probe(
 
 function compareSerial(query: DnsCaseQuery, before: number | undefined, now: number | undefined): string[] {
   const wanted = query.expect.serial
-  if (wanted === undefined || before === undefined) return []
+  if (wanted === undefined) return []
+  if (before === undefined) return ['serial: no earlier reply to this query has one to compare with']
   const isRight = wanted === 'same' ? now === before : now !== undefined && now > before
   return isRight ? [] : [`serial: expected ${wanted}, was ${before} and is ${now}`]
 }

@@ -36,7 +36,7 @@ export type SavedState = Readonly<
 >
 
 /** One step after the first sync. */
-export interface CaseStep {
+export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'> {
   readonly note?: string
   readonly apply?: readonly Manifest[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
@@ -160,7 +160,11 @@ const stateKeys: { readonly [key: string]: CaseKeys } = {
   tables: tableKeys,
 }
 
-/** The keys of a file, for `unknownKeys`. */
+/**
+ * The keys of a file, for `unknownKeys`.
+ *
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ */
 export const proxyCaseKeys: CaseKeys = {
   ...stateKeys,
   ...anyOf('scenario about cluster'),

@@ -94,7 +94,8 @@ async function runStep(driver: CaseDriver, data: ProxyCase, step: CaseStep, cont
   const flows = [...(step.seed ?? []).map(seededFlow), ...(step.conntrackTable ?? []).map(tableFlow)]
   if (flows.length > 0) await driver.seed(flows)
   await driver.step(step)
-  if (step.conntrack !== undefined) await checkConntrack(driver, step, name, probes)
+  await checkRules(driver, step, probes, `${name}.`)
+  if ((step.conntrack ?? step.remaining) !== undefined) await checkConntrack(driver, step, name, probes)
   for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${name}.flows[${i}]`, probes)
   if (state !== undefined && step.savedChanges !== undefined)
     await checkSaved(driver, state, `${name}.savedChanges`, probes)
@@ -143,22 +144,27 @@ async function checkSync(
     )
 }
 
-async function checkRules(driver: CaseDriver, data: ProxyCase, probes: Probes): Promise<void> {
+async function checkRules(
+  driver: CaseDriver,
+  data: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
+  probes: Probes,
+  prefix = '',
+): Promise<void> {
   for (const [i, { table, chain, family, rules, saved }] of (data.chains ?? []).entries())
-    await probes.check(`chains[${i}] ${table} ${chain}`, async () => {
+    await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
       const number = family === 'IPv6' ? 6 : 4
       const wanted = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, number))
       return chainDifference(table, chain, wanted, (await driver.saved(number)).get(table)?.get(chain))
     })
   for (const [i, { table, family, rule, saved }] of (data.rules ?? []).entries())
-    await probes.check(`rules[${i}] ${table}`, async () => {
+    await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
       const number = family === 'IPv6' ? 6 : 4
       const wanted = [rule, saved, ruleToSaveForm(table, rule, number)]
       const found = linesOf(await driver.saved(number), table)
       return found.some((line) => wanted.includes(line)) ? undefined : `missing: ${saved ?? rule}`
     })
   for (const [i, one] of (data.absent ?? []).entries())
-    await probes.check(`absent[${i}]`, async () => {
+    await probes.check(`${prefix}absent[${i}]`, async () => {
       const saved = await driver.saved(one.family === 'IPv6' ? 6 : 4)
       if (one.chain !== undefined && saved.get(one.table)?.has(one.chain)) return `${one.table} ${one.chain} exists`
       const text = one.contains ?? one.rule
@@ -232,6 +238,10 @@ async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probe
     const problems = [
       verdict === wantedVerdict ? '' : `wanted ${wantedVerdict}, found ${verdict}`,
       expect.dnat === undefined || wanted.join(' ') === found.join(' ') ? '' : `wanted [${wanted}], found [${found}]`,
+      expect.masquerade === true && targets.size === 0 ? 'wanted masquerade true, found no endpoint' : '',
+      ...Object.keys(typeof expect.masquerade === 'object' ? expect.masquerade : {})
+        .filter((target) => !targets.has(target))
+        .map((target) => `${target}: found no such endpoint`),
       ...[...targets].map(([target, isMasqueraded]) => {
         const { masquerade } = expect
         const wish = typeof masquerade === 'object' ? masquerade[target] : masquerade

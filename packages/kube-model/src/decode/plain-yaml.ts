@@ -1,7 +1,8 @@
 // YAML 1.2, which scenario files are written in, and the printer.
 
 import { type Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, stringify } from 'yaml'
-import type { FieldPath } from './document.ts'
+import { type FieldPath, tooDeep } from './document.ts'
+import { pasteHint } from './paste-hint.ts'
 
 /** One YAML or JSON document, with the positions of its values. */
 export interface YamlDocument {
@@ -17,13 +18,22 @@ export interface YamlDocument {
 export function parseYaml(text: string): YamlDocument | { readonly error: string; readonly line: number } {
   const lines = new LineCounter()
   try {
-    const document = parseDocument(text, { merge: true, prettyErrors: false, lineCounter: lines })
+    // A carriage return alone is a line break too (YAML 1.2, 5.4).
+    const document = parseDocument(text.replaceAll(/\r(?!\n)/g, '\n'), {
+      merge: true,
+      prettyErrors: false,
+      lineCounter: lines,
+    })
     const error = document.errors[0]
-    if (error) return { error: firstLine(error.message), line: lines.linePos(error.pos[0]).line }
+    if (error)
+      return {
+        error: error.code === 'RESOURCE_EXHAUSTION' ? tooDeep : firstLine(error.message) + pasteHint(text),
+        line: lines.linePos(error.pos[0]).line,
+      }
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
     return { value, lineOf: (path) => lines.linePos(offsetOf(document, path)).line }
   } catch (cause) {
-    return { error: firstLine(String(cause)), line: 1 }
+    return { error: cause instanceof RangeError ? tooDeep : firstLine(String(cause)), line: 1 }
   }
 }
 

@@ -186,7 +186,11 @@ const requestKeys: CaseKeys = {
   },
 }
 
-/** The keys of a file, for `unknownKeys`. */
+/**
+ * The keys of a file, for `unknownKeys`.
+ *
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ */
 export const ingressCaseKeys: CaseKeys = {
   ...anyOf('scenario about flags configMap env cluster deviation platform note beyondOriginal'),
   certificates: anyOf('name cn dns days org ca issuer client'),

@@ -1,0 +1,46 @@
+// What the schemas of all scenarios share.
+import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
+import * as v from 'valibot'
+
+export const text = v.string()
+export const flag = v.boolean()
+export const count = v.pipe(v.number(), v.integer())
+export const texts = sequenceOf(scalar)
+export const textsByName = mappingOf(scalar)
+
+/** Keys that are not read. */
+export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
+
+/** A Kubernetes object. What it holds is up to the generators. */
+export const manifest = v.looseObject(
+  { kind: text, metadata: v.looseObject({ name: text }, 'a name') },
+  'a Kubernetes object with kind and metadata',
+)
+
+/** The keys of every scenario. */
+export const fileKeys = {
+  ...remarks,
+  scenario: v.unknown(),
+  about: v.unknown(),
+  manifests: v.array(text, 'a list of files and directories'),
+  cluster: sequenceOf(manifest),
+}
+
+/** The keys with which a step changes the cluster. */
+export const changeKeys = {
+  apply: sequenceOf(manifest),
+  delete: sequenceOf(mapping({ kind: text, name: text }, { apiVersion: text, namespace: text })),
+}
+
+/** Whether a value is more than empty lists and mappings. */
+export function hasContent(value: unknown): boolean {
+  return typeof value === 'object' && value !== null ? Object.values(value).some(hasContent) : value !== undefined
+}
+
+/** An assertion, which is an error unless `compares` holds. */
+export function assertion<T>(
+  schema: v.GenericSchema<unknown, T>,
+  compares: (value: T) => boolean = hasContent,
+): v.GenericSchema<unknown, T> {
+  return v.pipe(schema, v.check(compares, 'something to compare'))
+}

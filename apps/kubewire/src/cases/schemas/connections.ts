@@ -1,0 +1,26 @@
+// Scenarios of `connections` and `isolated`.
+import { mapping, sequenceOf } from '@kubewire/manifests/internal'
+import * as v from 'valibot'
+import { fileKeys, flag, text, textsByName } from './common.ts'
+
+const expected = mapping(
+  { verdict: v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown') },
+  { cause: text },
+  { rejectsNull: true },
+)
+
+/** A file. */
+export const connectionsSchema = mapping(
+  {},
+  {
+    ...fileKeys,
+    complete: flag,
+    connections: sequenceOf(
+      mapping({ to: text, expect: expected }, { note: v.unknown(), from: text, method: text, headers: textsByName }),
+    ),
+    isolated: sequenceOf(mapping({ to: text }, { note: v.unknown(), from: text }, { rejectsNull: true })),
+  },
+)
+
+/** Its content. */
+export type ConnectionsCase = v.InferOutput<typeof connectionsSchema>

@@ -1,0 +1,104 @@
+// The files whose format we define: building blocks of their schemas, and errors that name file, line and shape.
+import { quoteFound } from '@kubewire/kube-model'
+import { printCasePath } from '@kubewire/kube-model/cases'
+import type { FieldPath, YamlDocument } from '@kubewire/kube-model/manifest'
+import * as v from 'valibot'
+
+/** Whether a value is a YAML mapping. valibot alone takes a list for one. */
+export function isMapping(value: unknown): value is { readonly [key: string]: unknown } {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+type Output<Entries extends v.ObjectEntries> = { readonly [Key in keyof Entries]: v.InferOutput<Entries[Key]> }
+
+/** A mapping with these keys and no others. An optional key without a value counts as absent, unless `rejectsNull`. */
+export function mapping<
+  const Needed extends Record<string, v.GenericSchema>,
+  const Optional extends Record<string, v.GenericSchema>,
+>(
+  needed: Needed,
+  optional: Optional,
+  { rejectsNull = false } = {},
+): v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>> {
+  const entries = {
+    ...needed,
+    ...Object.fromEntries(Object.entries(optional).map(([key, schema]) => [key, v.exactOptional(schema)])),
+  }
+  const keys = Object.keys(entries).join(', ')
+  const schema: v.GenericSchema = v.pipe(
+    v.custom<object>(isMapping, `a mapping with ${keys}`),
+    v.transform((value) =>
+      Object.fromEntries(
+        Object.entries(value).filter(([key, one]) => one !== null || rejectsNull || !Object.hasOwn(optional, key)),
+      ),
+    ),
+    v.objectWithRest(entries, v.never(`one of ${keys}`), 'this key'),
+  )
+  // `Object.fromEntries` loses the keys.
+  return schema as v.GenericSchema<unknown, Output<Needed> & Partial<Output<Optional>>>
+}
+
+/** A mapping with any keys. */
+export function mappingOf<T>(
+  value: v.GenericSchema<unknown, T>,
+  key: v.GenericSchema<string> = v.string(),
+): v.GenericSchema<unknown, { readonly [key: string]: T }> {
+  return v.pipe(v.custom<Record<string, unknown>>(isMapping, 'a mapping'), v.record(key, value))
+}
+
+/** A list. */
+export function sequenceOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
+  return v.array(item, 'a list')
+}
+
+/** Text, which YAML may have read as a number or a boolean. */
+export const scalar: v.GenericSchema<unknown, string> = v.pipe(
+  v.union([v.string(), v.number(), v.boolean()], 'a string'),
+  v.transform((value) => String(value)),
+)
+
+/** A place where a value does not fit its schema. */
+export interface Misfit {
+  readonly path: FieldPath
+  readonly message: string
+}
+
+/** The value as its schema types it, or every misfit. */
+export function decodeValue<T>(
+  schema: v.GenericSchema<unknown, T>,
+  value: unknown,
+): { readonly value: T } | { readonly misfits: readonly Misfit[] } {
+  const result = v.safeParse(schema, value, {
+    abortPipeEarly: true,
+    message: ({ type, expected }) => typeNames[type] ?? expected ?? type,
+  })
+  return result.success ? { value: result.output } : { misfits: result.issues.flatMap((issue) => misfitsOf(issue, [])) }
+}
+
+const typeNames: { readonly [type: string]: string } = {
+  string: 'a string',
+  number: 'a number',
+  integer: 'a whole number',
+  boolean: 'true or false',
+}
+
+function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misfit[] {
+  const path = [...above, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
+  // Of the alternatives of a union, the one that fits on the outside was meant.
+  const inner = issue.issues?.filter((one) => one.path !== undefined) ?? []
+  if (inner.length > 0) return inner.flatMap((one) => misfitsOf(one, path))
+  const found = issue.type === 'never' ? path.at(-1) : issue.input
+  const shown = Array.isArray(found)
+    ? 'a list'
+    : isMapping(found)
+      ? `{${Object.keys(found).slice(0, 8).join(', ')}}`
+      : typeof found === 'string'
+        ? quoteFound(found)
+        : String(found ?? 'nothing')
+  return [{ path, message: `expected ${issue.message}, found ${shown}` }]
+}
+
+/** Such as `a.yaml:4: queries[0].expect: expected …`. */
+export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: Misfit): string {
+  return `${file}:${lineOf(path)}: ${path.length === 0 ? '' : `${printCasePath(path)}: `}${message}`
+}

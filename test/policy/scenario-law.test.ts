@@ -1,0 +1,108 @@
+// A scenario that passes no longer does once any expected value is untrue, whatever its type.
+import { explain } from '@kubewire/analysis'
+import { printRef } from '@kubewire/kube-model'
+import { manifestSnapshot } from '@kubewire/kube-model/infer'
+import { ingressOf } from '@kubewire/nginx-gen/testing'
+import { expect, it } from 'vitest'
+import { readCase } from '../../apps/kubewire/src/cases/read-case.ts'
+import { runCase } from '../../apps/kubewire/src/cases/run-case.ts'
+import { ingressClass, policy } from '../../packages/analysis/src/testing/objects.ts'
+import { forSeeds } from './for-seeds.ts'
+import { seededCluster, withAges } from './referee-cluster.ts'
+
+const timeout = 180_000 + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
+
+async function passes(data) {
+  const read = readCase('a.yaml', JSON.stringify(data))
+  return (
+    !('faults' in read) && (await runCase(read, { note: () => {} })).probes.every(({ outcome }) => outcome === 'passed')
+  )
+}
+
+/** For each area, the rest of a file, the key of its assertions, and one that is true. */
+async function scenarios(random) {
+  const written = withAges(seededCluster(random)).filter(
+    ({ kind, metadata }) => (metadata.namespace ?? metadata.name) === 'tea' && !/Gateway|Route/.test(kind),
+  )
+  const { services, endpointSlices, ingresses } = manifestSnapshot(written).snapshot
+  const cluster = [
+    ...written.filter(({ kind }) => kind !== 'Service'),
+    ...services,
+    ...endpointSlices,
+    ingressClass('nginx'),
+    policy('tea/p', 'b'),
+  ]
+  const {
+    metadata: { name },
+    spec,
+  } = random.pick([...services])
+  const fullName = `${name}.tea.svc.cluster.local.`
+  const dnat = [...endpointSlices]
+    .filter(({ metadata }) => metadata.labels['kubernetes.io/service-name'] === name)
+    .flatMap(({ endpoints }) => endpoints)
+    .filter(
+      ({ conditions, nodeName }) =>
+        conditions.ready && (spec.internalTrafficPolicy !== 'Local' || nodeName === 'node-1'),
+    )
+    .map(({ addresses }) => `${addresses[0]}:9000`)
+  const { host = 'any.test', http } = random.pick([...ingresses]).spec.rules[0]
+  const request = { scheme: random.pick(['http', 'https']), host: host.replace('*', 'any'), path: http.paths[0].path }
+  const { outcome } = ingressOf(cluster).request(request)
+  const connection = { from: 'pod/tea/toolbox', to: `http://${name}` }
+  const { verdict, cause } = await explain(cluster, connection)
+  const flow = {
+    from: { kind: 'pod', ip: '10.244.9.9' },
+    to: { ip: spec.clusterIP, port: dnat.length > 0 ? 81 : 7, protocol: 'TCP' },
+  }
+  return [
+    [
+      { cluster },
+      'queries',
+      {
+        q: `${fullName} A`,
+        expect: { rcode: 'NOERROR', aa: true, answerCount: 1, answer: [`${fullName} 5 IN A ${spec.clusterIP}`] },
+      },
+    ],
+    [
+      { cluster, config: { nodeName: 'node-1', clusterCIDR: '10.244.0.0/16' } },
+      'flows',
+      { ...flow, expect: { verdict: 'accept', dnat, masquerade: false } },
+    ],
+    [
+      { cluster },
+      'requests',
+      {
+        ...request,
+        expect:
+          outcome.kind === 'proxy'
+            ? { upstream: { path: outcome.path, headers: { host: request.host } } }
+            : { status: outcome.status },
+      },
+    ],
+    [
+      { cluster },
+      'connections',
+      { ...connection, expect: { verdict, ...(cause?.object && { cause: printRef(cause.object) }) } },
+    ],
+  ]
+}
+
+/** The value with one part replaced by something untrue, in every way. */
+function untrue(value) {
+  const here = [0, 418, '', 'drop', true, false, null, ['x'], [{ status: 418 }], { x: true }].filter(
+    (one) => one !== value,
+  )
+  if (typeof value !== 'object') return [...here, [], {}]
+  const withPart = (key, part) => (Array.isArray(value) ? value.with(Number(key), part) : { ...value, [key]: part })
+  return [...here, ...Object.entries(value).flatMap(([key, part]) => untrue(part).map((one) => withPart(key, one)))]
+}
+
+it('an untrue expectation never passes', { timeout }, () =>
+  forSeeds(async (random) => {
+    for (const [file, key, assertion] of await scenarios(random)) {
+      expect(await passes({ ...file, [key]: [assertion] }), JSON.stringify(assertion)).toBe(true)
+      for (const wrong of random.some(untrue(assertion.expect), 0.2))
+        expect(await passes({ ...file, [key]: [{ ...assertion, expect: wrong }] }), JSON.stringify(wrong)).toBe(false)
+    }
+  }),
+)
