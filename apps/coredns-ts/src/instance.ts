@@ -71,7 +71,7 @@ export async function startInstance(corefile: CorefileText, options: InstanceOpt
 function validPlans(corefile: CorefileText, extension: Extension, options: InstanceOptions): readonly ServerPlan[] {
   const { value: plans, problems } = planCorefile(corefile, options.defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
-  const mayBeOwn = options.extension === '' && errors.some(({ message }) => /Unknown directive '[^']*'$/.test(message))
+  const mayBeOwn = options.extension === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
   const hint = mayBeOwn ? ['If it is a plugin of your own, load its file with -extension.'] : []
   if (errors.length > 0) throw new Error([...errors.map(printCorefileProblem), ...hint].join('\n'))
   return plans
