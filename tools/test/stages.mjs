@@ -53,9 +53,10 @@ export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
       .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b)),
   })
   const half = Math.ceil(cores / 2)
+  const hasFewKernelTests = kernel.length <= 2 * cores
   return [
     // These keep their modules from file to file: importing them takes longer than testing them.
-    stage('libraries', 'unit', { maxWorkers: half, isolate: false }),
+    stage('libraries', 'unit', { maxWorkers: hasFewKernelTests ? Math.min(cores, 8) : half, isolate: false }),
     stage('unit', 'unit', { maxWorkers: half }),
     // Packing rebuilds the bundles that the checks read.
     stage('packages', 'kernel', { after: ['programs', 'checks'], usesRegistry: true }),
