@@ -52,7 +52,7 @@ catalog:
   undici: 7.30.2
   playwright-core: 1.65.1
   buffer: 6.0.3
-# typedoc needs a compiler with a JavaScript API, which 7 does not have.
+# typedoc and the check of released names need a compiler with a JavaScript API, which 7 does not have.
 catalogs:
   typedoc:
     typescript: 6.0.3

@@ -2,63 +2,24 @@
 // module, from CommonJS and from TypeScript under both kinds of module resolution; and the command line, installed by npm.
 // Skips itself with the reason when the registry of the third-party dependencies does not answer.
 
-import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import { pnpmCommand } from '../../tools/release/pack-packages.mjs'
-import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
+import { installTarballs, run as runIn, tarballs } from './install-tarballs.ts'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(dirname(here))
 const dir = mkdtempSync(join(tmpdir(), 'kwtest-consumer-'))
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
-interface Ran {
-  readonly status: number | null
-  readonly text: string
-}
-
-function run(program: string, args: readonly string[], cwd = dir): Ran {
-  const { status, stdout, stderr, error } = spawnSync(program, args, { cwd, encoding: 'utf8', timeout: 120_000 })
-  return { status, text: `${stdout ?? ''}${stderr ?? ''}${error?.message ?? ''}` }
-}
-
-/** `@kubewire/kube-model` → the path of its tarball. */
-function tarballs(): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    sharedTarballs().map((path) => [
-      basename(path)
-        .replace(/-\d+\.\d+\.\d+\.tgz$/, '')
-        .replace(/^kubewire-/, '@kubewire/'),
-      path,
-    ]),
-  )
-}
-
-/** Installs; what npm's registry had to say when it cannot. */
-function installConsumer(files: Readonly<Record<string, string>>): string | undefined {
-  cpSync(join(here, 'consumer'), dir, { recursive: true })
-  const libraries = Object.entries(files).filter(([name]) => name.startsWith('@') && !name.endsWith('-ts'))
-  const own = Object.fromEntries(libraries.map(([name, path]) => [name, `file:${path}`]))
-  const manifest = {
-    name: 'consumer',
-    private: true,
-    type: 'module',
-    dependencies: { ...own, typescript: '5', jest: '30' },
-  }
-  writeFileSync(join(dir, 'package.json'), JSON.stringify(manifest))
-  const { program, args } = pnpmCommand(['install', '--prefer-offline', '--ignore-scripts', '--ignore-workspace'])
-  const { status, text } = run(program, args)
-  if (status === 0) return undefined
-  if (/ENOTFOUND|ECONNREFUSED|ETIMEDOUT|ERR_PNPM_(?:META_)?FETCH_FAIL|EAI_AGAIN|ERR_SOCKET/.test(text)) return text
-  throw new Error(text)
-}
+const run = (program: string, args: readonly string[], cwd = dir) => runIn(program, args, cwd)
 
 const files = tarballs()
-const unreachable = installConsumer(files)
+cpSync(join(here, 'consumer'), dir, { recursive: true })
+const isLibrary = (name: string) => name.startsWith('@') && !name.endsWith('-ts')
+const unreachable = installTarballs(dir, isLibrary, { typescript: '5', jest: '30' })
 if (unreachable !== undefined)
   console.log(`consumer: skipped, the registry does not answer:\n${unreachable.slice(-500)}`)
 
@@ -101,7 +62,7 @@ describe.skipIf(unreachable !== undefined)('the installed packages', () => {
       typeRoots: [join(root, 'node_modules/@types')],
     }
     const entries = Object.keys(files)
-      .filter((one) => one.startsWith('@') && !one.endsWith('-ts'))
+      .filter(isLibrary)
       .flatMap((one) => {
         const { exports } = JSON.parse(readFileSync(join(dir, 'node_modules', one, 'package.json'), 'utf8'))
         return Object.keys(exports).map((subpath) => one + subpath.slice(1))

@@ -1,11 +1,12 @@
 // Fails when something that was released is gone: a subpath, an export or one of its members, a flag, a field of JSON
-// output or a chart value. Needs the bundles. `--record CHECKOUT` adds what a release offers to the record.
+// output or a chart value. Needs the bundles. `--record [CHECKOUT]` adds what this or another checkout offers to the record.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
+import { type Offer, readExports } from './released-exports.ts'
 
 /** Where (an entry point, a command, a chart) → the names that it offers. */
 type Surface = ReadonlyMap<string, readonly string[]>
@@ -21,6 +22,8 @@ const jsonCommands = [
   `ingress explain https://shop.example.org/coffee ${shop}`,
   ...['render', 'list', 'backends', 'certs'].map((verb) => `ingress ${verb} ${shop}`),
   ...['dns', 'proxy', 'ingress'].map((area) => `${area} diff examples/shop examples/shared-host`),
+  `explain https://shop.example.org/coffee ${shop}`,
+  'diff examples/shop examples/shared-host',
   'lint -f examples/shared-host',
   'lint --list',
   `audit ${shop}`,
@@ -32,14 +35,15 @@ const current = readSurface(released)
 const recorded = existsSync(recordPath) ? parseRecord(readFileSync(recordPath, 'utf8')) : new Map<string, string[]>()
 if (option === '--record') {
   const all = [...new Set([...recorded.keys(), ...current.keys()])].map((where) =>
-    [where, [...new Set([...(recorded.get(where) ?? []), ...(current.get(where) ?? [])])].sort().join(' ')].join('\t'),
+    [
+      where,
+      [...new Set([...(recorded.get(where) ?? []), ...(current.get(where)?.names() ?? [])])].sort().join(' '),
+    ].join('\t'),
   )
   writeFileSync(recordPath, `${all.sort().join('\n')}\n`)
 } else {
   const lost = [...recorded].flatMap(([where, names]) =>
-    names
-      .filter((name) => !current.get(where)?.includes(name))
-      .map((name) => `${where}: ${name} was released and is gone`),
+    names.filter((name) => !current.get(where)?.has(name)).map((name) => `${where}: ${name} was released and is gone`),
   )
   console.log([...lost, `${[...recorded.values()].flat().length} released names, ${lost.length} gone`].join('\n'))
   process.exitCode = lost.length > 0 || recorded.size === 0 ? 1 : 0
@@ -51,42 +55,43 @@ function parseRecord(text: string): Surface {
       .trimEnd()
       .split('\n')
       .map((line) => line.split('\t'))
-      .map(([where = '', names = '']) => [where, names.split(' ')]),
+      .map(([where = '', names = '']) => [where, names.split(' ').filter((name) => name !== '')]),
   )
 }
 
-function readSurface(checkout: string): Surface {
-  const read = (path: string): string => readFileSync(join(checkout, path), 'utf8')
+function readSurface(checkout: string): ReadonlyMap<string, Offer> {
   const run = (app: string, line: string): { stdout: string; stderr: string } =>
     spawnSync(process.execPath, [`apps/${app}/dist/main.js`, ...line.split(' ')], {
       cwd: checkout,
       encoding: 'utf8',
       maxBuffer: 1e8,
     })
+  for (const app of ['kubewire', ...daemons]) {
+    if (!existsSync(join(checkout, `apps/${app}/dist/main.js`))) throw new Error(`${app} is not built; run pnpm bundle`)
+  }
   const surface = new Map<string, readonly string[]>()
-  for (const file of readdirSync(join(checkout, 'docs/api')).filter((name) => !name.includes('.internal.')))
-    surface.set(`exports of ${file.replace('.api.md', '')}`, declaredNames(read(`docs/api/${file}`)))
   for (const daemon of daemons) {
     const { stdout, stderr } = run(daemon, '--help')
     surface.set(`flags of ${daemon}`, flagNames(stdout + stderr))
-    surface.set(`values of ${daemon}`, fieldPaths(parse(read(`deploy/${daemon}/chart/values.yaml`))))
   }
   for (const [, command] of run('kubewire', '--help').stdout.matchAll(/^ {2}([a-z]+(?: [a-z]+)?) {2}/gm))
     surface.set(`flags of kubewire ${command}`, flagNames(run('kubewire', `${command} --help`).stdout))
   for (const line of jsonCommands)
     surface.set(`JSON of kubewire ${line}`, fieldPaths(JSON.parse(run('kubewire', `${line} -o json`).stdout || 'null')))
-  return surface
+  const offers = new Map<string, Offer>()
+  for (const [where, names] of surface) offers.set(where, { names: () => names, has: (name) => names.includes(name) })
+  for (const [entry, offer] of readExports(checkout)) offers.set(`exports of ${entry}`, offer)
+  for (const daemon of daemons) offers.set(`values of ${daemon}`, chartValues(join(checkout, `deploy/${daemon}/chart`)))
+  return offers
 }
 
-/** Declarations of an API report, and their direct members as `Type.member`. */
-function declaredNames(report: string): readonly string[] {
-  let owner = ''
-  return report.split('\n').flatMap((line) => {
-    const [, declared] = /^export (?:abstract class|[a-z]+|\{(?: \w+ as)?) (\w+)/.exec(line) ?? []
-    if (/^\w/.test(line)) owner = declared ?? line.split(' ')[1]?.replace(/_\d+$/, '') ?? ''
-    const [, member] = /^ {4}(?:readonly )?['"]?([\w$-]+)['"]?\??[:(<]/.exec(line) ?? []
-    return declared ?? (member === undefined ? [] : `${owner}.${member}`)
-  })
+/** The values with a default, and those that only the templates name. */
+function chartValues(chart: string): Offer {
+  const read = (path: string): string => readFileSync(join(chart, path), 'utf8')
+  const templates = readdirSync(join(chart, 'templates')).map((name) => read(`templates/${name}`))
+  const used = templates.join('\n').match(/(?<=\.Values)(?:\.\w+)+/g) ?? []
+  const names = [...fieldPaths(parse(read('values.yaml'))), ...used]
+  return { names: () => names, has: (name) => names.some((one) => one === name || one.startsWith(`${name}.`)) }
 }
 
 function flagNames(help: string): readonly string[] {

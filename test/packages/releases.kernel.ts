@@ -1,0 +1,109 @@
+// What each release showed its users, taken from git history and run against today's tarballs: programs, scenarios,
+// commands and tests of the matchers. An expectation may differ only as corrected-results.ts says.
+
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { isSession, runSession } from '../../tools/docs/run-session.ts'
+import { correctedResults } from './corrected-results.ts'
+import { installTarballs, run } from './install-tarballs.ts'
+import { extractRelease, hasHistory, releases, root } from './released-files.ts'
+
+const project = mkdtempSync(join(tmpdir(), 'kwtest-releases-'))
+afterAll(() => rmSync(project, { recursive: true, force: true }))
+
+function whyNot() {
+  if (!hasHistory()) return 'this checkout lacks the git history of the releases'
+  const dependencies = { vitest: '4.1.12', rxjs: '7', yaml: '2', 'dns-packet': '5', '@kubernetes/client-node': '1.4.0' }
+  const types = { '@types/node': '20', '@types/dns-packet': '5' }
+  const unreachable = installTarballs(project, () => true, { ...dependencies, ...types })
+  return unreachable && `the registry does not answer:\n${unreachable.slice(-500)}`
+}
+const reason = whyNot()
+if (reason !== undefined) console.log(`releases: skipped, ${reason}`)
+
+const seen = new Set()
+/** Most files are the same in several releases, and run once. */
+function isNew(...parts) {
+  const digest = createHash('sha256').update(JSON.stringify(parts)).digest('hex')
+  return !seen.has(digest) && Boolean(seen.add(digest))
+}
+
+function inputsIn(directory) {
+  const names = readdirSync(directory, { recursive: true }).filter((name) => /\.(yaml|mjs)$/.test(name))
+  return names.sort().map((name) => readFileSync(join(directory, name), 'utf8'))
+}
+
+/** The layout of a trace may change. */
+const unindented = (text) => text.replace(/^ +/gm, '').trimEnd()
+
+/** Wording may change, so only the exit status of a command is compared. */
+function outcomes(session) {
+  const parts = session.split(/^\$ /m).slice(1)
+  return parts.map((part) => ({ command: part.split('\n')[0], status: /^\(exit (\d+)\)$/m.exec(part)?.[1] ?? '0' }))
+}
+
+describe.skipIf(reason !== undefined).each(releases())('release %s', (release) => {
+  const directory = join(project, release)
+  let files: ReturnType<typeof extractRelease>
+  let compiled: ReturnType<typeof run>
+  beforeAll(() => {
+    const corrections = correctedResults.filter((one) => one.releases.includes(release))
+    files = extractRelease(release, directory, corrections)
+    const compilerOptions = {
+      customConditions: [],
+      composite: false,
+      isolatedDeclarations: false,
+      declaration: false,
+      declarationMap: false,
+      noUnusedLocals: false,
+    }
+    const config = { extends: './tsconfig.base.json', compilerOptions, files: files.programs.map(({ path }) => path) }
+    writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config))
+    compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--pretty', 'false'], directory)
+  })
+
+  it('has programs that compile and print what they printed', () => {
+    expect.soft(compiled).toEqual({ status: 0, text: '' })
+    const runnable = files.programs.filter(({ output }) => output !== undefined)
+    expect(runnable.length).toBeGreaterThan(10)
+    for (const { path, output, cwd } of runnable) {
+      if (!isNew(readFileSync(path, 'utf8'), output, inputsIn(dirname(path)))) continue
+      const options = { cwd, encoding: 'utf8', timeout: 120_000 }
+      const { status, stdout, stderr } = spawnSync(process.execPath, [path.replace(/\.ts$/, '.js')], options)
+      expect.soft([status, unindented(stdout)], `${path}\n${stderr}`).toEqual([0, unindented(output)])
+    }
+  }, 600_000)
+
+  it('has scenarios that pass, and commands that exit as they did', async () => {
+    const examples = join(directory, 'examples')
+    const kubewire = join(project, 'node_modules/kubewire/dist/main.js')
+    const sessions = readdirSync(examples)
+      .filter((name) => existsSync(join(examples, name, 'expected.txt')))
+      .map((name) => ({ name, text: readFileSync(join(examples, name, 'expected.txt'), 'utf8') }))
+      .filter(({ text }) => isSession(text))
+    expect(sessions.length).toBeGreaterThan(3)
+    for (const { name, text } of [...sessions, { name: 'ci', text: '$ kubewire test scenarios' }]) {
+      const cwd = join(examples, name)
+      const inputs = inputsIn(cwd)
+      // The status of a pipeline is not kubewire's. Other commands prepare files.
+      const wanted = outcomes(text).filter(
+        (one) => !one.command.startsWith('kubewire') || (!one.command.includes(' | ') && isNew(one, inputs)),
+      )
+      const commands = wanted.map(({ command }) => `$ ${command}`).join('\n')
+      const found = await runSession(commands, { cwd, scratch: join(directory, `session-${name}`), kubewire })
+      expect.soft(outcomes(found), `examples/${name}\n${found}`).toEqual(wanted)
+    }
+  }, 600_000)
+
+  it('has tests of the matchers that pass, with their snapshots', () => {
+    expect(files.tests.length).toBeGreaterThan(3)
+    const options = ['--update=none', '--maxWorkers=1', '--testTimeout=120000', '--no-color']
+    const { status, text } = run(join(project, 'node_modules/.bin/vitest'), ['run', ...options], directory)
+    expect(status, text).toBe(0)
+    expect(text).toContain(`Test Files  ${files.tests.length} passed`)
+  }, 600_000)
+})
