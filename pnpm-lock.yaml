@@ -87,6 +87,9 @@ catalogs:
     selfsigned:
       specifier: 5.5.0
       version: 5.5.0
+    socks:
+      specifier: 2.8.11
+      version: 2.8.11
     tsx:
       specifier: 4.23.15
       version: 4.23.15
@@ -614,6 +617,12 @@ importers:
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
+      socks:
+        specifier: 'catalog:'
+        version: 2.8.11
+      valibot:
+        specifier: 'catalog:'
+        version: 1.6.0(typescript@7.0.2)
     devDependencies:
       '@types/node':
         specifier: 'catalog:'

@@ -12,9 +12,9 @@ import { startTunnelProxy } from './tunnel-proxy.ts'
 
 const idToken = `e30.${Buffer.from('{"exp":4102444800}').toString('base64url')}.e30`
 
-it("sends an auth provider's token through a proxy", async () => {
+it.each(['http', 'socks5'])("sends an auth provider's token through a proxy of %s", async (scheme) => {
   const server = await createMiniApiServer({ adminToken: idToken })
-  const proxy = await startTunnelProxy(server.port)
+  const proxy = await startTunnelProxy(server.port, scheme)
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-logins-'))
   onTestFinished(async () => {
     rmSync(dir, { recursive: true })
@@ -32,6 +32,6 @@ it("sends an auth provider's token through a proxy", async () => {
 
   const { stdout, stderr } = await render({ 'auth-provider': { name: 'oidc', config: { 'id-token': idToken } } })
   expect(stdout, stderr).toContain('kubernetes.default.svc.cluster.local')
-  expect(proxy.tunnels()).toBeGreaterThan(0)
+  expect(proxy.targets.length).toBeGreaterThan(0)
   expect((await render({ token: 'wrong' })).stderr).toMatch(/401|Unauthorized/)
 })

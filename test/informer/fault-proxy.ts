@@ -210,7 +210,8 @@ function forward(
     port: target.port,
     path: request.url,
     method: request.method,
-    headers: request.headers,
+    // Faults are made in the text.
+    headers: { ...request.headers, 'accept-encoding': 'identity' },
     rejectUnauthorized: false,
   }
   const forwarded = (target.protocol === 'https:' ? requestHttps : requestHttp)(options, (answer) => {

@@ -34,7 +34,7 @@ export interface RealServer extends ServerUnderFaults {
 }
 
 /** Starts etcd and kube-apiserver; about five seconds. */
-export async function startRealServer(): Promise<RealServer> {
+export async function startRealServer(flags: readonly string[] = []): Promise<RealServer> {
   const directory = mkdtempSync(join(tmpdir(), 'kw-informer-'))
   const [etcdPort, peerPort, apiPort] = [await freePort(), await freePort(), await freePort()]
   const etcdUrl = `http://127.0.0.1:${etcdPort}`
@@ -87,6 +87,7 @@ export async function startRealServer(): Promise<RealServer> {
           join(directory, 'sa.key'),
         ],
         ...['--service-account-issuer', 'https://kubernetes.default.svc', '--service-cluster-ip-range', '10.96.0.0/16'],
+        ...flags,
       ])
       for (let tries = 0; tries < 300; tries++) {
         const ready = await ask('GET', '/readyz').catch(() => undefined)

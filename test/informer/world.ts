@@ -13,6 +13,7 @@ import {
 import { connectKubeconfig } from '@kubewire/informer/kubeconfig'
 import { ConfigMaps } from '@kubewire/informer/resources'
 import { type ConfigMap, deepEqual } from '@kubewire/kube-model'
+import { startFrontProxy } from '../harness/front-proxy.ts'
 import { createFaultProxy, type FaultProxy } from './fault-proxy.ts'
 
 /** The server's side: writes and the truth. */
@@ -46,11 +47,16 @@ export const namespace = 'faults'
 /** An informer with short times, behind a proxy in front of `server` unless it is to be `isDirect`. */
 export async function createWorld(
   server: ServerUnderFaults,
-  { isDirect = false, ...options }: WatchResourceOptions & { readonly isDirect?: boolean } = {},
+  {
+    isDirect = false,
+    isHttp2 = false,
+    ...options
+  }: WatchResourceOptions & { readonly isDirect?: boolean; readonly isHttp2?: boolean } = {},
 ): Promise<World> {
   const proxy = await createFaultProxy(server.url, server.token)
+  const front = isHttp2 ? await startFrontProxy(proxy.url) : undefined
   const cluster: Cluster = await connectKubeconfig({
-    text: kubeconfig(isDirect ? server.url : proxy.url, server.token),
+    text: kubeconfig(isDirect ? server.url : (front ?? proxy).url, server.token),
   })
   const informer = createInformer(cluster.source(ConfigMaps, { namespace }), {
     backoff: exponentialBackoff({ initialMs: 10, maxMs: 60, jitter: 0.5 }),
@@ -96,8 +102,10 @@ export async function createWorld(
       await cluster.close()
       // The other end hears of a closed socket a moment later.
       const untilMs = performance.now() + 2000
-      while (proxy.openSockets > 0 && performance.now() < untilMs) await pause(5)
-      const left = proxy.openSockets
+      const openSockets = (): number => proxy.openSockets + (front?.sockets.size ?? 0)
+      while (openSockets() > 0 && performance.now() < untilMs) await pause(5)
+      const left = openSockets()
+      front?.close()
       await proxy.close()
       if (left > 0) throw new Error(`the informer left ${left} connections open`)
     },
@@ -116,7 +124,7 @@ function kubeconfig(server: string, token: string | undefined): string {
     apiVersion: 'v1',
     kind: 'Config',
     'current-context': 'faults',
-    clusters: [{ name: 'c', cluster: { server } }],
+    clusters: [{ name: 'c', cluster: { server, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'u', user: token ? { token } : {} }],
     contexts: [{ name: 'faults', context: { cluster: 'c', user: 'u' } }],
   })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, namespace, node, service } from '@kubewire/kube-model/testing'
-import { createMiniCluster, type MiniCluster } from '../conformance/proxy/cluster.ts'
+import type { CaseCluster } from '../conformance/proxy/cluster.ts'
 import { type Dialer, startDialer } from '../harness/dialer.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
@@ -15,9 +15,9 @@ export const backendAddress = '10.244.1.5'
 /** For one request on a saturated machine. */
 export const requestLimitMs = 20_000
 
-export interface TestNode {
+export interface TestNode<C extends CaseCluster = CaseCluster> {
   readonly netns: Netns
-  readonly cluster: MiniCluster
+  readonly cluster: C
   readonly dialer: Dialer
   readonly directory: string
   put(...objects: readonly KubeObject[]): Promise<void>
@@ -28,12 +28,14 @@ export interface TestNode {
   close(): Promise<void>
 }
 
-export async function createTestNode(): Promise<TestNode> {
+export async function createTestNode<C extends CaseCluster>(
+  createCluster: (netns: Netns) => Promise<C>,
+): Promise<TestNode<C>> {
   const netns = await createNetns('transit')
   await netns.addAddresses(['192.0.2.11', backendAddress])
   await netns.addRoute('10.96.0.0/12', 'dev', 'lo')
   const [cluster, dialer, echo] = await Promise.all([
-    createMiniCluster(netns),
+    createCluster(netns),
     startDialer(netns),
     startEchoServer(netns, [{ name: 'backend', protocol: 'http', address: backendAddress, port: 8080 }]),
   ])

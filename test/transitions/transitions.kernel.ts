@@ -1,8 +1,9 @@
 // Whatever was served stays served until its replacement works, and health and metrics say so when it is not. Each daemon
 // goes through each event in each state of the API server, under traffic. Without KUBEWIRE_THOROUGH, a sample of four
-// rows has every event and every state once.
+// rows has every event and every state once. That is over HTTP/2; the thorough run adds the sample over HTTP/1.1.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { dnsSubject } from './dns-subject.ts'
 import { ingressSubject } from './ingress-subject.ts'
@@ -17,16 +18,23 @@ if (reason !== undefined) console.log(`transitions.kernel.ts skipped: ${reason}`
 const faultOf = { down: 'refuseConnection', throttling: 'throttle', up: undefined, hanging: 'hang' }
 const events = ['a good edit', 'a signal', 'a bad edit', 'a restart']
 // In this order each state ends with a restart, which keeps the daemon's backoff short.
-const rows = Object.keys(faultOf).flatMap((state, at) =>
-  events.filter((_event, column) => process.env.KUBEWIRE_THOROUGH || column === at).map((event) => [event, state]),
-)
+const rows = (isWhole) =>
+  Object.keys(faultOf).flatMap((state, at) =>
+    events.filter((_event, column) => isWhole || column === at).map((event) => [event, state]),
+  )
 const limitMs = 90_000
 
-describe.skipIf(reason !== undefined).each([
+const subjects = [
   ['coredns-ts', dnsSubject],
   ['kube-proxy-ts', proxySubject],
   ['ingress-ts', ingressSubject],
-])('%s', (_name, createSubject) => {
+]
+const isThorough = Boolean(process.env.KUBEWIRE_THOROUGH)
+const protocols = isThorough ? ['HTTP/2', 'HTTP/1.1'] : ['HTTP/2']
+const runs = subjects.flatMap(([name, createSubject]) => protocols.map((protocol) => [name, protocol, createSubject]))
+
+describe.skipIf(reason !== undefined).each(runs)('%s over %s', (_name, protocol, createSubject) => {
+  const isHttp2 = protocol === 'HTTP/2'
   let node: TestNode
   let subject: Subject
   /** The Pod that gets the traffic. */
@@ -36,7 +44,7 @@ describe.skipIf(reason !== undefined).each([
   const edit = (quality) => subject.configure(++edits, quality)
 
   beforeAll(async () => {
-    node = await createTestNode()
+    node = await createTestNode((netns) => createMiniCluster(netns, { isHttp2 }))
     subject = createSubject(node)
     await subject.addService(1)
     await edit('good')
@@ -97,7 +105,7 @@ describe.skipIf(reason !== undefined).each([
     },
   }
 
-  it.each(rows)('keeps serving through %s while the API server is %s', async (event, state) => {
+  it.each(rows(isThorough && isHttp2))('keeps serving through %s while the API server is %s', async (event, state) => {
     const traffic = startTraffic(() => pod.request(1))
     try {
       setApiServer(state)

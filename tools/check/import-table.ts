@@ -66,7 +66,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   'packages/informer': {
     ours: ['kube-model'],
     thirdParty: ['rxjs'],
-    only: [{ module: '@kubernetes/client-node', below: ['src/client/'] }],
+    only: ['@kubernetes/client-node', 'socks', 'valibot'].map((module) => ({ module, below: ['src/client/'] })),
     node: ['src/client/'],
   },
   'packages/daemon-kit': {

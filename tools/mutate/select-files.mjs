@@ -4,6 +4,8 @@ import { dirname } from 'node:path'
 
 const isTest = (file) => file.endsWith('.test.ts')
 const isSource = (file) => /\.(?:ts|mjs)$/.test(file) && !/\.(?:test|test-d|kernel|d)\.ts$/.test(file)
+/** Source → more of its unit tests, which share servers and certificates with the kernel tests. */
+const furtherTests = new Map([['packages/informer/src/client', 'test/informer/client']])
 const isAt = (file, path) => file === path || file.startsWith(`${path}/`)
 
 /**
@@ -25,6 +27,7 @@ export function selectFiles(files, paths, testPaths) {
   })
   if (testPaths.length > 0) return { sources, tests: testPaths.flatMap((path) => found(path, isTest, 'unit test')) }
   const directories = new Set(sources.map(dirname))
+  for (const [path, more] of furtherTests) if (sources.some((file) => isAt(file, path))) directories.add(more)
   const tests = files.filter((file) => isTest(file) && directories.has(dirname(file)))
   if (tests.length === 0) throw new Error(`there is no test beside ${paths.join(', ')}; write one, or use --tests`)
   return { sources, tests }

@@ -11,7 +11,7 @@ const daemons = ['coredns-ts', 'kube-proxy-ts', 'ingress-ts']
 
 /** Files that name the version and are no package.json. */
 export const versionedFiles = [
-  ...['kubewire', 'coredns-ts', 'ingress-ts'].map((name) => `apps/${name}/src/version.ts`),
+  ...['kubewire', ...daemons].map((name) => `apps/${name}/src/version.ts`),
   ...daemons.flatMap((name) => ['chart/Chart.yaml', 'kustomization.yaml'].map((file) => `deploy/${name}/${file}`)),
 ]
 

@@ -13,6 +13,7 @@ import {
   type PluginDefinition,
 } from '@kubewire/dns-core'
 import { monotonicMs } from './clock.ts'
+import { connectAccess } from './connect-access.ts'
 import { type CorefileText, readCorefile } from './corefile-files.ts'
 import type { DaemonLog } from './daemon-log.ts'
 import { onUnusedPorts } from './free-port.ts'
@@ -31,7 +32,7 @@ import { startLines } from './start-lines.ts'
 import { chooseUdpBackend } from './udp/choose-udp-backend.ts'
 import type { UdpBackend } from './udp/udp-backend.ts'
 import { versionText } from './version.ts'
-import { connectAccess, watchCluster } from './watch-cluster.ts'
+import { watchCluster } from './watch-cluster.ts'
 import { createCorefileWatch } from './watch-corefile.ts'
 import { watchObjects } from './watch-objects.ts'
 import type { Group } from './workers/join-group.ts'
@@ -100,7 +101,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   const leaseClusters = shareClusters({
     connect(access) {
       const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
-      return connectAccess(namesServer ? access : { ...access, ...options.cluster }, metrics).then(trackContact)
+      return connectAccess(namesServer ? access : { ...access, ...options.cluster }, metrics, log).then(trackContact)
     },
     watch: (cluster, request, index) => watchCluster(cluster, request, index, { log, metrics, boundary }),
     watchObjects: (cluster, resource) => watchObjects(cluster, resource, log),

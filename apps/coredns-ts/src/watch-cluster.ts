@@ -1,10 +1,9 @@
 // Watches of a kubernetes plugin: API objects into its index, without a store of their own between. The index keeps
 // what names depend on; here only keys are remembered, to notice what a new list no longer has.
 
-import { existsSync } from 'node:fs'
-import { connectCluster, type Log } from '@kubewire/daemon-kit'
+import type { Log } from '@kubewire/daemon-kit'
+import { compressedList } from '@kubewire/daemon-kit/internal'
 import {
-  type ClusterAccess,
   type ErrorBoundary,
   type MetricsPort,
   programmingLatency,
@@ -13,11 +12,9 @@ import {
   type ZoneIndex,
 } from '@kubewire/dns-core'
 import { type Cluster, type Resource, watchResource } from '@kubewire/informer'
-import { readKubeconfig } from '@kubewire/informer/kubeconfig'
 import { EndpointSlices, Namespaces, Pods, ServiceImports, Services } from '@kubewire/informer/resources'
-import { joinHostPort, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import type { Subscription } from 'rxjs'
-import { meterCluster } from './metered-cluster.ts'
 
 const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
   Service: Services as Resource<never>,
@@ -26,45 +23,6 @@ const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
   Pod: Pods as Resource<never>,
   ServiceImport: ServiceImports as Resource<never>,
   ImportedSlice: EndpointSlices as Resource<never>,
-}
-
-/** Connects the way a kubernetes block says. Rejects when there is nothing to connect with. */
-export async function connectAccess(access: ClusterAccess, metrics: MetricsPort): Promise<Cluster> {
-  const cluster = await connectUnmetered(access)
-  return meterCluster(cluster, { limits: access, host: await hostOf(access), metrics })
-}
-
-/** `host:port` of the API server, as the client of the original labels it. */
-async function hostOf({ kubeconfig, endpoint }: ClusterAccess): Promise<string> {
-  if (kubeconfig === undefined && endpoint !== undefined) return new URL(endpoint).host
-  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env
-  if (kubeconfig === undefined && host !== undefined) return joinHostPort(host, Number(port ?? 443))
-  const context = await readKubeconfig(
-    kubeconfig === undefined
-      ? {}
-      : { path: kubeconfig.file, ...(kubeconfig.context === undefined ? {} : { context: kubeconfig.context }) },
-  )
-  return new URL(context?.cluster.server ?? 'http://localhost').host
-}
-
-function connectUnmetered(access: ClusterAccess): Promise<Cluster> {
-  const { kubeconfig, endpoint, tls } = access
-  if (kubeconfig !== undefined) {
-    if (!existsSync(kubeconfig.file)) {
-      return Promise.reject(new Error(`stat ${kubeconfig.file}: no such file or directory`))
-    }
-    return connectCluster({
-      kubeconfig: kubeconfig.file,
-      ...(kubeconfig.context === undefined ? {} : { context: kubeconfig.context }),
-    })
-  }
-  if (endpoint === undefined) {
-    const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env
-    if (host !== undefined && port !== undefined) return connectCluster()
-    const wanted = 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined'
-    return Promise.reject(new Error(`unable to load in-cluster configuration, ${wanted}`))
-  }
-  return connectCluster({ server: endpoint, ...(tls === undefined ? {} : { tlsFiles: tls }) })
 }
 
 /** Where watches report to. */
@@ -133,7 +91,7 @@ function followKind(
     if (identity !== undefined) index.apply({ kind, ...identity }, Date.now())
   }
   const report = (text: string): void => log.warn(`plugin/kubernetes: failed to watch ${kind}, retrying: ${text}`)
-  return watchResource(source, { onError: (error) => report(error.message) }).subscribe((event) => {
+  return watchResource(source, { ...compressedList, onError: (error) => report(error.message) }).subscribe((event) => {
     switch (event.type) {
       case 'init':
         seen = new Set()

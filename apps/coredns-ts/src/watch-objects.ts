@@ -2,6 +2,7 @@
 // configuration start with them.
 
 import type { Log } from '@kubewire/daemon-kit'
+import { compressedList } from '@kubewire/daemon-kit/internal'
 import type { Ports } from '@kubewire/dns-core'
 import { type Cluster, type ResourceSource, WatchError, watchResource } from '@kubewire/informer'
 import { type KubeObject, keyOf } from '@kubewire/kube-model'
@@ -41,7 +42,7 @@ export function watchObjects(cluster: Cluster, resource: WatchedResource, log: P
       markSynced()
     }
   }
-  const subscription = watchResource(sourceOf(cluster, resource), { onError }).subscribe((event) => {
+  const subscription = watchResource(sourceOf(cluster, resource), { ...compressedList, onError }).subscribe((event) => {
     if (event.type === 'init') listed = new Set()
     else if (event.type === 'initApply') listed.add(apply(keyOf(event.object), event.object))
     else if (event.type === 'apply') apply(keyOf(event.object), event.object)

@@ -2,9 +2,9 @@
 
 import { hostname } from 'node:os'
 import { connectCluster, createMetrics, type Log, systemClock } from '@kubewire/daemon-kit'
-import { createContactMetric } from '@kubewire/daemon-kit/internal'
+import { clientIdentity, compressedList, createContactMetric } from '@kubewire/daemon-kit/internal'
 import { type Cluster, createInformer, type Informer } from '@kubewire/informer'
-import { EndpointSlices, ServiceCidrs, Services } from '@kubewire/informer/resources'
+import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { ipvsChanges } from '@kubewire/iptables-gen/internal'
 import {
@@ -34,9 +34,11 @@ import { createLeftoverRemoval } from './leftover-removal.ts'
 import { collectCounters, createProxyMetrics } from './metrics.ts'
 import { awaitNode, type NodeBasis, nodeBasis, nodeFault, nodeFaultMessages, watchNode, zoneOf } from './node.ts'
 import { restartObstacles } from './restart-obstacles.ts'
+import { serviceSource } from './service-source.ts'
 import { clusterOptions, type ServeOptions, type Shared } from './shared.ts'
 import { checkStart } from './start-checks.ts'
 import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
+import { version } from './version.ts'
 import { watchConfig } from './watch-config.ts'
 import { watchKernel } from './watch-kernel.ts'
 
@@ -46,7 +48,8 @@ export async function serve(options: ServeOptions): Promise<void> {
   const clock = systemClock
   await setOomScore(configuration.oomScoreAdj, log)
   const registry = createMetrics()
-  const cluster = createContactMetric(registry)(await connectCluster(clusterOptions(configuration, master)))
+  const access = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
+  const cluster = createContactMetric(registry)(await connectCluster(access))
   shutdown.defer('cluster', () => cluster.close())
   // The lists are under way while the rest of the start waits for the node and for programs.
   const watched = watchObjects(cluster, options)
@@ -141,15 +144,11 @@ async function startServers(shared: Shared): Promise<void> {
 
 /** Everything rules are made of, as it is in the cluster. */
 function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ServeOptions): WatchedObjects {
-  const resyncPeriodMs = configuration.configSyncPeriodMs
-  const services = createInformer<Service>(
-    // kube-proxy also selects by spec.clusterIP, which API servers before 1.31 reject. The rules skip headless Services anyway.
-    cluster.source(Services, { labelSelector: '!service.kubernetes.io/service-proxy-name' }),
-    { resyncPeriodMs },
-  )
+  const options = { ...compressedList, resyncPeriodMs: configuration.configSyncPeriodMs }
+  const services = createInformer<Service>(serviceSource(cluster), options)
   const slices = createInformer<EndpointSlice>(
     cluster.source(EndpointSlices, { labelSelector: '!service.kubernetes.io/headless' }),
-    { resyncPeriodMs },
+    options,
   )
   const serviceCidrs =
     configuration.mode === 'nftables' ? createInformer<ServiceCidr>(cluster.source(ServiceCidrs)) : undefined

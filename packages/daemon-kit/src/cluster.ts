@@ -17,6 +17,10 @@ export interface ConnectClusterOptions {
   /** Requests a second, watches aside; default: no limit. */
   readonly qps?: number
   readonly burst?: number
+  /** Names the program in audit logs. */
+  readonly userAgent?: string
+  /** Called once for each distinct warning of the API server. */
+  readonly onWarning?: (text: string) => void
 }
 
 /**
@@ -25,13 +29,12 @@ export interface ConnectClusterOptions {
  * @throws WatchError `INF_CONNECT` when there is nothing to go by
  */
 export function connectCluster(options: ConnectClusterOptions = {}): Promise<Cluster> {
-  const { kubeconfig, context, server, qps = 0, burst = 0 } = options
+  const { kubeconfig, context, server, tlsFiles = {}, ...client } = options
   if (kubeconfig === undefined && server !== undefined) {
-    return connectInformerCluster({ qps, burst, text: kubeconfigOf(server, options.tlsFiles ?? {}) })
+    return connectInformerCluster({ ...client, text: kubeconfigOf(server, tlsFiles) })
   }
   return connectInformerCluster({
-    qps,
-    burst,
+    ...client,
     ...(kubeconfig === undefined ? {} : { path: kubeconfig }),
     ...(context === undefined ? {} : { context }),
     ...(server === undefined ? {} : { server }),

@@ -8,7 +8,9 @@ import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { deepEqual, type KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
 import { startRealApiServer } from '../../harness/api-server.ts'
+import { trustingKubeconfig } from '../../harness/cluster-pki.ts'
 import { startForwarder } from '../../harness/forwarder.ts'
+import { startFrontProxy } from '../../harness/front-proxy.ts'
 import type { Netns } from '../../harness/netns.ts'
 
 /** Objects in, seen by daemons inside the namespace. */
@@ -27,7 +29,7 @@ export interface MiniCluster extends CaseCluster {
 /** Our API server in this process, reached from the namespace at 127.0.0.1:6443. */
 export async function createMiniCluster(
   node: Netns,
-  { hasWatchList = true }: { readonly hasWatchList?: boolean } = {},
+  { hasWatchList = true, isHttp2 = false }: { readonly hasWatchList?: boolean; readonly isHttp2?: boolean } = {},
 ): Promise<MiniCluster> {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-mini-'))
   const server = await createMiniApiServer({
@@ -38,9 +40,10 @@ export async function createMiniCluster(
   })
   // The server's own Service is not part of the cases.
   server.delete('Service', 'kubernetes', 'default')
+  const front = isHttp2 ? await startFrontProxy(server.url) : undefined
   const socketPath = join(dir, 'api.sock')
   const bridge = net.createServer((client) => {
-    const upstream = net.connect(server.port, '127.0.0.1')
+    const upstream = net.connect((front ?? server).port, '127.0.0.1')
     client.pipe(upstream).pipe(client)
     client.on('error', () => upstream.destroy())
     upstream.on('error', () => client.destroy())
@@ -48,7 +51,8 @@ export async function createMiniCluster(
   await new Promise<void>((resolve) => bridge.listen(socketPath, resolve))
   const forwarder = await startForwarder(node, '127.0.0.1:6443', socketPath)
   const kubeconfig = join(dir, 'kubeconfig')
-  writeFileSync(kubeconfig, server.kubeconfig().replace(server.url, 'http://127.0.0.1:6443'))
+  const plain = server.kubeconfig().replace(server.url, 'http://127.0.0.1:6443')
+  writeFileSync(kubeconfig, isHttp2 ? trustingKubeconfig('https://127.0.0.1:6443', server.adminToken) : plain)
   let count = 0
   return {
     server,
@@ -70,6 +74,7 @@ export async function createMiniCluster(
     async close() {
       await forwarder.close()
       await server.close()
+      front?.close()
       bridge.close()
       rmSync(dir, { recursive: true, force: true })
     },
@@ -86,14 +91,17 @@ const paths: Readonly<
   Record<string, { readonly prefix: string; readonly plural: string; readonly isNamespaced: boolean }>
 > = {
   Service: { prefix: '/api/v1', plural: 'services', isNamespaced: true },
+  ConfigMap: { prefix: '/api/v1', plural: 'configmaps', isNamespaced: true },
+  Ingress: { prefix: '/apis/networking.k8s.io/v1', plural: 'ingresses', isNamespaced: true },
+  IngressClass: { prefix: '/apis/networking.k8s.io/v1', plural: 'ingressclasses', isNamespaced: false },
   Node: { prefix: '/api/v1', plural: 'nodes', isNamespaced: false },
   Namespace: { prefix: '/api/v1', plural: 'namespaces', isNamespaced: false },
   EndpointSlice: { prefix: '/apis/discovery.k8s.io/v1', plural: 'endpointslices', isNamespaced: true },
 }
 
 /** etcd and kube-apiserver in the node's namespace. */
-export async function createRealCluster(node: Netns): Promise<CaseCluster> {
-  const server = await startRealApiServer(node)
+export async function createRealCluster(node: Netns, flags: readonly string[] = []): Promise<CaseCluster> {
+  const server = await startRealApiServer(node, flags)
   const namespaces = new Set(['default'])
   const pathOf = ({
     kind,

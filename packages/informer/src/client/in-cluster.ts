@@ -4,15 +4,13 @@
 import { readFile } from 'node:fs/promises'
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
-import { throughProxy } from './auth/client-node.ts'
-import { proxyOf } from './auth/proxy-of.ts'
 import { fileReader } from './auth/read-file.ts'
+import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
 import type { Login } from './http/login.ts'
-import type { RateLimit } from './http/throttle.ts'
 
 /** Where a pod finds its account; the defaults are the kubelet's. */
-export interface InClusterOptions extends RateLimit {
+export interface InClusterOptions extends ClientOptions {
   /** Default `/var/run/secrets/kubernetes.io/serviceaccount`. */
   readonly directory?: string
   /** Default `process.env`. */
@@ -32,7 +30,8 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
     throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
   }
   const token = fileReader(`${directory}/token`)
-  const ca = fileReader(`${directory}/ca.crt`)
+  // Without the file, the system's authorities apply.
+  const ca = fileReader(`${directory}/ca.crt`, '')
   const login: Login = {
     server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
     credentials: async () => ({
@@ -46,7 +45,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
   }
   // Missing files should be told at the start, not by a watch that is refused for ever.
   await readFile(`${directory}/token`)
-  return createHttpCluster(throughProxy(login, proxyOf(login.server, env)), options)
+  return createHttpCluster(login, options)
 }
 
 /** The namespace of the pod; `undefined` outside of a cluster. */

@@ -15,3 +15,9 @@ export function laterLandmark(landmark: Landmark | undefined, object: KubeObject
   if (landmark !== undefined && !isOlder(landmark.version, object.metadata?.resourceVersion)) return landmark
   return landmarkOf(object) ?? landmark
 }
+
+/** Whether the object is the landmark, in any version. */
+export function isSameObject(landmark: Landmark, object: KubeObject): boolean {
+  const other = landmarkOf(object)
+  return other?.uid === landmark.uid && other.name === landmark.name && other.namespace === landmark.namespace
+}

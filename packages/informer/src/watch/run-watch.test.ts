@@ -202,7 +202,7 @@ describe('a running watch', () => {
     })
     await clock.advance(2_000)
     source.drop()
-    await clock.advance(1_000)
+    await clock.advance(6_000)
     expect(told.slice(3)).toEqual(['init', 'initApply fig', 'initDone'])
     await watch.close()
   })

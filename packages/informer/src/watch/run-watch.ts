@@ -94,6 +94,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const { state, commands } = watchStep(before, signal, context)
     this.#state = state
     if (before.phase === 'watching' && state.phase !== 'watching') this.#forgetFailuresAfter(before, context.nowMs)
+    // Otherwise each throttled page of a long list would wait twice as long as the one before.
+    if (signal.kind === 'page' && before.listing?.repeats) this.#backoff.reset()
     const delayMs = this.#delayOf(commands)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)

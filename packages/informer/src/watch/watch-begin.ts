@@ -2,7 +2,7 @@
 // Parameters: client-go 1.36 `reflector.go` (list, watch, watchList).
 
 import type { ListOptions, WatchOptions } from '../api/source.ts'
-import type { WatchContext, WatchState, WatchTransition } from './watch-state.ts'
+import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
 /** Without a frame for so long while the initial events are awaited, the server is taken not to send their end mark. */
 export const streamingIdleMs = 10_000
@@ -48,6 +48,17 @@ export function beginList<T>(state: WatchState, context: WatchContext, isFull = 
     connection: undefined,
     deadlineMs: context.nowMs + settings.connectTimeoutMs,
   }
+  return { state: next, commands: [{ kind: 'list', options, isProbe: false }] }
+}
+
+/** Asks for a later page. Its token carries the version, so version and match must be clear. */
+export function beginPage<T>(
+  state: WatchState,
+  listing: Listing,
+  { nowMs, settings }: WatchContext,
+): WatchTransition<T> {
+  const next: WatchState = { ...state, phase: 'listing', listing, deadlineMs: nowMs + settings.connectTimeoutMs }
+  const options: ListOptions = { limit: settings.pageSize, continue: listing.continue ?? '' }
   return { state: next, commands: [{ kind: 'list', options, isProbe: false }] }
 }
 

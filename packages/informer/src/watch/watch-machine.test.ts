@@ -29,6 +29,7 @@ const statuses: { readonly [name: string]: Status } = {
   invalid: { code: 422, reason: 'Invalid' },
   throttled: { code: 429, reason: 'TooManyRequests', retryAfterSeconds: 7 },
   serverError: { code: 500, reason: 'InternalError' },
+  unavailable: { code: 503, retryAfterSeconds: 1 },
   unauthorized: { code: 401, reason: 'Unauthorized' },
   forbidden: { code: 403, reason: 'Forbidden' },
   notFound: { code: 404, reason: 'NotFound' },
@@ -468,11 +469,14 @@ describe('following changes', () => {
       page 9 fig@8 → watch from 7`,
     ],
     [
-      'a landmark that is gone is looked for in the watch cache, after a back-off',
+      'a landmark that is gone without a deletion is looked for in the watch cache, after a back-off',
       `
       ${watching}
       +20000 ended → disconnect; probe limit=1&fieldSelector=metadata.name=fig
-      page 9       → wait
+      page 9       → watch from 7
+      opened
+      +4999 tick   →
+      +1 tick      → disconnect; wait
       elapsed      → list resourceVersion=7
       opened       → init?`,
     ],
@@ -507,11 +511,11 @@ describe('following changes', () => {
       elapsed    → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a watch that ended within a second with nothing waits, then lists',
+      'a watch that ended within a second with nothing waits, then resumes',
       `
       ${watching}
       +900 ended → disconnect; INF_SHORT_WATCH; wait
-      elapsed    → list resourceVersion=7`,
+      elapsed    → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
       'a watch that ended within a second with a frame is resumed',
@@ -581,12 +585,14 @@ describe('following changes', () => {
       failed expired → disconnect; INF_EXPIRED; list resourceVersion=7`,
     ],
     [
-      'a landmark that is gone after the backoff is looked for at once',
+      'a landmark that is gone after the backoff is looked for without a second one',
       `
       ${watching}
       refused → disconnect; INF_CONNECT; wait
       elapsed
-      page 9  → list resourceVersion=7
+      page 9  → watch from 7
+      opened
+      +5000 tick → disconnect; list resourceVersion=7
       opened  → init?`,
     ],
     [
@@ -617,11 +623,11 @@ describe('following changes', () => {
       elapsed         → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'any other error frame lists again',
+      'a server error in a frame waits and resumes',
       `
       ${watching}
       error serverError → disconnect; INF_SERVER; wait
-      elapsed           → list resourceVersion=7`,
+      elapsed           → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
       'an unreadable stream lists again',
@@ -662,6 +668,56 @@ describe('following changes', () => {
     ],
   ]
   it.each(scripts)('%s', (_name, script, options = paged) => void play(script, options))
+})
+
+describe('a retry', () => {
+  const probe = 'probe limit=1&fieldSelector=metadata.name=fig'
+  const secondPage = 'start\nopened\npage 7…\n'
+  const samePage = 'elapsed → list limit=500&continue=token\n'
+  const firstPage = 'elapsed → list limit=500&resourceVersion=0\n'
+  const resumed = (failure) => `\n${failure}\nelapsed → ${probe}\npage 9 fig@5 → watch from 7\n`
+  const landmarkGone = `${watching}\n+9000 reset\npage 12 → watch from 7\nopened\n`
+  const passing = [
+    'refused',
+    ...['throttled', 'unavailable', 'serverError', 'unauthorized', 'forbidden'].map((name) => `failed ${name}`),
+  ]
+
+  it.each(passing)('asks for the same page after %s', (failure) => {
+    play(`${secondPage}${failure}\n${samePage}opened →\npage 7 → initDone 7; watch from 7`, paged)
+  })
+
+  it.each(passing)('resumes the watch after %s', (failure) => void play(watching + resumed(failure), paged))
+
+  it.each([
+    ['starts over if part of the page was delivered', `${secondPage}opened\nreset\n${firstPage}`],
+    ['starts over if the token is rejected', `${secondPage}failed invalid\n${firstPage}`],
+    [
+      'starts over after ten repeats of one page',
+      `${secondPage}${`refused\n${samePage}`.repeat(10)}refused\n${firstPage}`,
+    ],
+    ['counts the repeats of each page alone', secondPage + `refused\n${samePage}opened\npage 7…\n`.repeat(12)],
+    ['never lists while the server asks to come back', watching + resumed('failed unavailable').repeat(9)],
+    [
+      'never lists behind a load balancer without backends',
+      watching + `\nfailed serverError\nelapsed → ${probe}`.repeat(9),
+    ],
+    [
+      'lists when a reachable server fails the watch a fourth time',
+      `${watching}${resumed('failed serverError').repeat(3)}failed serverError\nelapsed → list resourceVersion=7`,
+    ],
+    [
+      'forgets failures once the watch works',
+      watching + `${resumed('failed serverError')}opened\nbookmark 7`.repeat(9),
+    ],
+    [
+      'does not list because the landmark was deleted',
+      `${landmarkGone}added pear@8 → apply pear\ndeleted fig@12 → delete fig\n+6000 tick →\nbookmark 20 → bookmark 20`,
+    ],
+    [
+      'lists if the watch catches up without that deletion',
+      `${landmarkGone}deleted pear@8 → delete pear\nbookmark 12 → disconnect; wait\nelapsed → list resourceVersion=8\nopened → init?`,
+    ],
+  ])('%s', (_name, script) => void play(script, paged))
 })
 
 describe('silence', () => {

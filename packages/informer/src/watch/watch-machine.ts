@@ -9,12 +9,12 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
 import { isOlder, newerVersion } from '../api/resource-version.ts'
-import type { ListOptions, WatchFrame } from '../api/source.ts'
+import type { WatchFrame } from '../api/source.ts'
 import { isExpired } from '../api/status.ts'
 import { errorOfStatus, WatchError } from '../api/watch-error.ts'
-import { landmarkOf } from './landmark.ts'
-import { beginProbe, beginState, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
-import { recover } from './watch-recovery.ts'
+import { isSameObject, landmarkOf } from './landmark.ts'
+import { beginPage, beginProbe, beginState, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
+import { recover, relistOtherHistory } from './watch-recovery.ts'
 import type {
   Connection,
   Landmark,
@@ -27,6 +27,8 @@ import type {
 
 /** Grace after the server should have ended the watch by itself. */
 const timeoutGraceMs = 15_000
+/** A resumed watch replays what was missed at once, so after this much silence no deletion will come. */
+const replayIdleMs = 5000
 /** How exactly the time of the last frame is kept. */
 const lifeGrainMs = 1000
 
@@ -57,6 +59,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 }
 
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  if (state.listing !== undefined) return beginPage(state, state.listing, context)
   if (state.resumeWith === 'state') return beginState(state, context)
   const waited: WatchState = { ...state, hasWaited: true }
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
@@ -68,7 +71,10 @@ function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T>
   if (phase === 'listing') {
     const isFirst = listing?.page === 1
     const commands: readonly WatchCommand<T>[] = isFirst ? [{ kind: 'emit', event: initEvent(state) }] : []
-    return { state: { ...state, deadlineMs: undefined }, commands }
+    return {
+      state: { ...state, listing: listing && { ...listing, continue: undefined }, deadlineMs: undefined },
+      commands,
+    }
   }
   if (!connection || (phase !== 'streaming' && phase !== 'connecting')) return stay(state)
   const open: WatchState = { ...state, connection: { ...connection, openedAtMs: context.nowMs } }
@@ -91,7 +97,8 @@ function watchDeadline(state: WatchState, { nowMs, settings }: WatchContext): Wa
   const { connection } = state
   if (!connection) return state
   const untilEndMs = connection.openedAtMs + connection.timeoutSeconds * 1000 + timeoutGraceMs
-  return { ...state, deadlineMs: Math.min(nowMs + settings.idleTimeoutMs, untilEndMs) }
+  const idleMs = state.awaitedDeletion ? Math.min(replayIdleMs, settings.idleTimeoutMs) : settings.idleTimeoutMs
+  return { ...state, deadlineMs: Math.min(nowMs + idleMs, untilEndMs) }
 }
 
 // Kept to the second: a list streamed as a hundred thousand frames must not make as many states.
@@ -104,6 +111,7 @@ function signOfLife(state: WatchState, connection: Connection, isBookmark: boole
     ...state,
     connection: { ...connection, lastFrameAtMs: nowMs, hasBookmark },
     consecutiveFailures: 0,
+    failedResumes: 0,
     hasWaited: false,
   }
   return state.phase === 'streaming' ? { ...alive, deadlineMs: nowMs + streamingIdleMs } : watchDeadline(alive, context)
@@ -118,15 +126,8 @@ function pageDone<T>(
   const { listing } = state
   if (state.phase !== 'listing' || !listing) return stay(state)
   if (page.continue) {
-    const next: WatchState = {
-      ...state,
-      listing: { ...listing, page: listing.page + 1 },
-      isPaginated: state.isPaginated || listing.version === '0',
-      deadlineMs: context.nowMs + context.settings.connectTimeoutMs,
-    }
-    // Version and match must be clear on later pages: the token carries the version.
-    const options: ListOptions = { limit: context.settings.pageSize, continue: page.continue }
-    return { state: next, commands: [{ kind: 'list', options, isProbe: false }] }
+    const next: WatchState = { ...state, isPaginated: state.isPaginated || listing.version === '0' }
+    return beginPage(next, { ...listing, page: listing.page + 1, continue: page.continue, repeats: 0 }, context)
   }
   if (!page.resourceVersion) {
     const message = 'expected a list with metadata.resourceVersion, got none'
@@ -155,8 +156,10 @@ function syncedAt<T>(state: WatchState, resourceVersion: string, landmark: Landm
     landmark,
     isVersionUnavailable: false,
     isLandmarkGone: false,
+    awaitedDeletion: undefined,
     listing: undefined,
     consecutiveFailures: 0,
+    failedResumes: 0,
   }
   return { state: next, commands }
 }
@@ -180,16 +183,9 @@ function probeDone<T>(
     return beginState({ ...state, isVersionUnavailable: true }, context)
   if (landmark === undefined || landmark.uid === found?.uid)
     return beginWatch({ ...state, listing: undefined }, context)
-  // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours: the watch cache can tell, after one delay.
-  if (state.hasWaited) return beginState({ ...state, isLandmarkGone: true }, context)
-  const waiting: WatchState = {
-    ...state,
-    phase: 'waiting',
-    resumeWith: 'state',
-    deadlineMs: undefined,
-    isLandmarkGone: true,
-  }
-  return { state: waiting, commands: [{ kind: 'wait', atLeastMs: 0 }] }
+  // Deleted meanwhile, or lost by an etcd whose counter has overtaken ours. The resumed watch tells which.
+  const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
+  return beginWatch({ ...state, isLandmarkGone: true, awaitedDeletion }, context)
 }
 
 function rollbackError(before: string | undefined, after: string): WatchError {
@@ -209,7 +205,15 @@ function frameCame<T>(
     return recover(state, { kind: 'failed', error }, context)
   }
   const seen = signOfLife(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
-  return phase === 'streaming' ? streamedFrame(seen, frame, landmark, context) : watchedFrame(seen, frame)
+  if (phase === 'streaming') return streamedFrame(seen, frame, landmark, context)
+  const step = watchedFrame(seen, frame)
+  const { awaitedDeletion } = state
+  if (awaitedDeletion === undefined) return step
+  if (frame.type === 'DELETED' && isSameObject(awaitedDeletion.landmark, frame.object as KubeObject)) {
+    const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
+    return { ...step, state: watchDeadline(confirmed, context) }
+  }
+  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistOtherHistory(seen, context)
 }
 
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>

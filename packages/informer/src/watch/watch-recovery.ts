@@ -18,6 +18,10 @@ const pagedForMs = 3_600_000
 const shortWatchMs = 1000
 /** A watch that ends this close to its own timeout was ended by the server on purpose. */
 const timeoutSlackMs = 5000
+/** As for any request in client-go. */
+const maxPageRepeats = 10
+/** A server that keeps failing a watch may be unable to replay an event, and only a list gets past that. */
+const maxFailedResumes = 3
 
 /** The step after an outage, in whatever phase it came. */
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
@@ -29,21 +33,34 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
         ? stay(state)
         : listFailed(unsureOf(state, outage), errorOf(state, outage), context)
     case 'probing':
-      return outage.kind === 'ended'
-        ? stay(state)
-        : waitAfter(state, errorOf(state, outage), resumeAfter(errorOf(state, outage), 'probe'))
+      return outage.kind === 'ended' ? stay(state) : resumeFailed(state, errorOf(state, outage))
     case 'streaming':
       return streamingFailed(unsureOf(state, outage), outage, context)
     case 'connecting':
-      return waitAfter(state, errorOf(state, outage), resumeAfter(errorOf(state, outage), 'probe'))
+      return resumeFailed(state, errorOf(state, outage))
     case 'watching':
       if (outage.kind === 'ended') return watchEnded(state, context)
+      if (outage.kind === 'silent' && state.awaitedDeletion) return relistOtherHistory(state, context)
       // An idle server may send no bookmarks, so silence is an error only once they have begun.
-      if (outage.kind === 'silent' && !state.connection?.hasBookmark) return disconnected(beginProbe(state, context))
+      if (outage.kind === 'silent' && !state.connection?.hasBookmark)
+        return disconnected(beginProbe({ ...state, failedResumes: 0 }, context))
       return watchBroke(state, errorOf(state, outage), context)
     default:
       return stay(state)
   }
+}
+
+/** The landmark vanished without a deletion. All clients notice that together, so the list follows one delay. */
+export function relistOtherHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  if (state.hasWaited) return disconnected(beginState(state, context))
+  const next: WatchState = {
+    ...state,
+    phase: 'waiting',
+    resumeWith: 'state',
+    connection: undefined,
+    deadlineMs: undefined,
+  }
+  return disconnected({ state: next, commands: [{ kind: 'wait', atLeastMs: 0 }] })
 }
 
 // A restarted server has no history. The delay that just ended has spread its clients, so the list needs no second one.
@@ -66,7 +83,10 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
     // The version is gone or not there yet: ask at once, and only once, for whatever is most recent.
     if (listing.version !== '') return disconnected(beginList({ ...state, isVersionUnavailable: true }, context))
   }
-  return waitAfter(state, error, 'state')
+  const wait = waitAfter<T>(state, error, 'state')
+  const repeats = (listing?.repeats ?? 0) + 1
+  if (listing?.continue === undefined || !isPassing(error) || repeats > maxPageRepeats) return wait
+  return { ...wait, state: { ...wait.state, listing: { ...listing, repeats } } }
 }
 
 function streamingFailed<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
@@ -109,7 +129,7 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
   const lastedMs = context.nowMs - connection.openedAtMs
   if (lastedMs < shortWatchMs && connection.lastFrameAtMs === undefined) {
     const message = `the watch closed after ${lastedMs} ms without any event`
-    return waitAfter(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }), 'state')
+    return resumeFailed(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }))
   }
   if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return disconnected(beginWatch(state, context))
   // Ended early: a server that went away, perhaps to come back with older data. See where its versions stand first.
@@ -128,19 +148,29 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
       )
       return { state: probe.state, commands: [{ kind: 'report', error }, ...probe.commands] }
     }
-    case 'INF_THROTTLED':
-      return waitAfter(state, error, 'probe')
     default:
-      // Expired, too large, unreadable, server error: the state is listed again, at the last version first.
-      return waitAfter(state, error, 'state')
+      return resumeFailed(state, error)
   }
 }
 
-// Refused connections and throttling say nothing about the version, so the watch is tried again without a list.
-function resumeAfter(error: WatchError, otherwise: 'probe' | 'watch'): WatchState['resumeWith'] {
-  return error.code === 'INF_CONNECT' || error.code === 'INF_TLS' || error.code === 'INF_THROTTLED'
-    ? otherwise
-    : 'state'
+// A passing error says nothing about the version, so the watch resumes. After any other, the state is listed again.
+function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
+  if (!isPassing(error)) return waitAfter(state, error, 'state')
+  // A load balancer without a backend fails the probe too, and would fail a list.
+  const isOutage = isUnreachable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
+  const failedResumes = (state.failedResumes ?? 0) + (isOutage ? 0 : 1)
+  return waitAfter({ ...state, failedResumes }, error, failedResumes > maxFailedResumes ? 'state' : 'probe')
+}
+
+// A starting API server answers 403 until it has read the RBAC rules.
+function isPassing(error: WatchError): boolean {
+  if (error.code === 'INF_SERVER') return error.isRetryable
+  return isUnreachable(error) || error.code === 'INF_FORBIDDEN' || error.code === 'INF_SHORT_WATCH'
+}
+
+function isUnreachable({ code, status }: WatchError): boolean {
+  if (code === 'INF_SERVER') return status?.retryAfterSeconds !== undefined
+  return code === 'INF_CONNECT' || code === 'INF_TLS' || code === 'INF_THROTTLED' || code === 'INF_UNAUTHORIZED'
 }
 
 function waitAfter<T>(state: WatchState, error: WatchError, resumeWith: WatchState['resumeWith']): WatchTransition<T> {

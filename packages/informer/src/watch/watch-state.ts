@@ -32,6 +32,10 @@ export interface Listing {
   readonly version: string
   readonly page: number
   readonly isFull: boolean
+  /** The token of a later page, until its response has begun. */
+  readonly continue?: string | undefined
+  /** How often this page was asked for again. */
+  readonly repeats?: number
 }
 
 /** An object by which a server's history is recognised: the latest change we know of. */
@@ -55,6 +59,10 @@ export interface WatchState {
   readonly isVersionUnavailable: boolean
   /** The probe did not find the landmark: the next list may belong to another history. */
   readonly isLandmarkGone?: boolean
+  /** The landmark that is gone. If it was simply deleted, the resumed watch says so by this version. */
+  readonly awaitedDeletion?: { readonly landmark: Landmark; readonly byVersion: string } | undefined
+  /** Attempts to resume that a reachable server has failed since a watch last worked. */
+  readonly failedResumes?: number
   /** A backoff delay has passed, and no list has begun and no frame has come since. */
   readonly hasWaited?: boolean
   /** This server cuts even its cached lists into pages. */

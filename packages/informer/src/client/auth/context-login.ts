@@ -1,15 +1,17 @@
 // The credentials that a kubeconfig context describes. Source: client-go `clientcmd`, `transport`.
 
 import { resolve } from 'node:path'
-import type { Credentials, Login, TlsMaterial } from '../http/login.ts'
-import { providerToken } from './client-node.ts'
+import type { Credentials, Login } from '../http/login.ts'
+import type { TlsMaterial } from '../transport/trust.ts'
 import { execCredentials } from './exec-credentials.ts'
-import type { KubeconfigContext, UserEntry } from './kubeconfig.ts'
+import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
+import type { UserEntry } from './kubeconfig-schema.ts'
+import { providerToken } from './provider-token.ts'
 import { type FileReader, fileReader } from './read-file.ts'
 
 /** The server and credentials of a kubeconfig context. */
 export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
-  const { server = '' } = cluster
+  const server = serverUrl(cluster.server ?? '')
   // Credentials never travel in clear text.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonation(user), tls: {} }), refresh: () => {} }
@@ -19,7 +21,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     ca: file(cluster['certificate-authority'], directory),
     cert: file(user['client-certificate']),
     key: file(user['client-key']),
-    token: file(user.tokenFile),
+    token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
   }
   // A command with a slash is relative to the kubeconfig; a bare name is looked up in $PATH.
   const exec = user.exec?.command?.includes('/')
@@ -32,8 +34,8 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
   const fromProvider = user['auth-provider'] ? providerToken(server, user['auth-provider']) : undefined
   return {
     server,
-    credentials: async (): Promise<Credentials> => {
-      const fromPlugin = await plugin?.credentials()
+    credentials: async (signal): Promise<Credentials> => {
+      const fromPlugin = await plugin?.credentials(signal)
       const token =
         fromPlugin?.token ?? (await fromProvider?.()) ?? (files.token ? (await files.token.read()).trim() : user.token)
       const tls: TlsMaterial = {
@@ -44,7 +46,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
           fromPlugin?.clientCertificateData ?? (await files.cert?.read()),
         ),
         ...material('key', user['client-key-data'], fromPlugin?.clientKeyData ?? (await files.key?.read())),
-        ...(cluster['insecure-skip-tls-verify'] ? { rejectUnauthorized: false } : {}),
+        ...(cluster['insecure-skip-tls-verify'] === true ? { rejectUnauthorized: false } : {}),
         ...(cluster['tls-server-name'] ? { servername: cluster['tls-server-name'] } : {}),
       }
       return { headers: headersOf(user, token), tls }
@@ -66,7 +68,7 @@ function hasOwnCredentials(user: UserEntry): boolean {
 // Data in the file wins over a path (client-go).
 function material(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFile: string | undefined): TlsMaterial {
   if (data) return { [name]: Buffer.from(data, 'base64') }
-  return fromFile === undefined ? {} : { [name]: fromFile }
+  return fromFile ? { [name]: fromFile } : {}
 }
 
 function headersOf(user: UserEntry, token: string | undefined): Credentials['headers'] {
@@ -79,7 +81,7 @@ function headersOf(user: UserEntry, token: string | undefined): Credentials['hea
 
 function impersonation(user: UserEntry): Credentials['headers'] {
   const extra = Object.entries(user['as-user-extra'] ?? {}).map(
-    ([key, values]) => [`impersonate-extra-${encodeURIComponent(key)}`, values] as const,
+    ([key, values]) => [`impersonate-extra-${headerToken(key)}`, values] as const,
   )
   return {
     ...(user.as ? { 'impersonate-user': user.as } : {}),
@@ -87,6 +89,10 @@ function impersonation(user: UserEntry): Credentials['headers'] {
     ...(user['as-groups']?.length ? { 'impersonate-group': user['as-groups'] } : {}),
     ...Object.fromEntries(extra),
   }
+}
+
+function headerToken(text: string): string {
+  return encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 }
 
 /** `spec.cluster` of an ExecCredential. */

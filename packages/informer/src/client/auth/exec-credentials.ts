@@ -1,36 +1,15 @@
-// Exec plugins, run by client-node. Added here is what client-go does and client-node lacks: KUBERNETES_EXEC_INFO, the
-// user's terminal, one run for concurrent requests, and keeping a credential that has no expiry.
+// Runs a kubeconfig's credential plugin. Source: client-go `plugin/pkg/client/auth/exec`.
 
-import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { isatty } from 'node:tty'
+import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { WatchError } from '../../api/watch-error.ts'
-
-/** `users[].user.exec` of a kubeconfig. */
-export interface ExecPlugin {
-  readonly apiVersion?: string
-  readonly command?: string
-  readonly args?: readonly string[] | null
-  readonly env?: readonly { readonly name: string; readonly value: string }[] | null
-  readonly provideClusterInfo?: boolean
-  readonly interactiveMode?: string
-  readonly installHint?: string
-}
-
-/** `status` of an ExecCredential. */
-export interface ExecCredential {
-  readonly token?: string
-  readonly clientCertificateData?: string
-  readonly clientKeyData?: string
-  readonly expirationTimestamp?: string
-}
-
-/** The private members of client-node's ExecAuth that are used here; its version is pinned. */
-interface ExecRunner {
-  execFn(command: string, args: readonly string[], options: SpawnOptions): ChildProcess
-  getCredential(user: { name: string; exec: ExecPlugin }): Promise<{ readonly status?: ExecCredential } | null>
-}
+import { errorCode } from '../transport/connection.ts'
+import { decodePluginOutput, type ExecCredential, type ExecPlugin } from './kubeconfig-schema.ts'
 
 /** Long enough for a login in a browser. */
 const timeoutMs = 300_000
+const maxOutputBytes = 1 << 20
 /** Credentials are renewed this long before they expire, so that no request carries one that dies on the way. */
 const renewBeforeMs = 10_000
 
@@ -38,18 +17,18 @@ const renewBeforeMs = 10_000
 export function execCredentials(
   plugin: ExecPlugin,
   clusterInfo: () => Promise<object>,
-): { credentials(): Promise<ExecCredential>; forget(): void } {
+): { credentials(signal?: AbortSignal): Promise<ExecCredential>; forget(): void } {
   let held: ExecCredential | undefined
   let running: Promise<ExecCredential> | undefined
-  const renew = async (): Promise<ExecCredential> => {
-    held = await runPlugin(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined)
+  const renew = async (signal?: AbortSignal): Promise<ExecCredential> => {
+    held = await runPlugin(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined, signal)
     return held
   }
   return {
-    credentials: () => {
+    credentials: (signal) => {
       const isExpiring = Date.parse(held?.expirationTimestamp ?? '') - renewBeforeMs <= Date.now()
       if (held !== undefined && !isExpiring) return Promise.resolve(held)
-      running ??= renew().finally(() => {
+      running ??= renew(signal).finally(() => {
         running = undefined
       })
       return running
@@ -60,38 +39,75 @@ export function execCredentials(
   }
 }
 
-async function runPlugin(plugin: ExecPlugin, cluster: object | undefined): Promise<ExecCredential> {
-  const { apiVersion = 'client.authentication.k8s.io/v1', installHint } = plugin
-  const interactive = plugin.interactiveMode !== 'Never' && process.stdin.isTTY === true
-  const info = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec: { interactive, cluster } })
-  const env = [...(plugin.env ?? []), { name: 'KUBERNETES_EXEC_INFO', value: info }]
-  const { ExecAuth } = await import('@kubernetes/client-node/dist/exec_auth.js')
-  const runner = new ExecAuth() as unknown as ExecRunner
-  runner.execFn = (command, args, options) => {
-    const signal = AbortSignal.timeout(timeoutMs)
-    const child = spawn(command, args, {
-      ...options,
-      signal,
-      stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'pipe'],
-    })
-    child.stderr.pipe(process.stderr)
-    return child
-  }
-  const failure = (what: string): WatchError =>
-    new WatchError({
-      code: 'INF_UNAUTHORIZED',
-      step: 'connect',
-      message: `the credential plugin "${plugin.command}" ${what}`,
-    })
-  const answer = await runner
-    .getCredential({ name: 'user', exec: { ...plugin, args: plugin.args ?? [], env } })
-    .catch((error: NodeJS.ErrnoException) => {
-      // The message of a SyntaxError quotes the output, which may hold a secret.
-      if (error instanceof SyntaxError) throw failure('did not print valid JSON')
-      throw failure(error.code === 'ENOENT' ? `failed: ${installHint ?? 'it is not installed'}` : 'failed')
-    })
-  const status = answer?.status ?? {}
-  if (!status.token && !(status.clientCertificateData && status.clientKeyData))
-    throw failure('returned neither a token nor a certificate')
+async function runPlugin(
+  plugin: ExecPlugin,
+  cluster: object | undefined,
+  signal?: AbortSignal,
+): Promise<ExecCredential> {
+  const interactive = plugin.interactiveMode !== 'Never' && isatty(0)
+  if (plugin.interactiveMode === 'Always' && !interactive) throw pluginError(plugin, 'needs a terminal')
+  const output = await pluginOutput(plugin, { interactive, cluster }, signal)
+  const [document] = decodeDocuments(output)
+  // A parser's message would quote the output, which may hold a secret.
+  if (document === undefined || 'error' in document) throw pluginError(plugin, 'did not print valid JSON')
+  const decoded = decodePluginOutput(document.value)
+  if ('error' in decoded) throw pluginError(plugin, `did not print valid JSON: ${decoded.error}`)
+  const { apiVersion, status = {} } = decoded.value
+  if (apiVersion && plugin.apiVersion && apiVersion !== plugin.apiVersion)
+    throw pluginError(plugin, `returned ${apiVersion}, but the kubeconfig asks for ${plugin.apiVersion}`)
+  if (Boolean(status.clientCertificateData) !== Boolean(status.clientKeyData))
+    throw pluginError(plugin, 'returned only one of certificate and key')
+  if (!status.token && !status.clientKeyData) throw pluginError(plugin, 'returned neither a token nor a certificate')
   return status
+}
+
+function pluginOutput(
+  plugin: ExecPlugin,
+  spec: { readonly interactive: boolean; readonly cluster: object | undefined },
+  signal: AbortSignal | undefined,
+): Promise<string> {
+  const { apiVersion = 'client.authentication.k8s.io/v1', command = '', installHint = 'it is not installed' } = plugin
+  const env = {
+    ...process.env,
+    ...Object.fromEntries((plugin.env ?? []).map(({ name, value }) => [name, value])),
+    KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: 'ExecCredential', spec }),
+  }
+  return new Promise((resolve, reject) => {
+    // stderr is inherited: an agent that the plugin leaves running would hold a pipe open.
+    const child = spawn(command, plugin.args ?? [], {
+      env,
+      stdio: [spec.interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+    })
+    const release = (): void => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', abort)
+      child.stdout?.destroy()
+      child.unref()
+    }
+    const fail = (why: string): void => {
+      if (child.pid !== undefined) child.kill()
+      release()
+      reject(pluginError(plugin, `failed: ${why}`))
+    }
+    const abort = (): void => fail('it was cancelled')
+    const timer = setTimeout(() => fail(`no result after ${timeoutMs / 1000} s`), timeoutMs)
+    let output = ''
+    child.on('error', (error) => fail(errorCode(error) === 'ENOENT' ? installHint : error.message))
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+      output += chunk
+      if (output.length > maxOutputBytes) fail('its output is too long')
+    })
+    child.once('close', (status, killedBy) => {
+      if (status !== 0) return fail(`it ended with ${status ?? killedBy}`)
+      release()
+      resolve(output)
+    })
+    signal?.addEventListener('abort', abort)
+    if (signal?.aborted) abort()
+  })
+}
+
+function pluginError({ command }: ExecPlugin, what: string): WatchError {
+  const message = `the credential plugin "${command}" ${what}`
+  return new WatchError({ code: 'INF_UNAUTHORIZED', step: 'connect', message })
 }

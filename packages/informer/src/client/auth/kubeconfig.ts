@@ -1,12 +1,20 @@
 // The one kubeconfig reader. client-node's own cannot merge files as client-go's `clientcmd` does, and loading it would
 // cost a daemon two seconds at startup.
 
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { decodeDocuments, decodeText } from '@kubewire/kube-model/manifest'
 import { WatchError } from '../../api/watch-error.ts'
-import type { ExecPlugin } from './exec-credentials.ts'
+import { errorCode } from '../transport/connection.ts'
+import {
+  type ClusterEntry,
+  decodeKubeconfig,
+  type KubeconfigFile,
+  type NamedEntry,
+  type UserEntry,
+} from './kubeconfig-schema.ts'
 
 /** Selects a kubeconfig file and one of its contexts. */
 export interface KubeconfigOptions {
@@ -33,107 +41,97 @@ export interface KubeconfigContext {
   readonly userDirectory?: string
 }
 
-interface ClusterEntry {
-  readonly server?: string
-  readonly 'certificate-authority'?: string
-  readonly 'certificate-authority-data'?: string
-  readonly 'insecure-skip-tls-verify'?: boolean
-  readonly 'tls-server-name'?: string
-  readonly 'proxy-url'?: string
-  readonly extensions?: readonly { readonly name?: string; readonly extension?: unknown }[]
-}
+type Located<T> = T & { readonly directory: string }
 
-/** `users[].user`. */
-export interface UserEntry {
-  readonly token?: string
-  readonly tokenFile?: string
-  readonly username?: string
-  readonly password?: string
-  readonly 'client-certificate'?: string
-  readonly 'client-certificate-data'?: string
-  readonly 'client-key'?: string
-  readonly 'client-key-data'?: string
-  readonly as?: string
-  readonly 'as-groups'?: readonly string[]
-  readonly 'as-uid'?: string
-  readonly 'as-user-extra'?: { readonly [key: string]: readonly string[] }
-  readonly exec?: ExecPlugin
-  readonly 'auth-provider'?: unknown
-}
-
-interface Named {
-  readonly name?: string
-  readonly cluster?: ClusterEntry
-  readonly user?: UserEntry
-  readonly context?: { readonly cluster?: string; readonly user?: string; readonly namespace?: string }
-}
-
-interface KubeconfigFile {
-  readonly 'current-context'?: string
-  readonly clusters?: readonly Named[]
-  readonly users?: readonly Named[]
-  readonly contexts?: readonly Named[]
-  readonly directory: string
-}
-
-/** What a context of a kubeconfig names. Rejects with `INF_CONNECT` when something is missing. */
+/** What a context of a kubeconfig names. Rejects with `INF_CONNECT` when something is missing or has the wrong type. */
 export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigContext> {
-  const files = await readFiles(options)
-  const contextName = options.context ?? files.map((file) => file['current-context']).find((name) => name) ?? ''
-  // Of several files, the first that defines a name counts (client-go merge rules).
-  const find = (list: 'clusters' | 'users' | 'contexts', name: string | undefined): Found | undefined => {
-    for (const file of files) {
-      const entry = [file[list]].flat().find((candidate) => candidate?.name === name) ?? undefined
-      if (entry !== undefined) return { entry, directory: file.directory }
-    }
-    return undefined
+  const found = await findContext(options)
+  if (found instanceof WatchError) throw found
+  return found
+}
+
+/**
+ * The same, but if no context was asked for, neither by the caller nor by a file, the error is returned and not thrown.
+ * Only then may the Pod's service account stand in.
+ */
+export async function findContext(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
+  const { path, text, env = process.env } = options
+  const named = path || env['KUBECONFIG']
+  const paths = named || join(env['HOME'] || homeDirectory(), '.kube', 'config')
+  const files = text === undefined ? await readFiles(paths, !named) : [parseFile(text, 'text', '.')]
+  const contextName = options.context || files.map((file) => file['current-context']).find(Boolean) || ''
+  const context = findEntry(files, 'contexts', contextName)?.context
+  const cluster = findEntry(files, 'clusters', context?.cluster)
+  const server = options.server || cluster?.cluster?.server
+  if (context === undefined) {
+    const isMissing = files.length === 0
+    const error = kubeconfigError(
+      isMissing ? `no kubeconfig found at ${paths}` : `context "${contextName}" does not exist in the kubeconfig`,
+    )
+    if (contextName !== '' || (isMissing && path)) throw error
+    if (!server) return error
   }
-  const context = find('contexts', contextName)?.entry.context
-  if (context === undefined) throw kubeconfigError(`context "${contextName}" does not exist in the kubeconfig`)
-  const cluster = find('clusters', context.cluster)
-  const server = options.server ?? cluster?.entry.cluster?.server
-  if (!server) throw kubeconfigError(`cluster "${context.cluster ?? ''}" has no server in the kubeconfig`)
-  const user = find('users', context.user)
+  if (!server) throw kubeconfigError(`cluster "${context?.cluster ?? ''}" has no server in the kubeconfig`)
+  const user = findEntry(files, 'users', context?.user)
   return {
     contextName,
-    ...(context.namespace === undefined ? {} : { namespace: context.namespace }),
-    cluster: { ...cluster?.entry.cluster, server },
-    user: user?.entry.user ?? {},
+    ...(context?.namespace ? { namespace: context.namespace } : {}),
+    cluster: { ...cluster?.cluster, server: serverUrl(server) },
+    user: user?.user ?? {},
     ...(user === undefined || user.directory === cluster?.directory ? {} : { userDirectory: user.directory }),
     directory: cluster?.directory ?? '.',
   }
 }
 
-interface Found {
-  readonly entry: Named
-  readonly directory: string
+/** COMPAT: for kubectl, `host:port` is plain HTTP even if the cluster has a CA. */
+export function serverUrl(server: string): string {
+  return server.includes('://') ? server.replace(/^\w+/, (scheme) => scheme.toLowerCase()) : `http://${server}`
 }
 
-async function readFiles({ path, text, env = process.env }: KubeconfigOptions): Promise<KubeconfigFile[]> {
-  if (text !== undefined) return [parseFile(text, 'kubeconfig', '.')]
-  const wanted = path || env['KUBECONFIG'] || join(homedir(), '.kube', 'config')
-  const files: KubeconfigFile[] = []
-  const names = wanted.split(delimiter).filter((name) => name !== '')
-  for (const name of names) {
-    try {
-      files.push(parseFile(decodeText(await readFile(name)), name, dirname(name)))
-    } catch (cause) {
-      // Missing files of a list are skipped; a single one must be there.
-      if (cause instanceof WatchError) throw cause
-      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT')
-        throw kubeconfigError(`cannot read ${name}: ${(cause as Error).message}`)
-    }
+/** The error for a kubeconfig that cannot be used. */
+export function kubeconfigError(message: string): WatchError {
+  return new WatchError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
+}
+
+// Of several files, the first that defines a name counts. A missing name is the empty one.
+function findEntry(
+  files: readonly Located<KubeconfigFile>[],
+  list: 'clusters' | 'users' | 'contexts',
+  name = '',
+): Located<NamedEntry> | undefined {
+  for (const file of files) {
+    const entry = file[list]?.find((candidate) => candidate.name === name)
+    if (entry !== undefined) return { ...entry, directory: file.directory }
   }
-  if (files.length === 0) throw kubeconfigError(`no kubeconfig found at ${wanted}`)
+  return undefined
+}
+
+function homeDirectory(): string {
+  try {
+    return homedir()
+  } catch {
+    // The user is not in /etc/passwd.
+    return '/'
+  }
+}
+
+async function readFiles(paths: string, isDefault: boolean): Promise<readonly Located<KubeconfigFile>[]> {
+  const files: Located<KubeconfigFile>[] = []
+  for (const name of paths.split(delimiter)) {
+    const bytes = await readFile(name).catch((error: Error) => {
+      // A Pod's user often may not enter the home directory of its image.
+      const isAbsent = errorCode(error) === 'ENOENT' || (isDefault && !existsSync(name))
+      if (!isAbsent) throw kubeconfigError(`cannot read ${name}: ${error.message}`)
+    })
+    if (bytes) files.push(parseFile(decodeText(bytes), name, dirname(name)))
+  }
   return files
 }
 
-function parseFile(text: string, name: string, directory: string): KubeconfigFile {
+function parseFile(text: string, name: string, directory: string): Located<KubeconfigFile> {
   const [document = { value: {} }] = decodeDocuments(text)
   if ('error' in document) throw kubeconfigError(`${name}: expected YAML or JSON: ${document.error}`)
-  return { ...(document.value as object), directory }
-}
-
-function kubeconfigError(message: string): WatchError {
-  return new WatchError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
+  const decoded = decodeKubeconfig(document.value)
+  if ('error' in decoded) throw kubeconfigError(`${name}: ${decoded.error}`)
+  return { ...decoded.value, directory }
 }

@@ -12,18 +12,20 @@ export interface FileReader {
   forget(): void
 }
 
-/** A reader of `path`. */
-export function fileReader(path: string): FileReader {
-  let content: string | undefined
+/** A reader of `path`. An empty file counts as unreadable; `fallback` stands in until the file has been read. */
+export function fileReader(path: string, fallback?: string): FileReader {
+  let content = fallback
   let readAtMs = Number.NEGATIVE_INFINITY
   return {
     read: async () => {
       if (content !== undefined && performance.now() - readAtMs < cachedMs) return content
       try {
-        content = await readFile(path, 'utf8')
+        const text = await readFile(path, 'utf8')
+        if (text.trim() === '') throw new Error(`${path} is empty`)
+        content = text
         readAtMs = performance.now()
       } catch (error) {
-        // In the middle of a rotation the file may be missing; what was good a minute ago is the best there is.
+        // In the middle of a rotation the file may be missing or empty; what was good a minute ago is the best there is.
         if (content === undefined) throw error
       }
       return content

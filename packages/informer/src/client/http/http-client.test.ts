@@ -10,7 +10,10 @@ async function connect() {
     else response.end(String(request.socket.remotePort))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  const login = { server: `http://127.0.0.1:${server.address().port}`, credentials: async () => ({ tls: {} }) }
+  const login = {
+    server: `http://127.0.0.1:${server.address().port}`,
+    credentials: async () => ({ headers: {}, tls: {} }),
+  }
   const client = createHttpClient(login)
   onTestFinished(async () => {
     await client.close()

@@ -1,24 +1,17 @@
-// HTTP to one API server over node:http and node:https: agents kept per TLS material, TCP keep-alive, abort at any
-// moment, credentials read again once after a 401. Knows nothing of lists and watches.
-// TCP keep-alive finds a vanished host in about 40 s; a stuck peer is found by the watchdog of the watch machine.
+// Requests to one API server: adds credentials, reads them again once after a 401, follows redirects, and turns failures
+// into errors. Knows nothing of lists and watches.
 
-import {
-  type ClientRequest,
-  Agent as HttpAgent,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request as requestHttp,
-} from 'node:http'
-import { Agent as HttpsAgent, request as requestHttps } from 'node:https'
-import type { Socket } from 'node:net'
-import type { Readable } from 'node:stream'
-import { createGunzip } from 'node:zlib'
-import { type Status, statusOf } from '../../api/status.ts'
-import { asWatchError, errorOfStatus, WatchError, type WatchStep } from '../../api/watch-error.ts'
+import { setMaxListeners } from 'node:events'
+import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
+import { errorOfStatus, WatchError, type WatchStep } from '../../api/watch-error.ts'
 import { type Clock, systemClock } from '../../clock.ts'
-import type { Credentials, Login, TlsMaterial } from './login.ts'
-import { parseRetryAfter } from './retry-after.ts'
-import { withSystemAuthorities } from './system-authorities.ts'
+import { cancellable } from '../transport/cancellable.ts'
+import { errorCode, type WireResponse } from '../transport/connection.ts'
+import { createTransport, type TransportOptions } from '../transport/transport.ts'
+import type { ClientOptions } from './client-options.ts'
+import type { Credentials, Login } from './login.ts'
+import { readBody, readStatus, readWarnings } from './read-response.ts'
+import { redirectTarget } from './redirect.ts'
 
 /** One HTTP request. */
 export interface HttpRequest {
@@ -38,7 +31,7 @@ export interface HttpRequest {
 export interface HttpAnswer {
   readonly statusCode: number
   readonly contentType: string
-  /** Decompressed chunks. Ends or throws a `WatchError` when the signal aborts; by then the socket is closed. */
+  /** Decompressed chunks. Ends or throws a `WatchError` when the signal aborts. */
   readonly body: AsyncIterable<Buffer>
 }
 
@@ -46,229 +39,139 @@ export interface HttpAnswer {
 export interface HttpClient {
   /** Settles on response headers; rejects with a `WatchError` for anything but 2xx. */
   send(request: HttpRequest): Promise<HttpAnswer>
-  /** Closes every socket and resolves when they are gone. */
+  /** Waits before a request is sent; rejects if it is aborted or the client is closed meanwhile. */
+  delay(request: HttpRequest, ms: number): Promise<void>
+  /** Ends every request and wait, closes every socket and resolves when they are gone. */
   close(): Promise<void>
 }
 
-const keepAliveProbeMs = 30_000
-/** Most of an error body worth reading. */
-const errorBodyBytes = 64 * 1024
-
 /** How a client works. */
-export interface HttpClientOptions {
-  /** Asks for gzip: less to send, more to compute. */
+export interface HttpClientOptions extends ClientOptions, TransportOptions {
+  /** Asks for gzip; default true. */
   readonly isCompressed?: boolean
-  /** Read only where an answer asks to come back at a date and has none of its own. */
   readonly clock?: Clock
 }
+
+/** As in Go's net/http. */
+const maxRedirects = 10
+const rememberedWarnings = 100
 
 /** A client for the login's server. */
 export function createHttpClient(login: Login, options: HttpClientOptions = {}): HttpClient {
   const { clock = systemClock } = options
-  const agents = new Map<string, HttpAgent | HttpsAgent>()
-  const sockets = new Set<Socket>()
-  const isTls = login.server.startsWith('https:')
+  const transport = createTransport(options)
+  const warn = onceEach(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
+  let closing = sharedController()
 
-  const agentFor = (tls: TlsMaterial): HttpAgent | HttpsAgent => {
-    const identity = JSON.stringify([tls.ca, tls.cert, tls.key, tls.servername, tls.rejectUnauthorized].map(String))
-    const known = agents.get(identity)
-    if (known) return known
-    // Rotated material: idle connections made with the old one go, open watches live until they end.
-    for (const old of agents.values()) closeIdleSockets(old)
-    agents.clear()
-    const agent = isTls
-      ? new HttpsAgent({ keepAlive: true, ...withSystemAuthorities(tls) })
-      : new HttpAgent({ keepAlive: true })
-    agents.set(identity, agent)
-    return agent
-  }
-
-  const watchSocket = (socket: Socket): void => {
-    if (sockets.has(socket)) return
-    sockets.add(socket)
-    socket.setKeepAlive(true, keepAliveProbeMs)
-    socket.setNoDelay(true)
-    socket.once('close', () => sockets.delete(socket))
-  }
-
-  const attempt = async (request: HttpRequest): Promise<Exchange> => {
-    const credentials = await login.credentials()
-    return openExchange(request, {
-      login,
-      credentials,
-      agent: credentials.agent ?? agentFor(credentials.tls),
-      isCompressed: options.isCompressed === true,
-      watchSocket,
-    })
+  const attempt = async (request: HttpRequest): Promise<WireResponse> => {
+    const { method, body, signal, idleTimeoutMs } = request
+    // A plugin outlives the request that started it: a login in a browser takes longer than a request may.
+    const credentials = await cancellable([signal, closing.signal], () => login.credentials(closing.signal))
+    const headers = requestHeaders(request, credentials, options)
+    let server = new URL(login.server)
+    let path = server.pathname.replace(/\/$/, '') + request.target
+    if (/[^!-~]/.test(path)) throw new Error('the path has characters that are not escaped')
+    for (let redirects = 0; ; redirects++) {
+      const response = await transport.send(server, credentials.tls, {
+        method,
+        path,
+        headers,
+        body,
+        signal,
+        idleTimeoutMs,
+      })
+      const next = redirectTarget(method, server.origin + path, response)
+      if (next === undefined || redirects === maxRedirects) return response
+      response.cancel()
+      if ('refusal' in next)
+        throw errorOfStatus({ code: response.statusCode, message: next.refusal }, request.step, label(request))
+      server = next
+      path = next.pathname + next.search
+    }
   }
 
   const send = async (request: HttpRequest): Promise<HttpAnswer> => {
-    try {
-      let exchange = await attempt(request)
-      if (exchange.response.statusCode === 401) {
-        await discard(exchange)
-        login.refresh()
-        exchange = await attempt(request)
-      }
-      const { response } = exchange
-      const statusCode = response.statusCode ?? 0
-      if (statusCode < 200 || statusCode > 299) throw await answeredError(exchange, request, clock.nowMs())
-      const contentType = response.headers['content-type'] ?? ''
-      return { statusCode, contentType, body: readBody(exchange, request) }
-    } catch (thrown) {
+    let response = await attempt(request)
+    if (response.statusCode === 401) {
+      response.cancel()
+      login.refresh()
+      response = await attempt(request)
+    }
+    for (const text of readWarnings(response)) warn(text)
+    const { statusCode, headers } = response
+    if (statusCode > 299) throw errorOfStatus(await readStatus(response, clock.nowMs()), request.step, label(request))
+    const body = readBody(response, (thrown) => transportError(thrown, request))
+    return { statusCode, contentType: headers['content-type'] ?? '', body }
+  }
+
+  const failure =
+    (request: HttpRequest) =>
+    (thrown: unknown): never => {
       const error = transportError(thrown, request)
       if (error.code === 'INF_TLS') login.refresh()
       throw error
     }
-  }
-
   return {
-    send,
-    close: async () => {
-      for (const agent of agents.values()) agent.destroy()
-      const open = [...sockets]
-      for (const socket of open) socket.destroy()
-      await Promise.all(
-        open.map((socket) => (socket.closed ? undefined : new Promise((done) => socket.once('close', done)))),
-      )
+    send: (request) => send(request).catch(failure(request)),
+    delay: (request, ms) =>
+      cancellable([request.signal, closing.signal], (signal) => clock.sleep(ms, signal)).catch(failure(request)),
+    close: () => {
+      closing.abort()
+      // A later request connects again.
+      closing = sharedController()
+      return transport.close()
     },
   }
 }
 
-function closeIdleSockets(agent: HttpAgent): void {
-  for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy()
+function requestHeaders(
+  request: HttpRequest,
+  credentials: Credentials,
+  options: HttpClientOptions,
+): OutgoingHttpHeaders {
+  const { accept, body, contentType } = request
+  const { userAgent = 'kubewire-informer', isCompressed = true } = options
+  const headers: OutgoingHttpHeaders = {
+    accept,
+    'user-agent': userAgent,
+    ...(isCompressed ? { 'accept-encoding': 'gzip' } : {}),
+    ...(body === undefined ? {} : { 'content-type': contentType, 'content-length': Buffer.byteLength(body) }),
+  }
+  for (const [name, value] of Object.entries(credentials.headers)) {
+    // Node sends Latin-1, and the API server reads UTF-8.
+    const values = [value].flat().map((text) => Buffer.from(text.trim()).toString('latin1'))
+    // Over HTTP/2 an invalid header may be dropped, and the request would run as another user.
+    for (const text of values) validateHeaderValue(name, text)
+    headers[name.toLowerCase()] = values
+  }
+  return headers
 }
 
-interface Exchange {
-  readonly request: ClientRequest
-  readonly response: IncomingMessage
-  readonly closed: Promise<void>
+function sharedController(): AbortController {
+  const controller = new AbortController()
+  setMaxListeners(Number.POSITIVE_INFINITY, controller.signal)
+  return controller
 }
 
-interface Opening {
-  readonly login: Login
-  readonly credentials: Credentials
-  readonly agent: HttpAgent | HttpsAgent
-  readonly isCompressed: boolean
-  readonly watchSocket: (socket: Socket) => void
-}
-
-function openExchange(asked: HttpRequest, opening: Opening): Promise<Exchange> {
-  const { login, credentials, agent } = opening
-  const { method, body, contentType, signal, idleTimeoutMs } = asked
-  const url = new URL(login.server)
-  const base = url.pathname.endsWith('/') ? url.pathname.slice(0, -1) : url.pathname
-  const isTls = url.protocol === 'https:'
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) return reject(abortError(asked))
-    const request = (isTls ? requestHttps : requestHttp)({
-      agent,
-      method,
-      host: url.hostname.replace(/^\[|\]$/g, ''),
-      port: url.port || (isTls ? 443 : 80),
-      path: base + asked.target,
-      ...(isTls ? credentials.tls : {}),
-      headers: {
-        ...(credentials.headers as OutgoingHttpHeaders),
-        accept: asked.accept,
-        'user-agent': 'kubewire-informer',
-        ...(opening.isCompressed ? { 'accept-encoding': 'gzip' } : {}),
-        ...(body === undefined ? {} : { 'content-type': contentType, 'content-length': Buffer.byteLength(body) }),
-      },
-    })
-    const closed = new Promise<void>((done) => request.once('close', done))
-    let answer: IncomingMessage | undefined
-    // A complete answer has given its connection back; destroying it then would hit whoever has it next.
-    const abort = (): void => {
-      if (answer?.complete) return
-      request.destroy()
-      // Whatever made this connection hang may hold the idle ones too, and each would cost another timeout.
-      closeIdleSockets(agent)
-    }
-    signal.addEventListener('abort', abort)
-    void closed.then(() => signal.removeEventListener('abort', abort))
-    request.once('socket', opening.watchSocket)
-    if (idleTimeoutMs !== undefined) {
-      request.setTimeout(idleTimeoutMs, () => void request.destroy(new Error(`no data for ${idleTimeoutMs} ms`)))
-    }
-    request.once('response', (response) => {
-      // Whoever reads the body sees the error there; between two reads nobody listens, and that must not be fatal.
-      response.on('error', () => undefined)
-      answer = response
-      resolve({ request, response, closed })
-    })
-    request.on('error', (error: NodeJS.ErrnoException) => {
-      // An idle connection that the server closed while we took it: nothing was asked yet, ask again on a fresh one.
-      const isStaleSocket = request.reusedSocket && error.code === 'ECONNRESET' && method === 'GET' && !signal.aborted
-      if (isStaleSocket) openExchange(asked, opening).then(resolve, reject)
-      else void closed.then(() => reject(error))
-    })
-    request.end(body)
-  })
-}
-
-async function* readBody(exchange: Exchange, asked: HttpRequest): AsyncGenerator<Buffer> {
-  const { request, response, closed } = exchange
-  const isGzip = response.headers['content-encoding'] === 'gzip'
-  const stream: Readable = isGzip ? response.pipe(createGunzip()) : response
-  if (isGzip) response.on('error', (error) => stream.destroy(error))
-  let isComplete = false
-  try {
-    for await (const chunk of stream) yield chunk as Buffer
-    isComplete = true
-  } catch (thrown) {
-    throw transportError(thrown, asked)
-  } finally {
-    if (!isComplete) request.destroy()
-    // A kept connection does not close; only an abandoned one is waited for.
-    if (!isComplete) await closed
+function onceEach(report: (text: string) => void): (text: string) => void {
+  const seen = new Set<string>()
+  return (text) => {
+    if (seen.has(text)) return
+    if (seen.size === rememberedWarnings) seen.clear()
+    seen.add(text)
+    report(text)
   }
 }
 
-async function discard({ response, request, closed }: Exchange): Promise<void> {
-  response.resume()
-  await Promise.race([new Promise((done) => response.once('end', done)), closed])
-  if (!response.complete) request.destroy()
-}
-
-async function answeredError(exchange: Exchange, asked: HttpRequest, nowMs: number): Promise<WatchError> {
-  const { response } = exchange
-  const pieces: Buffer[] = []
-  let size = 0
-  for await (const chunk of readBody(exchange, asked)) {
-    size += chunk.length
-    if (size > errorBodyBytes) break
-    pieces.push(chunk)
-  }
-  const text = Buffer.concat(pieces).toString('utf8')
-  const status = statusOfAnswer(response, text, nowMs)
-  return errorOfStatus(status, asked.step, `${asked.method} ${asked.target.split('?', 1)[0]}`)
-}
-
-// kube-apiserver's own throttle and proxies answer with plain text or HTML: read a Status only where JSON is declared.
-function statusOfAnswer(response: IncomingMessage, text: string, nowMs: number): Status {
-  const code = response.statusCode ?? 0
-  const isJson = /\bjson\b/.test(response.headers['content-type'] ?? '')
-  let status: Status = { message: text.trim().slice(0, 200) }
-  try {
-    if (isJson) status = statusOf(JSON.parse(text))
-  } catch {
-    // Half a body of an error is still that error.
-  }
-  const { 'retry-after': retryAfter, date } = response.headers
-  const seconds = Math.max(status.retryAfterSeconds ?? 0, parseRetryAfter(retryAfter, date, nowMs))
-  return { ...status, code, ...(seconds > 0 ? { retryAfterSeconds: seconds } : {}) }
-}
-
-function transportError(thrown: unknown, { step, method, target }: HttpRequest): WatchError {
+function transportError(thrown: unknown, request: HttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
-  const { code = '', message = String(thrown) } = thrown as NodeJS.ErrnoException
-  const isTls = /^(?:ERR_TLS|ERR_SSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
-  if (!isTls && code === '') return asWatchError(thrown, step)
-  const what = `${method} ${target.split('?', 1)[0]}: ${message}`
-  return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step, message: what, cause: thrown })
+  const code = errorCode(thrown)
+  const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
+  // The error for a name with several addresses has a code and no message.
+  const message = `${label(request)}: ${(thrown instanceof Error ? thrown.message : String(thrown)) || code}`
+  return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
 }
 
-function abortError({ step, method }: HttpRequest): WatchError {
-  return new WatchError({ code: 'INF_CONNECT', step, message: `${method} was aborted` })
+function label({ method, target }: HttpRequest): string {
+  return `${method} ${target.split('?', 1)[0]}`
 }

@@ -9,15 +9,15 @@ import { createHttpClient, type HttpClient, type HttpClientOptions } from './htt
 import { createHttpSource } from './http-source.ts'
 import type { Login } from './login.ts'
 import { printQuery } from './print-query.ts'
-import { type RateLimit, withRateLimit, withRetries } from './throttle.ts'
+import { withRateLimit, withRetries } from './throttle.ts'
 
 const requestTimeoutMs = 30_000
 
 /** A cluster that talks to the login's server. */
-export function createHttpCluster(login: Login, options: HttpClientOptions & RateLimit = {}): Cluster {
+export function createHttpCluster(login: Login, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(login, options), options, clock)
-  const retrying = withRetries(client, clock)
+  const retrying = withRetries(client)
   return {
     source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> =>
       createHttpSource(scope?.retries ? retrying : client, resource, scope),

@@ -2,22 +2,14 @@
 
 import type { Agent as HttpAgent } from 'node:http'
 import type { Agent as HttpsAgent } from 'node:https'
-
-/** TLS options of a connection, as `node:tls` names them. */
-export interface TlsMaterial {
-  readonly ca?: string | Buffer
-  readonly cert?: string | Buffer
-  readonly key?: string | Buffer
-  readonly servername?: string
-  readonly rejectUnauthorized?: boolean
-}
+import type { TlsMaterial } from '../transport/trust.ts'
 
 /** What one request carries. */
 export interface Credentials {
   /** A list is sent as so many headers. */
   readonly headers: { readonly [name: string]: string | readonly string[] }
   readonly tls: TlsMaterial
-  /** Replaces our own agent: the way through a proxy. */
+  /** @deprecated Since 0.2.0. It is never set. There is no public successor. */
   readonly agent?: HttpAgent | HttpsAgent
 }
 
@@ -25,8 +17,11 @@ export interface Credentials {
 export interface Login {
   /** Base URL, `http:` or `https:`; a path in it is kept (proxies). */
   readonly server: string
-  /** Credentials for the next request; called for each, so it caches. Rejects when they cannot be read. */
-  credentials(): Promise<Credentials>
+  /**
+   * Credentials for the next request; called for each, so it caches. Rejects when they cannot be read. The signal ends a
+   * credential plugin that this call starts.
+   */
+  credentials(signal?: AbortSignal): Promise<Credentials>
   /** Forgets cached credentials: the server refused them. */
   refresh(): void
 }

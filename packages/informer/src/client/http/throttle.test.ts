@@ -15,7 +15,7 @@ function bench(status, failures = 0) {
     if (sentAt.push(nowMs) <= failures) throw errorOfStatus(status, 'request', 'GET /')
     return 'ok'
   }
-  return { sentAt, clock, client: { send } }
+  return { sentAt, clock, client: { send, delay: (_request, ms) => clock.sleep(ms) } }
 }
 const { signal } = new AbortController()
 
@@ -33,9 +33,9 @@ it.each([
   [{ code: 500 }, 1, 500, 0],
   [{ code: 409, retryAfterSeconds: 1 }, 1, 409, 0],
 ])('%j, %i times, ends with %s after %i ms', async (status, failures, result, lastMs) => {
-  const { sentAt, clock, client } = bench(status, failures)
+  const { sentAt, client } = bench(status, failures)
   expect(
-    await withRetries(client, clock)
+    await withRetries(client)
       .send({ signal })
       .catch((error) => error.status.code),
   ).toBe(result)

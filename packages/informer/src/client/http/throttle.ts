@@ -3,34 +3,29 @@
 import { WatchError } from '../../api/watch-error.ts'
 import type { Clock } from '../../clock.ts'
 import { rateLimiters } from '../../workqueue/rate-limiters.ts'
-import type { HttpClient } from './http-client.ts'
-
-/** A token bucket for the requests of one connection, as `--kube-api-qps` and `--kube-api-burst` set it. */
-export interface RateLimit {
-  /** Requests a second; absent, zero or negative means no limit. */
-  readonly qps?: number
-  /** Default 10. */
-  readonly burst?: number
-}
+import { errorCode } from '../transport/connection.ts'
+import type { ClientOptions } from './client-options.ts'
+import type { HttpClient, HttpRequest } from './http-client.ts'
 
 const maxRetries = 10
+const afterResetMs = 1000
 
 /** Delays requests beyond the limit. Watches are exempt, as in client-go. */
-export function withRateLimit(client: HttpClient, { qps = 0, burst }: RateLimit, clock: Clock): HttpClient {
+export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOptions, clock: Clock): HttpClient {
   if (qps <= 0) return client
   const bucket = rateLimiters.bucket<void>({ perSecond: qps, burst: burst || 10, clock })
   return {
     ...client,
     send: async (request) => {
       const delayMs = request.step === 'watch' ? 0 : bucket.when()
-      if (delayMs > 0) await clock.sleep(delayMs, request.signal)
+      if (delayMs > 0) await client.delay(request, delayMs)
       return client.send(request)
     },
   }
 }
 
-/** Repeats a request up to ten times while it is answered 429 or 5xx with a Retry-After. */
-export function withRetries(client: HttpClient, clock: Clock): HttpClient {
+/** Repeats a request up to ten times while it is answered 429 or 5xx with a Retry-After, and a GET once after a reset. */
+export function withRetries(client: HttpClient): HttpClient {
   return {
     ...client,
     send: async (request) => {
@@ -38,12 +33,19 @@ export function withRetries(client: HttpClient, clock: Clock): HttpClient {
         try {
           return await client.send(request)
         } catch (error) {
-          const { code = 0, retryAfterSeconds } = (error instanceof WatchError ? error.status : undefined) ?? {}
-          if (retryAfterSeconds === undefined || (code !== 429 && code < 500) || retries === maxRetries) throw error
-          await clock.sleep(retryAfterSeconds * 1000, request.signal)
-          if (request.signal.aborted) throw error
+          const delayMs = error instanceof WatchError ? retryDelayMs(request, error, retries) : undefined
+          if (delayMs === undefined) throw error
+          // What the server said explains more than the abort.
+          await client.delay(request, delayMs).catch(() => Promise.reject(error))
         }
       }
     },
   }
+}
+
+function retryDelayMs({ method }: HttpRequest, error: WatchError, retries: number): number | undefined {
+  if (errorCode(error.cause) === 'ECONNRESET') return method === 'GET' && retries === 0 ? afterResetMs : undefined
+  const { code = 0, retryAfterSeconds } = error.status ?? {}
+  if (retryAfterSeconds === undefined || (code !== 429 && code < 500) || retries === maxRetries) return undefined
+  return retryAfterSeconds * 1000
 }

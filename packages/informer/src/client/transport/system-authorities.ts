@@ -4,7 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import tls from 'node:tls'
-import type { TlsMaterial } from './login.ts'
+import type { Environment } from './proxy-of.ts'
 
 const bundles = [
   '/etc/ssl/certs/ca-certificates.crt',
@@ -16,18 +16,14 @@ const bundles = [
 ]
 const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
 
-/** Adds the system's authorities to Node's own, unless the material names an authority or turns verification off. */
-export function withSystemAuthorities(material: TlsMaterial): TlsMaterial & { secureContext?: tls.SecureContext } {
-  if (material.ca !== undefined || material.rejectUnauthorized === false) return material
-  const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = process.env
-  const paths = [...(file ? [file] : bundles), ...(directory?.split(':') ?? directories).flatMap(filesIn)]
-  const system = paths.flatMap(certificatesIn)
-  if (system.length === 0) return material
+/** The system's authorities and Node's own, as PEM. */
+export function systemAuthorities(env: Environment): string[] {
+  const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = { ...process.env, ...env }
+  const paths = [...(file ? [file] : bundles), ...(directory ? directory.split(':') : directories).flatMap(filesIn)]
   // Node 22.15 and later can name the authorities that they would use.
   const { getCACertificates } = tls as { getCACertificates?: () => readonly string[] }
   const own = getCACertificates?.() ?? [...tls.rootCertificates, ...(extra ? certificatesIn(extra) : [])]
-  // As `ca`, the hundreds of certificates would be parsed again for each connection.
-  return { ...material, secureContext: tls.createSecureContext({ ...material, ca: [...new Set([...own, ...system])] }) }
+  return [...new Set([...own, ...paths.flatMap(certificatesIn)])]
 }
 
 function filesIn(directory: string): readonly string[] {

@@ -20,6 +20,11 @@ export function proxyOf(server: string, env: Environment): string | undefined {
   return proxy.includes('://') ? proxy : `http://${proxy}`
 }
 
+/** `undefined` unless the text is the URL of an HTTP, HTTPS or SOCKS proxy. */
+export function parseProxyUrl(text: string): URL | undefined {
+  return /^(?:https?|socks(?:4a?|5h?)?):\/\//i.test(text) && URL.canParse(text) ? new URL(text) : undefined
+}
+
 function isExempt(entry: string, host: string, port: string): boolean {
   if (entry === '' || entry === '*') return entry === '*'
   const ip = parseIp(host)

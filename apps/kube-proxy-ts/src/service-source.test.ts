@@ -1,0 +1,26 @@
+import { WatchError } from '@kubewire/informer'
+import { expect, it } from 'vitest'
+import { serviceSource } from './service-source.ts'
+
+const selector = 'spec.clusterIP!=None'
+
+it.each([
+  ['accepts the selector', undefined, [selector, selector]],
+  ['is too old for it', 400, [selector, undefined, undefined]],
+  ['is unavailable', 503, [selector, selector]],
+])('lists and watches Services on a server that %s', async (_name, code, expected) => {
+  const asked = []
+  const source = serviceSource({
+    source: (_resource, { fieldSelector, labelSelector }) => {
+      expect(labelSelector).toBe('!service.kubernetes.io/service-proxy-name')
+      const call = async () => {
+        asked.push(fieldSelector)
+        if (code && fieldSelector) throw new WatchError({ code: 'INF_SERVER', message: '', status: { code } })
+      }
+      return { list: call, watch: call }
+    },
+  })
+  await source.list({}).catch(() => {})
+  await source.watch({}).catch(() => {})
+  expect(asked).toEqual(expected)
+})

@@ -1,0 +1,53 @@
+// Settings of the selected context that kubectl rejects. Source: client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
+
+import { parseProxyUrl } from '../transport/proxy-of.ts'
+import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
+import type { ClusterEntry, ExecPlugin, UserEntry } from './kubeconfig-schema.ts'
+
+const execVersions = ['client.authentication.k8s.io/v1', 'client.authentication.k8s.io/v1beta1']
+const interactiveModes = ['Never', 'IfAvailable', 'Always']
+const exclusiveUserFields = [
+  ['client-certificate', 'client-certificate-data'],
+  ['client-key', 'client-key-data'],
+  ['token', 'username'],
+  ['token', 'password'],
+  ['tokenFile', 'username'],
+  ['exec', 'auth-provider'],
+] as const
+
+/** The first reason not to connect, which names the fields. */
+export function contextConflict({ cluster, user }: KubeconfigContext): string | undefined {
+  return clusterConflict(cluster) ?? userConflict(user) ?? (user.exec && execConflict(user.exec))
+}
+
+function clusterConflict(cluster: ClusterEntry): string | undefined {
+  const { 'certificate-authority': caFile, 'certificate-authority-data': caData, 'proxy-url': proxy } = cluster
+  const server = serverUrl(cluster.server ?? '')
+  if (!/^https?:/.test(server) || !URL.canParse(server)) return 'server is not a valid URL or host:port'
+  if (proxy && !parseProxyUrl(proxy)) return 'proxy-url is not a valid http, https or socks5 URL'
+  if (caFile && caData) return 'set only one of certificate-authority and certificate-authority-data'
+  if ((caFile || caData) && cluster['insecure-skip-tls-verify'] && server.startsWith('https:'))
+    return 'insecure-skip-tls-verify cannot be combined with a certificate authority'
+  return undefined
+}
+
+function userConflict(user: UserEntry): string | undefined {
+  const both = exclusiveUserFields.find((fields) => fields.every((field) => user[field]))
+  if (both) return `set only one of ${both.join(' and ')}`
+  if (
+    (user['client-certificate'] || user['client-certificate-data']) &&
+    !(user['client-key'] || user['client-key-data'])
+  )
+    return 'a client certificate needs client-key or client-key-data'
+  const hasDetails = user['as-uid'] || user['as-groups']?.length || Object.keys(user['as-user-extra'] ?? {}).length
+  return hasDetails && !user.as ? 'as-uid, as-groups and as-user-extra need a user in "as"' : undefined
+}
+
+// kubectl also requires apiVersion and, for v1, interactiveMode. Here they have had defaults since 0.1.0.
+function execConflict({ command, apiVersion, interactiveMode, env }: ExecPlugin): string | undefined {
+  if (!command) return 'exec.command is missing'
+  if (apiVersion && !execVersions.includes(apiVersion)) return `exec.apiVersion must be ${execVersions.join(' or ')}`
+  if (interactiveMode && !interactiveModes.includes(interactiveMode))
+    return `exec.interactiveMode must be one of ${interactiveModes.join(', ')}`
+  return env?.some(({ name }) => name === '') ? 'exec.env has an item without a name' : undefined
+}

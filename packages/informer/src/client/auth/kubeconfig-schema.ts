@@ -1,0 +1,171 @@
+// The fields of a kubeconfig and of a credential plugin's output. Unknown fields are allowed, as in kubectl.
+// Source: client-go `clientcmd/api/v1` and `clientauthentication/v1`.
+
+import * as v from 'valibot'
+
+/** `clusters[].cluster`. */
+export interface ClusterEntry {
+  readonly server?: string
+  readonly 'certificate-authority'?: string
+  readonly 'certificate-authority-data'?: string
+  readonly 'insecure-skip-tls-verify'?: boolean
+  readonly 'tls-server-name'?: string
+  readonly 'proxy-url'?: string
+  readonly 'disable-compression'?: boolean
+  readonly extensions?: readonly { readonly name?: string; readonly extension?: unknown }[]
+}
+
+/** `users[].user`. */
+export interface UserEntry {
+  readonly token?: string
+  readonly tokenFile?: string
+  readonly username?: string
+  readonly password?: string
+  readonly 'client-certificate'?: string
+  readonly 'client-certificate-data'?: string
+  readonly 'client-key'?: string
+  readonly 'client-key-data'?: string
+  readonly as?: string
+  readonly 'as-groups'?: readonly string[]
+  readonly 'as-uid'?: string
+  readonly 'as-user-extra'?: { readonly [key: string]: readonly string[] }
+  readonly exec?: ExecPlugin
+  readonly 'auth-provider'?: unknown
+}
+
+/** `users[].user.exec` of a kubeconfig. */
+export interface ExecPlugin {
+  readonly apiVersion?: string
+  readonly command?: string
+  readonly args?: readonly string[] | null
+  readonly env?: readonly { readonly name: string; readonly value: string }[] | null
+  readonly provideClusterInfo?: boolean
+  readonly interactiveMode?: string
+  readonly installHint?: string
+}
+
+/** `status` of an ExecCredential. */
+export interface ExecCredential {
+  readonly token?: string
+  readonly clientCertificateData?: string
+  readonly clientKeyData?: string
+  readonly expirationTimestamp?: string
+}
+
+/** An item of `clusters`, `users` or `contexts`. */
+export interface NamedEntry {
+  readonly name: string
+  readonly cluster?: ClusterEntry
+  readonly user?: UserEntry
+  readonly context?: { readonly cluster?: string; readonly user?: string; readonly namespace?: string }
+}
+
+/** One kubeconfig file. */
+export interface KubeconfigFile {
+  readonly 'current-context'?: string
+  readonly clusters?: readonly NamedEntry[]
+  readonly users?: readonly NamedEntry[]
+  readonly contexts?: readonly NamedEntry[]
+}
+
+/** The error names the field and never quotes its value, which may be a secret. */
+type Decoded<T> = { readonly value: T } | { readonly error: string }
+
+// Each message says what was expected.
+const string = v.string('a string')
+const text = v.exactOptional(string)
+const textOrEmpty = v.optional(string, '')
+const flag = v.exactOptional(v.boolean('true or false, without quotes'))
+const base64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
+const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')
+const mapping = <T extends v.ObjectEntries>(entries: T) => v.pipe(notList, v.looseObject(entries, 'a mapping'))
+const section = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mapping(entries))
+const list = <T extends v.GenericSchema>(item: T) => v.exactOptional(v.array(item, 'a list'))
+
+const cluster = section({
+  server: text,
+  'certificate-authority': text,
+  'certificate-authority-data': base64,
+  'insecure-skip-tls-verify': flag,
+  'tls-server-name': text,
+  'proxy-url': text,
+  'disable-compression': flag,
+  extensions: list(mapping({ name: text })),
+})
+
+const user = section({
+  token: text,
+  tokenFile: text,
+  username: text,
+  password: text,
+  'client-certificate': text,
+  'client-certificate-data': base64,
+  'client-key': text,
+  'client-key-data': base64,
+  as: text,
+  'as-groups': list(string),
+  'as-uid': text,
+  'as-user-extra': v.exactOptional(v.record(string, v.array(string, 'a list'), 'a mapping')),
+  exec: section({
+    apiVersion: text,
+    command: text,
+    args: list(string),
+    env: list(mapping({ name: textOrEmpty, value: textOrEmpty })),
+    provideClusterInfo: flag,
+    interactiveMode: text,
+    installHint: text,
+  }),
+  'auth-provider': section({ name: text, config: section({}) }),
+})
+
+const kubeconfig = mapping({
+  apiVersion: v.exactOptional(v.picklist(['v1', ''], 'v1')),
+  kind: v.exactOptional(v.picklist(['Config', ''], 'Config')),
+  'current-context': text,
+  clusters: list(mapping({ name: textOrEmpty, cluster })),
+  users: list(mapping({ name: textOrEmpty, user })),
+  contexts: list(mapping({ name: textOrEmpty, context: section({ cluster: text, user: text, namespace: text }) })),
+})
+
+const timestamp = v.pipe(
+  string,
+  v.check((value) => !Number.isNaN(Date.parse(value)), 'a timestamp'),
+)
+const pluginOutput = mapping({
+  apiVersion: text,
+  status: section({
+    token: text,
+    clientCertificateData: text,
+    clientKeyData: text,
+    expirationTimestamp: v.exactOptional(timestamp),
+  }),
+})
+
+/** Checks a parsed kubeconfig file. */
+export function decodeKubeconfig(document: unknown): Decoded<KubeconfigFile> {
+  const decoded = decode(kubeconfig, document)
+  if ('error' in decoded) return decoded
+  for (const field of ['clusters', 'users', 'contexts'] as const) {
+    const names = decoded.value[field]?.map(({ name }) => name) ?? []
+    const repeated = names.find((name, at) => names.indexOf(name) !== at)
+    if (repeated !== undefined) return { error: `${field}: the name "${repeated}" is used twice` }
+  }
+  return decoded
+}
+
+/** Checks a parsed ExecCredential. */
+export function decodePluginOutput(
+  document: unknown,
+): Decoded<{ readonly apiVersion?: string; readonly status?: ExecCredential }> {
+  return decode(pluginOutput, document)
+}
+
+function decode<T>(schema: v.GenericSchema<unknown, T>, document: unknown): Decoded<T> {
+  // Go reads null as a missing field.
+  const withoutNulls: unknown = JSON.parse(JSON.stringify(document), (_key, value) => value ?? undefined)
+  const result = v.safeParse(schema, withoutNulls)
+  if (result.success) return { value: result.output }
+  const [issue] = result.issues
+  const field = v.getDotPath(issue)?.replace(/\.(\d+)/g, '[$1]') ?? 'the document'
+  return { error: `${field}: expected ${issue.message}` }
+}

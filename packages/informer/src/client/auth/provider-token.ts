@@ -1,0 +1,29 @@
+// Auth providers come from client-node, which is loaded only for them.
+
+import type { KubeConfig } from '@kubernetes/client-node'
+
+/** Reads the bearer token of a kubeconfig's `auth-provider`; client-node refreshes it when it expires. */
+export function providerToken(server: string, authProvider: unknown): () => Promise<string | undefined> {
+  let config: Promise<KubeConfig> | undefined
+  let reading: Promise<string | undefined> | undefined
+  const read = async (): Promise<string | undefined> => {
+    config ??= loadConfig(server, authProvider)
+    const headers: Record<string, string> = {}
+    await (await config).applyToHTTPSOptions({ headers })
+    return headers['Authorization']?.replace('Bearer ', '')
+  }
+  return () => {
+    // A refresh token may be valid only once, so concurrent requests share a refresh.
+    reading ??= read().finally(() => {
+      reading = undefined
+    })
+    return reading
+  }
+}
+
+async function loadConfig(server: string, authProvider: unknown): Promise<KubeConfig> {
+  const clientNode = await import('@kubernetes/client-node/dist/config.js')
+  const config = new clientNode.KubeConfig()
+  config.loadFromClusterAndUser({ name: 'cluster', server, skipTLSVerify: false }, { name: 'user', authProvider })
+  return config
+}

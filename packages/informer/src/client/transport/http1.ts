@@ -1,0 +1,73 @@
+// One HTTP/1.1 connection, for plain HTTP and for servers and proxies that do not offer HTTP/2.
+
+import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
+import type { Socket } from 'node:net'
+import { abortError } from './cancellable.ts'
+import { type Connection, connectionError, type WireRequest, type WireResponse } from './connection.ts'
+
+/** What every request on the connection carries. */
+export interface Http1Target {
+  readonly headers: OutgoingHttpHeaders
+  /** The origin, if the peer is a forwarding proxy. */
+  readonly pathPrefix: string
+}
+
+/** TCP keep-alive finds a vanished host. A stuck peer is found by the watch's own idle timeout. */
+export const keepAliveMs = 30_000
+
+/** Speaks HTTP/1.1 on a connected socket. */
+export function http1Connection(socket: Socket, target: Http1Target): Connection {
+  // An agent of one socket, because it knows when the socket can take another request.
+  const agent = new Agent({ keepAlive: true, keepAliveMsecs: keepAliveMs })
+  Object.assign(agent, { createConnection: () => socket })
+  socket.unref()
+  let isIdle = true
+  let isRetired = false
+  agent.on('free', () => {
+    isIdle = true
+    if (isRetired) socket.destroy()
+  })
+  return {
+    isMultiplexed: false,
+    closed: new Promise((resolve) => socket.once('close', resolve)),
+    canSend: () => isIdle && socket.writable,
+    send: (request) => {
+      isIdle = false
+      socket.ref()
+      return exchange(agent, target, request)
+    },
+    retire: () => {
+      isRetired = true
+      if (isIdle) socket.destroy()
+    },
+    destroy: () => void socket.destroy(),
+  }
+}
+
+function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise<WireResponse> {
+  const { method, path, headers, body, signal, idleTimeoutMs = 0 } = wire
+  return new Promise((resolve, reject) => {
+    const request = requestHttp({
+      agent,
+      method,
+      path: target.pathPrefix + path,
+      headers: { ...target.headers, ...headers },
+    })
+    let response: IncomingMessage | undefined
+    // After the end of a response, its connection may already belong to the next request.
+    const abort = (): void => void (response?.readableEnded || (response ?? request).destroy(abortError()))
+    const cancel = (): void => void (response?.complete ? response.resume() : abort())
+    signal.addEventListener('abort', abort)
+    request.once('close', () => signal.removeEventListener('abort', abort))
+    request.setTimeout(idleTimeoutMs, () =>
+      request.destroy(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)),
+    )
+    request.on('error', reject)
+    request.once('response', (message) => {
+      // The reader of the body gets the error; until there is one, it must not end the process.
+      response = message.on('error', () => undefined)
+      resolve({ statusCode: message.statusCode ?? 0, headers: message.headers, body: message, cancel })
+    })
+    request.end(body)
+  })
+}

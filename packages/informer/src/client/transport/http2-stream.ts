@@ -1,0 +1,56 @@
+// One request on an HTTP/2 connection.
+
+import { type ClientHttp2Stream, constants } from 'node:http2'
+import { PassThrough } from 'node:stream'
+import { abortError } from './cancellable.ts'
+import { connectionError, errorCode, type WireRequest, type WireResponse } from './connection.ts'
+
+/** A request under way. */
+export interface Exchange {
+  readonly response: Promise<WireResponse>
+  /** Fails the request or the rest of its body. */
+  fail(error: Error): void
+}
+
+/**
+ * Sends the body and reads the response.
+ *
+ * Node runs promise reactions while nghttp2 is still parsing, and resetting a stream from there is a use after free (seen
+ * with 20.20). So the reader never gets the stream itself, and a reset waits for the next turn of the event loop.
+ */
+export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Exchange {
+  const { signal, idleTimeoutMs = 0 } = request
+  const body = new PassThrough()
+  const fail = (error: Error): void => void (body.writableEnded || body.destroy(error))
+  const cancel = (): void => void body.destroy(abortError())
+  const onLost = (error: Error = lostError()): void => {
+    const isRefused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM
+    if (isRefused) fail(connectionError('REFUSED_STREAM', 'the API server refused the HTTP/2 stream'))
+    else fail(errorCode(error) === 'ERR_HTTP2_STREAM_CANCEL' ? lostError() : error)
+  }
+  signal.addEventListener('abort', cancel)
+  body.once('close', () => {
+    signal.removeEventListener('abort', cancel)
+    setImmediate(() => {
+      stream.close(constants.NGHTTP2_CANCEL)
+      stream.destroy()
+    })
+  })
+  stream.on('error', onLost).once('close', onLost)
+  stream.setTimeout(idleTimeoutMs, () => fail(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)))
+  if (request.body !== undefined) stream.end(request.body)
+  const response = new Promise<WireResponse>((resolve, reject) => {
+    body.on('error', reject)
+    stream.once('response', (headers) => {
+      // A stream also ends when it is cancelled or its socket closes.
+      stream.once('end', () => (stream.rstCode || stream.destroyed ? onLost() : body.end())).pipe(body, { end: false })
+      resolve({ statusCode: headers[':status'] ?? 0, headers, body, cancel })
+    })
+  })
+  return { response, fail }
+}
+
+/** The error of a request whose stream or connection went away. */
+export function lostError(): Error {
+  return connectionError('ECONNRESET', 'the HTTP/2 stream or connection was closed')
+}

@@ -1,0 +1,51 @@
+// Chooses the connections for a request: by origin, through the proxy that applies, with the current certificates.
+
+import { isDeepStrictEqual } from 'node:util'
+import type { WireRequest, WireResponse } from './connection.ts'
+import { createDial } from './dial.ts'
+import { ConnectionPool } from './pool.ts'
+import { type Environment, parseProxyUrl, proxyOf } from './proxy-of.ts'
+import type { TlsMaterial } from './trust.ts'
+
+/** What decides the route to a server. */
+export interface TransportOptions {
+  /** Default: the proxy of the environment. */
+  readonly proxyUrl?: string | undefined
+  readonly env?: Environment
+}
+
+/** Sends requests; `close` ends them all. */
+export interface Transport {
+  send(server: URL, tls: TlsMaterial, request: WireRequest): Promise<WireResponse>
+  close(): Promise<void>
+}
+
+/** A transport without a connection yet. */
+export function createTransport({ proxyUrl, env = process.env }: TransportOptions): Transport {
+  const current = new Map<string, { readonly tls: TlsMaterial; readonly pool: ConnectionPool }>()
+  let retired: readonly ConnectionPool[] = []
+
+  const poolFor = (server: URL, tls: TlsMaterial): ConnectionPool => {
+    const known = current.get(server.origin)
+    if (known !== undefined && isDeepStrictEqual(known.tls, tls)) return known.pool
+    const proxyText = proxyUrl || proxyOf(server.origin, env)
+    const proxy = proxyText ? parseProxyUrl(proxyText) : undefined
+    if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
+    const pool = new ConnectionPool(createDial({ server, proxy, tls, env }))
+    current.set(server.origin, { tls, pool })
+    // A certificate was rotated. Open watches keep their connection until they end.
+    if (known !== undefined) {
+      known.pool.retire()
+      retired = [...retired, known.pool].filter(({ isEmpty }) => !isEmpty)
+    }
+    return pool
+  }
+  return {
+    send: (server, tls, request) => poolFor(server, tls).send(request),
+    close: async () => {
+      const pools = [...retired, ...[...current.values()].map(({ pool }) => pool)]
+      current.clear()
+      await Promise.all(pools.map((pool) => pool.close()))
+    },
+  }
+}

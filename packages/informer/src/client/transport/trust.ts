@@ -1,0 +1,58 @@
+// The one place that decides which TLS peers are trusted, with or without a proxy. The rules are those of Go's crypto/x509.
+
+import { X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
+import { type ConnectionOptions, createSecureContext, type PeerCertificate } from 'node:tls'
+import type { Environment } from './proxy-of.ts'
+import { systemAuthorities } from './system-authorities.ts'
+
+/** TLS options of a connection, as `node:tls` names them. */
+export interface TlsMaterial {
+  readonly ca?: string | Buffer
+  readonly cert?: string | Buffer
+  readonly key?: string | Buffer
+  readonly servername?: string
+  readonly rejectUnauthorized?: boolean
+}
+
+/** The API server is verified with the cluster's CA alone, or else with the system's. */
+export function serverTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
+  const authorities = (): Authorities => (material.ca?.length ? [material.ca] : systemAuthorities(env))
+  return trust(material.servername || host, authorities, material)
+}
+
+/** An HTTPS proxy may have a certificate from either. The API server is still verified inside the tunnel. */
+export function proxyTrust(host: string, material: TlsMaterial, env: Environment): ConnectionOptions {
+  return trust(host, () => [...(material.ca ? [material.ca] : []), ...systemAuthorities(env)], material)
+}
+
+type Authorities = (string | Buffer)[]
+
+function trust(name: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
+  const { cert, key } = material
+  const isVerified = material.rejectUnauthorized !== false
+  return {
+    // In Go every listed certificate is a trust anchor, also an intermediate CA or the server's own.
+    secureContext: createSecureContext({
+      ca: isVerified ? authorities() : [],
+      allowPartialTrustChain: true,
+      cert,
+      key,
+    }),
+    rejectUnauthorized: isVerified,
+    // RFC 6066 §3: no addresses in SNI.
+    ...(isIP(name) ? {} : { servername: name }),
+    checkServerIdentity: (_host, peer) => nameError(name, peer),
+  }
+}
+
+// Node would also accept the Common Name.
+function nameError(name: string, peer: PeerCertificate): Error | undefined {
+  const certificate = new X509Certificate(peer.raw)
+  const match = isIP(name)
+    ? certificate.checkIP(name)
+    : certificate.checkHost(name.replace(/\.$/, ''), { subject: 'never', partialWildcards: false })
+  if (match !== undefined) return undefined
+  const message = `the certificate is valid for ${certificate.subjectAltName ?? 'no name'}, not for ${name}`
+  return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
+}
