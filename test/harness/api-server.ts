@@ -18,6 +18,7 @@ export interface ApiAnswer {
 
 /** A running API server. */
 export interface RealApiServer {
+  readonly pid: number
   /** For processes in its namespace. */
   readonly url: string
   /** A file for processes in its namespace: the administrator. */
@@ -35,7 +36,8 @@ export interface RealApiServer {
   close(): Promise<void>
 }
 
-const bin = join(dirname(dirname(fileURLToPath(import.meta.url))), 'originals/bin')
+/** KUBEWIRE_ORIGINALS names a directory with other versions. */
+const bin = process.env['KUBEWIRE_ORIGINALS'] ?? join(dirname(dirname(fileURLToPath(import.meta.url))), 'originals/bin')
 
 /** The path of an original, or an Error that says how to get it. */
 export function originalBinary(
@@ -102,7 +104,15 @@ export async function startRealApiServer(netns: Netns, flags: readonly string[] 
     await close()
     throw error
   }
-  return { url: 'https://127.0.0.1:6443', kubeconfig: join(dir, 'kubeconfig'), socketPath, etcdUrl, request, close }
+  return {
+    pid: api.pid,
+    url: 'https://127.0.0.1:6443',
+    kubeconfig: join(dir, 'kubeconfig'),
+    socketPath,
+    etcdUrl,
+    request,
+    close,
+  }
 }
 
 /** Tokens, the key that service account tokens would be signed with, and a kubeconfig. */

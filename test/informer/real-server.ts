@@ -3,23 +3,20 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request as requestHttps } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import type { ConfigMap } from '@kubewire/kube-model'
+import { originalBinary, whyNoOriginals } from '../harness/api-server.ts'
 import { namespace, pause, type ServerUnderFaults } from './world.ts'
 
-const bin = join(dirname(dirname(fileURLToPath(import.meta.url))), 'originals/bin')
 const token = 'faults-admin'
 
 /** Why the real server cannot be run here; `undefined` when it can. */
-export const noRealServer: string | undefined = existsSync(join(bin, 'kube-apiserver'))
-  ? undefined
-  : 'kube-apiserver is not built: run pnpm originals'
+export const noRealServer: string | undefined = whyNoOriginals('kube-apiserver', 'server')
 
 /** The server and what can be done to it. */
 export interface RealServer extends ServerUnderFaults {
@@ -133,8 +130,8 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
   return server
 }
 
-function start(program: string, args: readonly string[]): ChildProcess {
-  return spawn(join(bin, program), [...args], { stdio: 'ignore' })
+function start(program: 'server' | 'kube-apiserver', args: readonly string[]): ChildProcess {
+  return spawn(originalBinary(program), [...args], { stdio: 'ignore' })
 }
 
 async function kill(child: ChildProcess | undefined): Promise<void> {

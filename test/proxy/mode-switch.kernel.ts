@@ -5,6 +5,7 @@ import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { backendAddress, createTestNode, requestHttp } from '../transitions/node.ts'
@@ -20,7 +21,7 @@ const udp = [{ name: 'stats', port: 8125, protocol: 'UDP' }]
 
 describe.skipIf(reason !== undefined)('kube-proxy-ts', () => {
   it(`loses no connection through ${walk.join(', ')} at ${serviceCount} Services`, async () => {
-    const node = await createTestNode()
+    const node = await createTestNode(createMiniCluster)
     onTestFinished(node.close)
     const sh = (script) => node.netns.mustRun('sh', ['-c', script], { timeoutMs: 120_000 })
     const addressOf = (number) => `10.97.${number >> 8}.${number & 255}`

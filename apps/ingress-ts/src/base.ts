@@ -8,7 +8,7 @@ import {
   type Metrics,
   type Shutdown,
 } from '@kubewire/daemon-kit'
-import { createContactMetric } from '@kubewire/daemon-kit/internal'
+import { clientIdentity, createContactMetric } from '@kubewire/daemon-kit/internal'
 import type { Cluster } from '@kubewire/informer'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type ControllerLabels, type ControllerMetrics, createControllerMetrics } from './metrics/metrics.ts'
@@ -32,7 +32,9 @@ export async function createBase(flags: IngressFlags, pod: Base['pod'], log: Log
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
   const trackContact = createContactMetric(metrics)
-  const cluster = trackContact(await connectCluster(clusterOptions(flags)))
+  const cluster = trackContact(
+    await connectCluster({ ...clusterOptions(flags), ...clientIdentity('ingress-ts', version, log) }),
+  )
   shutdown.defer('connection to the cluster', () => cluster.close())
   const labels = {
     controller_namespace: pod.namespace,

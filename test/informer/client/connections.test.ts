@@ -156,6 +156,21 @@ describe('an HTTP/2 connection', () => {
     expect(balancer.accepted()).toBe(2)
   })
 
+  it('reads a response that arrives in one piece, as Go sends it', async () => {
+    const { ask, script } = await startTestServer()
+    script.push(({ stream }) => {
+      stream.respond()
+      stream.end('whole')
+    })
+    expect(await ask({ method: 'DELETE' })).toBe('whole')
+  })
+
+  it.each(['NGHTTP2_NO_ERROR', 'NGHTTP2_CANCEL'])('fails a request that is reset with %s', async (code) => {
+    const { ask, script } = await startTestServer()
+    script.push(({ stream }) => stream.close(constants[code]))
+    await expect(ask({ method: 'DELETE' })).rejects.toThrow('was closed')
+  })
+
   it('is not dialed in a loop if the server allows no stream', async () => {
     const { watch, balancer } = await startTestServer({ settings: { maxConcurrentStreams: 0 } })
     await expect(watch()).rejects.toThrow('takes no request')

@@ -175,7 +175,11 @@ export const commonCases = [
   ['a wrong server name', { cluster: { 'tls-server-name': 'other.invalid' } }, /not for other.invalid/],
   ['an address as server name', { cluster: { 'tls-server-name': '192.0.2.1' } }, 'ann'],
   ['a wrong address as server name', { cluster: { 'tls-server-name': '192.0.2.2' } }, /not for 192.0.2.2/],
-  ['a server name with a final dot', { cluster: { 'tls-server-name': 'api.invalid.' } }, 'ann'],
+  [
+    'a server name with a final dot',
+    { cluster: { server: 'https://<teleport>', 'tls-server-name': 'api.invalid.' } },
+    'ann',
+  ],
   [
     'a name in the Common Name alone',
     { cluster: { server: 'https://<commonName>', 'tls-server-name': 'localhost' } },

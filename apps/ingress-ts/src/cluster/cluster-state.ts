@@ -2,6 +2,7 @@
 // Source of the filters: ingress-nginx 1.15 store.go (Helm's objects are left out).
 
 import { systemClock } from '@kubewire/daemon-kit'
+import { compressedList } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
   createInformerFactory,
@@ -79,7 +80,7 @@ export interface ClusterState {
 /** Starts the informers. */
 export async function createClusterState(options: ClusterStateOptions): Promise<ClusterState> {
   const { cluster, namespace, gateways } = options
-  const factory = createInformerFactory(cluster)
+  const factory = createInformerFactory(cluster, compressedList)
   factory.errors$.subscribe(options.onError)
   const scope = namespace === undefined ? {} : { namespace }
   const period = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}

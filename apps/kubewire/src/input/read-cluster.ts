@@ -11,6 +11,7 @@ import {
   type SecretName,
 } from '@kubewire/analysis/internal'
 import { connectCluster } from '@kubewire/daemon-kit'
+import { clientIdentity } from '@kubewire/daemon-kit/internal'
 import { type Cluster, discoverGatewayKinds, type Resource, resourcePath, WatchError } from '@kubewire/informer'
 import { readKubeconfig } from '@kubewire/informer/kubeconfig'
 import {
@@ -30,6 +31,7 @@ import { snapshotOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
+import { version } from '../version.ts'
 import type { ClusterValues } from './cluster-flags.ts'
 
 /** What is read besides the usual kinds. */
@@ -64,6 +66,7 @@ export async function readClusterInput(
   try {
     const context = values.context === '' ? {} : { context: values.context }
     cluster = await connectCluster({
+      ...clientIdentity('kubewire', version, { warn: (text) => output.note(`${text}\n`) }),
       ...(values.kubeconfig === '' ? {} : { kubeconfig: values.kubeconfig }),
       ...context,
     })

@@ -15,8 +15,8 @@ export interface Exchange {
 /**
  * Sends the body and reads the response.
  *
- * Node runs promise reactions while nghttp2 is still parsing, and resetting a stream from there is a use after free (seen
- * with 20.20). So the reader never gets the stream itself, and a reset waits for the next turn of the event loop.
+ * Resetting a stream while nghttp2 is parsing its data is a use after free in Node (seen with 20.20).
+ * So the reader never gets the stream itself, and a reset waits for the next turn of the event loop.
  */
 export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Exchange {
   const { signal, idleTimeoutMs = 0 } = request
@@ -37,13 +37,16 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
     })
   })
   stream.on('error', onLost).once('close', onLost)
+  let hasResponse = false
+  // A stream also ends when it is cancelled or its socket closes. This listener must precede Node's own, which destroys it.
+  stream.once('end', () => (hasResponse && !stream.rstCode && !stream.destroyed ? body.end() : onLost()))
+  stream.pipe(body, { end: false })
   stream.setTimeout(idleTimeoutMs, () => fail(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)))
   if (request.body !== undefined) stream.end(request.body)
   const response = new Promise<WireResponse>((resolve, reject) => {
     body.on('error', reject)
     stream.once('response', (headers) => {
-      // A stream also ends when it is cancelled or its socket closes.
-      stream.once('end', () => (stream.rstCode || stream.destroyed ? onLost() : body.end())).pipe(body, { end: false })
+      hasResponse = true
       resolve({ statusCode: headers[':status'] ?? 0, headers, body, cancel })
     })
   })

@@ -28,8 +28,9 @@ export function proxyTrust(host: string, material: TlsMaterial, env: Environment
 
 type Authorities = (string | Buffer)[]
 
-function trust(name: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
+function trust(host: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
   const { cert, key } = material
+  const name = host.replace(/\.$/, '')
   const isVerified = material.rejectUnauthorized !== false
   return {
     // In Go every listed certificate is a trust anchor, also an intermediate CA or the server's own.
@@ -40,7 +41,7 @@ function trust(name: string, authorities: () => Authorities, material: TlsMateri
       key,
     }),
     rejectUnauthorized: isVerified,
-    // RFC 6066 §3: no addresses in SNI.
+    // RFC 6066 §3: neither an address nor a final dot in SNI.
     ...(isIP(name) ? {} : { servername: name }),
     checkServerIdentity: (_host, peer) => nameError(name, peer),
   }
@@ -51,7 +52,7 @@ function nameError(name: string, peer: PeerCertificate): Error | undefined {
   const certificate = new X509Certificate(peer.raw)
   const match = isIP(name)
     ? certificate.checkIP(name)
-    : certificate.checkHost(name.replace(/\.$/, ''), { subject: 'never', partialWildcards: false })
+    : certificate.checkHost(name, { subject: 'never', partialWildcards: false })
   if (match !== undefined) return undefined
   const message = `the certificate is valid for ${certificate.subjectAltName ?? 'no name'}, not for ${name}`
   return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })

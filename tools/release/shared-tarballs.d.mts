@@ -1,0 +1,2 @@
+/** Paths of the tarballs of this checkout. */
+export function sharedTarballs(): readonly string[]
