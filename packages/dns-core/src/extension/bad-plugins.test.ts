@@ -113,6 +113,31 @@ it('bounds the queries that wait for it, and leaves room for forwarded ones', as
   expect(pendingQueries.take(10 * 8192)).toBe(true)
 })
 
+it('stops calling a plugin whose queue never drains, for as few names as it can, until it drains', async () => {
+  const queue = []
+  const handle = ({ name }) => (name.includes('stuck') ? new Promise((resolve) => queue.push(resolve)) : dns.reply())
+  const plugin = definePlugin({ name: 'own', create: () => ({ handle, ignores: ({ name }) => name === 'ignored.' }) })
+  const { server } = start([plugin], { pendingQueries: new ByteBudget(16 * 8192) })
+  const answer = async (name) => {
+    const reply = askServer(server, name)
+    await vi.advanceTimersByTimeAsync(5000)
+    return reply
+  }
+  for (const [pattern, calls, neighbour] of [
+    ['stuck.a.test.', 2, 'b.a.test.'],
+    ['stuck#.a.test.', 4, 'b.test.'],
+    ['stuck#.test.', 8, 'b.example.'],
+    ['stuck#.', 16, 'ignored.'],
+  ]) {
+    for (let at = 0; at < 20; at++) await answer(pattern.replace('#', at))
+    expect([queue.length, await answer(neighbour)]).toEqual([calls, expect.stringMatching(/^NOERROR/)])
+  }
+  expect(await answer('b.a.test.')).toBe('REFUSED')
+  for (const resolve of queue) resolve(dns.next)
+  await vi.advanceTimersByTimeAsync(0)
+  expect(await answer('b.a.test.')).toBe('NOERROR aa')
+})
+
 it.each(['is closed', 'fails to start'])('stops the timers of a plugin that %s', (end) => {
   const create = (_config, ports) => {
     const tick = () => ports.schedule(1000, tick)

@@ -1,11 +1,13 @@
 // Calls a plugin's `handle` so that its faults stay with its own queries: its result is checked, and a query that waits
-// for it has a deadline and counts against the memory budget.
+// for it has a deadline and counts against the memory budget. A call that outlasts its query counts until it settles.
 
 import type { Context, Ports } from '../chain/plugin.ts'
 import type { Claim, FairHolder } from '../limits/fair-holder.ts'
-import { type Eventually, failed, type Outcome, replied, whenReady } from '../message/outcome.ts'
+import type { Name } from '../message/name.ts'
+import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
+import { AbandonedCalls } from './abandoned-calls.ts'
 import { checkOutcome, copyReply } from './check-outcome.ts'
 
 type Handle = (query: Query, context: Context) => Eventually<Outcome>
@@ -17,10 +19,18 @@ const maxRenewals = 5
 const waitingQueryBytes = 8192
 
 /** `onError` turns an exception into a result, or throws. */
-export function guardHandle(handle: Handle, ports: Ports, onError: (cause: unknown) => Outcome): Handle {
+export function guardHandle(
+  handle: Handle,
+  ports: Ports,
+  onError: (cause: unknown) => Outcome,
+  ignores?: (query: Query) => boolean,
+): Handle {
   const memory = ports.pendingQueries?.holder()
+  const abandoned = new AbandonedCalls((ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY) / waitingQueryBytes)
   return (query, context) => {
-    const call = new Call(ports, memory)
+    // The plugin may be a protection, so it is skipped only where it says so itself.
+    if (!abandoned.admits(query.name)) return ignores?.(query) ? next : refusal(ports)
+    const call = new Call(query.name, ports, memory, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
     try {
       const outcome = handle(query, contextFor(call, context))
@@ -29,6 +39,11 @@ export function guardHandle(handle: Handle, ports: Ports, onError: (cause: unkno
       return onError(cause)
     }
   }
+}
+
+function refusal({ metrics }: Ports): Outcome {
+  metrics.add('kubewire_dns_shed_total', ['query'])
+  return failed(rcode.REFUSED)
 }
 
 function contextFor(call: Call, context: Context): Context {
@@ -47,18 +62,22 @@ function contextFor(call: Call, context: Context): Context {
   }
 }
 
-/** One call of `handle`. A promise that never settles keeps it alive, so it holds nothing of the query once it has ended. */
+/** One call of `handle`. A promise that never settles keeps it alive, so it holds only the query's name once it has ended. */
 class Call {
   /** The response codes that later plugins gave. */
   readonly relayed: number[] = []
   private readonly ports: Ports
   private readonly memory: FairHolder | undefined
+  private readonly name: Name
+  private readonly abandoned: AbandonedCalls
   private delegated = 0
   private claim: Claim | undefined
   private cancelDeadline: (() => void) | undefined
   private resolve: ((outcome: Eventually<Outcome>) => void) | undefined
 
-  constructor(ports: Ports, memory: FairHolder | undefined) {
+  constructor(name: Name, ports: Ports, memory: FairHolder | undefined, abandoned: AbandonedCalls) {
+    this.name = name
+    this.abandoned = abandoned
     this.ports = ports
     this.memory = memory
   }
@@ -87,6 +106,7 @@ class Call {
   private follow(outcome: Promise<Outcome>): void {
     const settle = (): void => {
       if (this.memory !== undefined && this.resolve !== undefined) this.memory.isFailing = false
+      if (this.resolve === undefined) this.abandoned.settle(this, this.name)
       this.end(outcome)
     }
     outcome.then(settle, settle)
@@ -101,15 +121,19 @@ class Call {
   }
 
   private shed(): void {
-    this.ports.metrics.add('kubewire_dns_shed_total', ['query'])
-    this.end(failed(rcode.REFUSED))
+    this.abandon(refusal(this.ports))
+  }
+
+  private abandon(outcome: Eventually<Outcome>): void {
+    this.abandoned.add(this, this.name)
+    this.end(outcome)
   }
 
   private startDeadline(renewals: number): void {
     this.cancelDeadline = this.ports.schedule(deadlineMs, () => {
       if (this.delegated > 0 && renewals > 0) return this.startDeadline(renewals - 1)
       if (this.memory !== undefined) this.memory.isFailing = true
-      this.end(Promise.reject(new Error(`handle returned no result within ${deadlineMs / 1000}s`)))
+      this.abandon(Promise.reject(new Error(`handle returned no result within ${deadlineMs / 1000}s`)))
     })
   }
 

@@ -15,7 +15,7 @@ export interface BudgetShare {
 
 /** A number of bytes shared by many holders. @beta */
 export class ByteBudget {
-  private readonly total: number
+  readonly total: number
   private free: number
   private readonly shares = new Set<{ readonly weight: number; used: number }>()
   private weights = 0
