@@ -87,6 +87,9 @@ catalogs:
     selfsigned:
       specifier: 5.5.0
       version: 5.5.0
+    socks:
+      specifier: 2.8.11
+      version: 2.8.11
     tsx:
       specifier: 4.23.15
       version: 4.23.15
@@ -614,6 +617,12 @@ importers:
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
+      socks:
+        specifier: 'catalog:'
+        version: 2.8.11
+      valibot:
+        specifier: 'catalog:'
+        version: 1.6.0(typescript@7.0.2)
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -872,6 +881,9 @@ importers:
       tsx:
         specifier: 'catalog:'
         version: 4.23.15
+      typescript:
+        specifier: catalog:typedoc
+        version: 6.0.3
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { gateway, httpRoute, ingress, namespace, ruleTo } from '@kubewire/kube-model/testing'
+import { gateway, httpRoute, ingress, namespace, ruleTo, service } from '@kubewire/kube-model/testing'
 import { gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { expect, it, onTestFinished } from 'vitest'
 import { hasHelm, one, render, root } from '../deploy/render-chart.ts'
@@ -24,7 +24,7 @@ const web = (ip) => ({
 })
 
 async function start(lines) {
-  const prepare = (api) => [namespace('shop'), web('192.0.2.1')].map((object) => api.apply(object))
+  const prepare = (api) => api.apply(namespace('shop'), web('192.0.2.1'))
   const world = await startDaemonWorld(corefile(lines), { prepare })
   onTestFinished(() => world.close())
   await expect.poll(async () => (await world.get(world.others[0], '/ready')).status, patiently).toBe(200)
@@ -61,6 +61,22 @@ it('is ready without the CRDs of routes, and answers for routes once they are in
   const route = httpRoute('shop/route', [ruleTo('web')])
   api.apply({ ...route, spec: { ...route.spec, parentRefs: [{ name: 'edge' }], hostnames: ['route.example.org'] } })
   await expect.poll(addressOf('route'), patiently).toBe('192.0.2.9')
+})
+
+it('is ready with the permissions of k8s_gateway 1.8, even if a Service asks for its endpoints', async () => {
+  const db = service('shop/db')
+  const prepare = (api) => {
+    api.apply(web('192.0.2.1'), {
+      ...db,
+      metadata: { ...db.metadata, annotations: { 'k8s-gateway.dns/resolve-endpoints': 'true' } },
+    })
+    api.faults.inject({ kind: 'forbidden', resource: 'endpointslices', times: 0 })
+  }
+  const text = '.:{{port}} {\nready :{{other0}}\nk8s_gateway example.org {\nkubeconfig {{kubeconfig}}\n}\n}'
+  const world = await startDaemonWorld(text, { prepare })
+  onTestFinished(() => world.close())
+  await expect.poll(async () => (await world.get(world.others[0], '/ready')).status, patiently).toBe(200)
+  expect((await world.ask('web.example.org. A')).answer[0].data.address).toBe('192.0.2.1')
 })
 
 it('is known to kubewire dns explain', async () => {

@@ -11,6 +11,7 @@ import type { DaemonLog } from './daemon-log.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
 import type { MetricStore } from './metrics/metric-store.ts'
+import { createHostResolver } from './upstream/resolve-hosts.ts'
 import type { UpstreamClient, UpstreamOptions } from './upstream/upstream.ts'
 
 /** What ports are made of. */
@@ -60,6 +61,7 @@ export function daemonPorts(options: PortsOptions): Ports {
       throw new Error('the daemon feeds only shared indexes')
     },
     hostAddresses: (host) => options.hosts.get(host) ?? [],
+    resolveHost: createHostResolver(),
     exchange: upstreams.exchange,
     abandonExchange: upstreams.abandonExchange,
     probeLoop: (...args) => probeSelf(options, ...args),

@@ -25,6 +25,7 @@ export function watchObjects(cluster: Cluster, resource: WatchedResource, log: P
   const sinks = new Set<ObjectSink>()
   let listed = new Set<string>()
   let hasSynced = false
+  let hasFailed = false
   const apply = (key: string, object?: KubeObject): string => {
     if (object === undefined) objects.delete(key)
     else objects.set(key, object)
@@ -36,8 +37,11 @@ export function watchObjects(cluster: Cluster, resource: WatchedResource, log: P
     for (const sink of sinks) sink.markSynced()
   }
   const onError = (error: Error): void => {
-    if (!isAbsent(error)) log.warn(`failed to watch ${resource.kind} for a plugin, retrying: ${error.message}`)
-    else if (!hasSynced) {
+    if (!isAbsent(error)) {
+      log.warn(`failed to watch ${resource.kind} for a plugin, retrying: ${error.message}`)
+      hasFailed = true
+      for (const sink of sinks) sink.markFailed?.()
+    } else if (!hasSynced) {
       log.warn(`the API server does not serve ${resource.kind}; plugins see none until it is installed`)
       markSynced()
     }
@@ -59,6 +63,7 @@ export function watchObjects(cluster: Cluster, resource: WatchedResource, log: P
       sinks.add(sink)
       for (const [key, object] of objects) sink.apply(key, object)
       if (hasSynced) sink.markSynced()
+      else if (hasFailed) sink.markFailed?.()
       return () => void sinks.delete(sink)
     },
     close: () => subscription.unsubscribe(),
@@ -67,10 +72,13 @@ export function watchObjects(cluster: Cluster, resource: WatchedResource, log: P
 
 /** Each request goes to the first version that is served. */
 function sourceOf(cluster: Cluster, resource: WatchedResource): ResourceSource<KubeObject> {
-  const { kind, group, plural, namespace, labelSelector } = resource
+  const { kind, group, plural, namespace, labelSelector, trim } = resource
   const scope = { ...(namespace && { namespace }), ...(labelSelector && { labelSelector }) }
   const sources = resource.versions.map((version) =>
-    cluster.source<KubeObject>({ kind, group, version, plural, isNamespaced: namespace !== '' }, scope),
+    cluster.source<KubeObject>(
+      { kind, group, version, plural, isNamespaced: namespace !== '', ...(trim && { transform: trim.apply }) },
+      scope,
+    ),
   )
   const send = async <T>(request: (source: ResourceSource<KubeObject>) => Promise<T>): Promise<T> => {
     let absence: unknown

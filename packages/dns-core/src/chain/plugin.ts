@@ -121,6 +121,8 @@ export interface ObjectSink {
   apply(key: string, object: KubeObject | undefined): void
   /** The first list is complete. */
   markSynced(): void
+  /** The first list has failed, and is being retried. */
+  markFailed?(): void
 }
 
 /** Logs a query that was answered with a pre-encoded response. */
@@ -286,6 +288,8 @@ export interface Ports {
   ): { close(): void }
   /** Addresses of a host name that was resolved before the plugins were made; empty when it has none. */
   hostAddresses(host: string): readonly string[]
+  /** The addresses of a name from the system's name servers; empty if it has none or they fail. Absent offline. */
+  resolveHost?(name: Name): Promise<readonly string[]>
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /** Frees the socket of an exchange whose result is no longer wanted. */
   abandonExchange?(upstream: Upstream, query: Query): void

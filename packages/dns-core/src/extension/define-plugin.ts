@@ -37,7 +37,10 @@ export interface PluginSpec<C> {
 }
 
 /** The I/O available to a plugin. Using only this makes it work the same in the daemon, in tests and in the CLI. */
-export type PluginPorts = Pick<Ports, 'nowMs' | 'random' | 'log' | 'schedule' | 'readFile' | 'fileStamp'>
+export type PluginPorts = Pick<
+  Ports,
+  'nowMs' | 'random' | 'log' | 'schedule' | 'readFile' | 'fileStamp' | 'resolveHost'
+>
 
 /** What a plugin can do while it handles a query: call the later plugins, or resolve another name. */
 export type PluginContext = Pick<Context, 'next' | 'lookup' | 'metadata'>
@@ -158,7 +161,7 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
     }
   const { isReady, close, ignores, treatsAlike } = handler
   return {
-    handle: guardHandle((query, context) => handler.handle(query, context), ports, onError),
+    handle: guardHandle((query, context) => handler.handle(query, context), ports, onError, ignores && holds(ignores)),
     ...(isReady && { isReady: holds(isReady) }),
     ...(close && { close: holds(close) }),
     ...(ignores && { ignores: holds(ignores) }),

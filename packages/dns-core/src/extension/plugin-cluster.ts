@@ -18,11 +18,13 @@ export interface PluginCluster {
 /** A kind was read before its first list had arrived. */
 export class NotSyncedError extends Error {}
 
+type StartWatch = (resource: WatchedResource, sink: ObjectSink) => { close(): void }
+
 /** Both sides of a plugin's cluster. */
 export interface ClusterReader extends ClusterInputs {
   readonly cluster: PluginCluster
   /** Starts the watches. Until then, indexes can be declared but nothing can be read. */
-  start(watch: (resource: WatchedResource, sink: ObjectSink) => { close(): void }): void
+  start(watch: StartWatch): void
   close(): void
 }
 
@@ -30,7 +32,12 @@ interface Kind {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
   readonly indexes: Index[]
+  /** With `onlyFor`: the objects that need this kind. */
+  readonly neededBy: Set<string>
+  watch?: { close(): void } | undefined
   hasSynced: boolean
+  /** Whether readiness waits for its first list. */
+  isAwaited: boolean
   /** Whether `get` or `list` was ever called, so that any object can matter. */
   wasRead: boolean
 }
@@ -48,23 +55,42 @@ export function createClusterReader(
   onError: (where: string, cause: unknown) => void,
 ): ClusterReader {
   const kinds = resources.map(
-    (resource): Kind => ({ resource, objects: new Map(), indexes: [], hasSynced: false, wasRead: false }),
+    (resource): Kind => ({
+      resource,
+      objects: new Map(),
+      indexes: [],
+      neededBy: new Set(),
+      hasSynced: false,
+      isAwaited: !resource.onlyFor,
+      wasRead: false,
+    }),
   )
   const listeners: (() => void)[] = []
-  let watches: { close(): void }[] | undefined
+  let startWatch: StartWatch | undefined
+  const hasSynced = (): boolean => kinds.every((kind) => kind.hasSynced || !kind.isAwaited)
   const declared = (name: string): Kind => {
     const kind = kinds.find(({ resource }) => resource.kind === name)
     if (kind === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(name)}`)
     return kind
   }
   const read = (kind: Kind, through: Kind | Index = kind): Kind => {
-    if (watches === undefined) throw new Error('objects cannot be read in create; read them in handle')
+    if (startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
     through.wasRead = true
     if (!kind.hasSynced) throw new NotSyncedError(`the ${kind.resource.kind} objects have not been loaded`)
     return kind
   }
   const notify = (): void => {
     for (const listener of listeners) listener()
+  }
+  const followDemand = (kind: Kind): void => {
+    const isNeeded = kind.neededBy.size > 0
+    if (isNeeded === (kind.watch !== undefined)) return
+    kind.watch?.close()
+    for (const id of kind.objects.keys()) sinkOf(kind).apply(id, undefined)
+    // One new object must not make a running server unready.
+    kind.isAwaited = isNeeded && !hasSynced()
+    kind.hasSynced = false
+    kind.watch = isNeeded ? startWatch?.(kind.resource, sinkOf(kind)) : undefined
   }
   const sinkOf = (kind: Kind): ObjectSink => ({
     apply(id, object) {
@@ -73,6 +99,15 @@ export function createClusterReader(
       const report = (cause: unknown): void => onError(`${kind.resource.kind} ${id}`, cause)
       const touched = kind.indexes.filter((index) => updateIndex(index, id, object, report))
       if (kind.wasRead || touched.some(({ wasRead }) => wasRead)) notify()
+      for (const other of kinds) {
+        if (other.resource.onlyFor?.kind !== kind.resource.kind) continue
+        if (isNeededBy(other, object, report)) other.neededBy.add(id)
+        else other.neededBy.delete(id)
+        followDemand(other)
+      }
+    },
+    markFailed() {
+      if (kind.resource.onlyFor) kind.isAwaited = false
     },
     markSynced() {
       if (kind.hasSynced) return
@@ -86,7 +121,7 @@ export function createClusterReader(
         read(declared(kind)).objects.get(objectKey(namespace, name)) as T | undefined,
       list: <T>(kind: string) => [...read(declared(kind)).objects.values()] as T[],
       index<T>(name: string, keysOf: (object: T) => readonly string[]) {
-        if (watches !== undefined) throw new Error('an index can only be made in create')
+        if (startWatch !== undefined) throw new Error('an index can only be made in create')
         const kind = declared(name)
         const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as Index
         kind.indexes.push(index)
@@ -97,14 +132,23 @@ export function createClusterReader(
       },
     },
     start(watch) {
-      watches = []
-      for (const kind of kinds) watches.push(watch(kind.resource, sinkOf(kind)))
+      startWatch = watch
+      for (const kind of kinds) if (!kind.resource.onlyFor) kind.watch = watch(kind.resource, sinkOf(kind))
     },
-    hasSynced: () => kinds.every(({ hasSynced }) => hasSynced),
+    hasSynced,
     onChange: (listener) => void listeners.push(listener),
     close() {
-      for (const watch of watches ?? []) watch.close()
+      for (const { watch } of kinds) watch?.close()
     },
+  }
+}
+
+function isNeededBy({ resource }: Kind, object: KubeObject | undefined, report: (cause: unknown) => void): boolean {
+  try {
+    return object !== undefined && resource.onlyFor?.when(object) === true
+  } catch (cause) {
+    report(cause)
+    return false
   }
 }
 

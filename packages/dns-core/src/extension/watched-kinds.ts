@@ -7,7 +7,7 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
 /** A kind to watch: its name, such as `ConfigMap`, or that with a scope. */
 export type PluginWatch =
   | string
-  | {
+  | ({
       readonly kind: string
       /** The default is all namespaces. */
       readonly namespace?: string
@@ -16,7 +16,7 @@ export type PluginWatch =
       readonly apiVersion?: string
       /** For a custom resource: its name in API paths. */
       readonly plural?: string
-    }
+    } & Pick<WatchedResource, 'trim' | 'onlyFor'>)
 
 const groups: { readonly [kind: string]: string } = {
   ConfigMap: '',
@@ -52,7 +52,7 @@ export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedRe
 
 /** The keys that have no effect, such as `fieldSelector`. The plugin then gets more objects than its author expects. */
 export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly string[] {
-  const known = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural']
+  const known = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural', 'trim', 'onlyFor']
   return watches
     .flatMap((watch) => (typeof watch === 'string' ? [] : Object.keys(watch)))
     .filter((key) => !known.includes(key))
@@ -71,11 +71,13 @@ function resourceOf(watch: PluginWatch): WatchedResource {
     labelSelector = '',
     apiVersion,
     plural,
+    trim,
+    onlyFor,
   } = typeof watch === 'string' ? { kind: watch } : watch
   if (labelSelector !== '' && parseSelector(labelSelector) === undefined)
     throw new Error(`expected a label selector, got ${JSON.stringify(labelSelector)}`)
   if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)
-  const scope = { kind, namespace, labelSelector }
+  const scope = { kind, namespace, labelSelector, ...(trim && { trim }), ...(onlyFor && { onlyFor }) }
   if (apiVersion !== undefined && plural !== undefined) {
     const [version = '', group = ''] = apiVersion.split('/').reverse()
     return { ...scope, group, versions: [version], plural }

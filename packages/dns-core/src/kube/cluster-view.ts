@@ -1,6 +1,7 @@
 // What the kubernetes plugin wants to see of a cluster, as a value: the shell turns it into watches, a test or the
 // command line into a filter over a snapshot.
 
+import type { KubeObject } from '@kubewire/kube-model'
 /** Selectors of one watch, in the API's text form; empty means everything. */
 export interface WatchScope {
   readonly labelSelector: string
@@ -37,4 +38,8 @@ export interface WatchedResource {
   readonly plural: string
   readonly namespace: string
   readonly labelSelector: string
+  /** Keeps only what `apply` returns of each object. Watches of one scope with the same `id` are shared, also across reloads. */
+  readonly trim?: { readonly id: string; apply(object: KubeObject): KubeObject | undefined }
+  /** Watches only while such an object of another watched kind exists. A list that fails then does not block readiness. */
+  readonly onlyFor?: { readonly kind: string; when(object: KubeObject): boolean }
 }

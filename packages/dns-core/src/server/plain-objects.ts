@@ -35,5 +35,6 @@ export function applyToSink(resource: WatchedResource, sink: ObjectSink, key: st
   const isInScope =
     (resource.namespace === '' || resource.namespace === namespace) &&
     matchesSelector(parseSelector(resource.labelSelector) ?? [], labels)
-  sink.apply(key, isInScope ? structuredClone(object) : undefined)
+  const copy = isInScope ? structuredClone(object) : undefined
+  sink.apply(key, copy && resource.trim ? resource.trim.apply(copy) : copy)
 }

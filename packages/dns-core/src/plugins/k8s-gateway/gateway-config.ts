@@ -1,7 +1,7 @@
 // The directive of k8s_gateway, with the properties of github.com/k8s-gateway/k8s_gateway 1.8, its later
 // `loadBalancerAddressPreference`, and `controllerService`.
 
-import { parseSelector, type Selector } from '@kubewire/kube-model'
+import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { isValidName, type Name } from '../../message/name.ts'
@@ -47,7 +47,26 @@ export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
   controllerService: { min: 1, max: many, syntax: 'NAMESPACE/NAME [KIND...]', summary: 'Answers the hostnames of these kinds, by default `Ingress`, with the ClusterIPs of this Service.' },
 }
 
-export function configureGateway(input: ConfigureInput): GatewayConfig {
+/** All directives of a server block. */
+export interface GatewayBlock extends Pick<GatewayConfig, 'zones' | 'kubeconfig'> {
+  readonly directives: readonly GatewayConfig[]
+}
+
+/** Each directive has its own zones and properties. Those with the same zones count as one. */
+export function configureGateway(input: ConfigureInput): GatewayBlock {
+  const byZones = new Map<string, readonly Directive[]>()
+  for (const directive of input.directives) {
+    const zones = zonesOrBlock(input, directive.args).join(' ')
+    byZones.set(zones, [...(byZones.get(zones) ?? []), directive])
+  }
+  const directives = [...byZones.values()].map((same) => configureDirective({ ...input, directives: same }))
+  const [kubeconfig, ...others] = directives.flatMap((one) => one.kubeconfig ?? [])
+  if (others.some((other) => !deepEqual(other, kubeconfig)))
+    input.failPlain('the directives of one server block read one cluster; give each kubeconfig a block of its own')
+  return { directives, zones: directives.flatMap(({ zones }) => zones), kubeconfig }
+}
+
+function configureDirective(input: ConfigureInput): GatewayConfig {
   const all = input.directives.flatMap(({ block = [] }) => block)
   const lines = (name: string): readonly Directive[] => all.filter((line) => line.name.text === name)
   const words = (name: string): readonly string[] =>

@@ -13,22 +13,21 @@ import {
 } from '@kubewire/kube-model'
 import { type GatewayRoute, type Gateway as GatewayWithoutStatus, gatewayGroup } from '@kubewire/kube-model/gateway'
 import type { PluginCluster } from '../../extension/plugin-cluster.ts'
-import type { PluginWatch } from '../../extension/watched-kinds.ts'
 import { type GatewayConfig, routeKinds } from './gateway-config.ts'
+import { ignoreLabel, serviceHostnames, usesEndpoints } from './gateway-objects.ts'
 
 /** An IP address, a load balancer's hostname or a text. */
 export interface Target {
   readonly kind: 'address' | 'hostname' | 'text'
   readonly value: string
+  /** For a hostname: the address in the same status entry, used if the name does not resolve. */
+  readonly ip?: string | undefined
 }
 
 /** The targets of a hostname, which is in lower case and has no final dot. */
 export type Source = (hostname: string) => readonly Target[]
 
-interface SourceKind {
-  readonly watch: readonly PluginWatch[]
-  create(cluster: PluginCluster, config: GatewayConfig, kind: string): Source
-}
+type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => Source
 
 interface Gateway extends GatewayWithoutStatus {
   readonly status?: { readonly addresses?: readonly { readonly type?: string; readonly value?: string }[] }
@@ -45,18 +44,12 @@ interface DnsEndpoint extends KubeObject {
 }
 
 /** By the names that `resources` takes. */
-export const sourceKinds: ReadonlyMap<string, SourceKind> = new Map<string, SourceKind>([
-  ['Ingress', { watch: ['Ingress'], create: ingressSource }],
-  ['Service', { watch: ['Service', 'EndpointSlice'], create: serviceSource }],
-  ...routeKinds.map((kind): [string, SourceKind] => [kind, { watch: [kind, 'Gateway'], create: routeSource }]),
-  [
-    'DNSEndpoint',
-    {
-      watch: [{ kind: 'DNSEndpoint', apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }],
-      create: dnsEndpointSource,
-    },
-  ],
-  ['Node', { watch: ['Node'], create: nodeSource }],
+export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
+  ['Ingress', ingressSource],
+  ['Service', serviceSource],
+  ...routeKinds.map((kind): [string, CreateSource] => [kind, routeSource]),
+  ['DNSEndpoint', dnsEndpointSource],
+  ['Node', nodeSource],
 ])
 
 function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
@@ -89,18 +82,11 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
 
 function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): Source {
   const { serviceSelectors } = config
-  const usesEndpoints = ({ metadata }: Service): boolean =>
-    metadata?.annotations?.['k8s-gateway.dns/resolve-endpoints'] === 'true'
-  const find = indexHostnames<Service>(cluster, kind, (service) => {
-    const { name, namespace, labels, annotations = {} } = service.metadata ?? {}
-    if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
-    if (serviceSelectors.length > 0 && !serviceSelectors.some((one) => matchesSelector(one, labels))) return []
-    const listed =
-      annotations['coredns.io/hostname'] ??
-      annotations['external-dns.kubernetes.io/hostname'] ??
-      annotations['external-dns.alpha.kubernetes.io/hostname']
-    return listed?.replaceAll(' ', '').split(',') ?? [`${name}.${namespace}`]
-  })
+  const isSelected = ({ metadata }: Service): boolean =>
+    serviceSelectors.length === 0 || serviceSelectors.some((one) => matchesSelector(one, metadata?.labels))
+  const find = indexHostnames<Service>(cluster, kind, (service) =>
+    isSelected(service) ? serviceHostnames(service) : [],
+  )
   const slices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
     objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
   ])
@@ -158,7 +144,7 @@ function indexHostnames<T extends KubeObject>(
   hostnamesOf: (object: T) => readonly (string | undefined)[],
 ): (hostname: string) => readonly T[] {
   return cluster.index<T>(kind, (object) =>
-    object.metadata?.labels?.['k8s-gateway.dns/ignore'] === 'true'
+    object.metadata?.labels?.[ignoreLabel] === 'true'
       ? []
       : hostnamesOf(object).flatMap((hostname) => (hostname ? [hostKey(hostname)] : [])),
   )
@@ -169,8 +155,8 @@ function hostKey(hostname: string): string {
 }
 
 function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly Target[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }) =>
-    hostname && !(prefersIp && ip) ? targets('hostname', [hostname]) : targets('address', [ip]),
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly Target[] =>
+    hostname && !(prefersIp && ip) ? [{ kind: 'hostname', value: hostname, ip }] : targets('address', [ip]),
   )
 }
 

@@ -1,7 +1,7 @@
 // The expected answers follow the README and the source of k8s_gateway 1.8. They were not recorded from the program.
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { definePlugin, pluginKit, queryDns } from '../../index.ts'
 import { askServer, problemsOf, testServer } from '../../testing/ask-corefile.ts'
 import { dnsOf } from '../../testing/dns-of.ts'
@@ -49,7 +49,15 @@ const objects = [
   exposed('lb', '192.0.2.10', { labels: { tier: 'edge' } }),
   exposed('named', '192.0.2.11', annotated({ 'coredns.io/hostname': 'A.example.org, short', 'external-dns.alpha.kubernetes.io/hostname': 'lost.example.org' })),
   exposed('external', '192.0.2.12', annotated({ 'external-dns.alpha.kubernetes.io/hostname': 'web.example.org' })),
-  exposed('current', '192.0.2.15', annotated({ 'external-dns.kubernetes.io/hostname': 'current.example.org', 'external-dns.alpha.kubernetes.io/hostname': 'lost.example.org' })),
+  exposed('current', '192.0.2.15', annotated({ 'external-dns.kubernetes.io/hostname': 'current.example.org', 'external-dns.alpha.kubernetes.io/hostname': 'alpha.example.org' })),
+  exposed('stable', '192.0.2.17', annotated({ 'external-dns.kubernetes.io/hostname': 'stable.example.org' })),
+  exposed('cloud', 'lb.cloud.test'),
+  ingress('*.wild.example.org', ['lb.wild.example.org']),
+  ingress('via.example.org', ['public.example.org']),
+  ingress('alias.example.org', ['web.example.org']),
+  ingress('ping.example.org', ['pong.example.org']),
+  ingress('pong.example.org', ['ping.example.org']),
+  ingress('desktop.example.org', ['localhost']),
   object('v1', 'Service', 'dual', { type: 'LoadBalancer' }, ipAndHostname),
   { ...ingress('dual.example.org', []), status: ipAndHostname },
   exposed('fixed', '192.0.2.13', {}, { externalIPs: ['192.0.2.14'] }),
@@ -106,7 +114,10 @@ it.each([
   ['', 'x.dns1.kube-system.example.org. MX', 'NXDOMAIN'],
   ['apex lb.shop\nsecondary dns1.kube-system', 'example.org. NS', 'NS lb.shop.example.org. | NS dns1.kube-system.example.org. | additional: A 192.0.2.10 | additional: A 192.0.2.53'],
   ['', 'current.example.org. A', 'A 192.0.2.15'],
-  ['', 'dual.example.org. A', 'CNAME lb.cloud.test.'],
+  ['', 'alpha.example.org. A', 'A 192.0.2.15'],
+  ['', 'stable.shop.example.org. A', 'A 192.0.2.17'],
+  ['', 'dual.example.org. A', 'A 192.0.2.16'],
+  ['', 'ping.example.org. A', 'NODATA'],
   ['loadBalancerAddressPreference ip', 'dual.example.org. A', 'A 192.0.2.16'],
   ['loadBalancerAddressPreference ip', 'dual.shop.example.org. A', 'A 192.0.2.16'],
   ['loadBalancerAddressPreference ip', 'elb.example.org. A', 'CNAME lb.cloud.test.'],
@@ -147,6 +158,108 @@ it.each([
   })
   const server = testServer(corefile(lines, 'forward . 192.0.2.99'), { objects, ports: { exchange } })
   expect(brief(await askServer(server, query))).toBe(expected)
+})
+
+// Version 1.8.2 was seen to give an address in each of these cases, from the system's resolver.
+describe.each(['forward', "the system's resolver"])('a hostname that is resolved through %s', (way) => {
+  const exchange = async (_upstream, question) => ({
+    ...pluginKit.reply({ answer: [pluginKit.addressRecord(question.name, 60, '198.51.100.1')] }),
+    question,
+  })
+  const [others, ports] =
+    way === 'forward'
+      ? ['forward . 192.0.2.99\ncache', { exchange }]
+      : ['', { resolveHost: async () => ['198.51.100.1'] }]
+
+  it.each([
+    ['apex cloud.shop', 'cloud.shop.example.org. A', 'A 198.51.100.1'],
+    ['apex cloud.shop', 'example.org. NS', 'NS cloud.shop.example.org. | additional: A 198.51.100.1'],
+    ['fallthrough', 'circle.example.org. A', 'A 198.51.100.1'],
+    ['', 'a.wild.example.org. A', 'A 198.51.100.1'],
+    ['', 'via.example.org. A', 'A 198.51.100.1'],
+    ['', 'dual.example.org. A', 'A 198.51.100.1'],
+    ['', 'desktop.example.org. A', 'A 127.0.0.1'],
+  ])('with %j, %s is %s', async (lines, query, expected) => {
+    expect(brief(await askServer(testServer(corefile(lines, others), { objects, ports }), query))).toBe(expected)
+  })
+
+  it('changes no other answer', async () => {
+    const server = testServer(corefile('', others), { objects, ports })
+    const answers = []
+    for (const query of ['via A', 'via A', 'public A', 'elb AAAA', 'alias A'])
+      answers.push(brief(await askServer(server, query.replace(' ', '.example.org. '))))
+    expect(answers).toEqual(['A 198.51.100.1', 'A 198.51.100.1', 'NXDOMAIN', 'NODATA', 'A 192.0.2.1'])
+  })
+})
+
+it.each([
+  ['k8s_gateway example.net', 'web.example.org. A', 'A 10.96.4.4'],
+  ['k8s_gateway example.net', 'bank.example.net. A', 'A 192.0.2.6'],
+  ['k8s_gateway apps.example.org', 'own.apps.example.org. A', 'A 192.0.2.4'],
+  ['k8s_gateway example.org {\nttl 5\n}', 'web.example.org. A', 'web.example.org. 5 A 10.96.4.4'],
+])('with a second directive %j, %s is %s', async (second, query, expected) => {
+  expect(brief(await ask(corefile('controllerService shop/tea', second), query))).toBe(expected)
+})
+
+it('rejects two clusters in one server block', () => {
+  const problems = (file) => problemsOf(corefile('kubeconfig a', `k8s_gateway example.net {\nkubeconfig ${file}\n}`))
+  expect([problems('a'), problems('b')]).toEqual([[], [expect.stringContaining('one cluster')]])
+})
+
+describe('its watches', () => {
+  const named = (name) => structuredClone(objects.find(({ metadata }) => metadata.name === name))
+  function start(lines = '') {
+    const open = {}
+    const watchObjects = ({ kind, trim }, sink) => {
+      open[kind] = { ...sink, trim: trim.apply }
+      return { close: () => delete open[kind] }
+    }
+    const server = testServer(corefile(lines, 'ready'), { ports: { watchObjects } })
+    const sync = () => [open.Ingress, open.Service].map((sink) => sink.markSynced())
+    const { isReady } = server.blocks[0].plugins.find(({ name }) => name === 'k8s_gateway').plugin
+    return { open, sync, isReady, db: async () => brief(await askServer(server, 'db.shop.example.org. A')) }
+  }
+
+  it('include EndpointSlices only while a Service asks for them', async () => {
+    const { open, sync, isReady, db } = start()
+    open.Service.apply('shop/lb', named('lb'))
+    sync()
+    for (const address of ['10.20.0.1', '10.20.0.2']) {
+      expect(Object.keys(open)).toEqual(['Ingress', 'Service'])
+      open.Service.apply('shop/db', named('db'))
+      expect([isReady(), await db()]).toEqual([true, 'SERVFAIL'])
+      open.EndpointSlice.apply(address, endpointSlice('shop/db', [address]))
+      open.EndpointSlice.markSynced()
+      expect(await db()).toBe(`A ${address}`)
+      open.Service.apply('shop/db', undefined)
+    }
+  })
+
+  it.each(['markSynced', 'markFailed'])('that such a Service needs at the start hold readiness until %s', (end) => {
+    const { open, sync, isReady } = start()
+    open.Service.apply('shop/db', named('db'))
+    sync()
+    expect(isReady()).toBe(false)
+    open.EndpointSlice[end]()
+    expect(isReady()).toBe(true)
+  })
+
+  it('hold readiness while Services are denied', () => {
+    const { open, isReady } = start()
+    open.Ingress.markSynced()
+    open.Service.markFailed()
+    expect(isReady()).toBe(false)
+  })
+
+  it('keep no ClusterIP Service but the controller, and no field that is not read', () => {
+    const { trim } = start('resources Ingress\ncontrollerService shop/tea').open.Service
+    expect(trim(service('shop/other'))).toBeUndefined()
+    const kept = JSON.stringify(
+      trim({ ...named('tea'), metadata: { name: 'tea', namespace: 'shop', annotations: { large: 'x' } } }),
+    )
+    expect(kept).toContain('10.96.4.4')
+    expect(kept).not.toMatch(/large|ports/)
+  })
 })
 
 it('cannot take a cluster name, even with the root as its zone', async () => {

@@ -2,82 +2,72 @@
 // has no more access to the server than a plugin of an extension file. docs/dns-ingress-hostnames.md lists the differences.
 
 import type { PluginDefinition } from '../../chain/plugin.ts'
-import { definePlugin, type PluginContext } from '../../extension/define-plugin.ts'
+import { definePlugin } from '../../extension/define-plugin.ts'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
-import {
-  absoluteName,
-  foldName,
-  isUnder,
-  isValidName,
-  joinName,
-  labelsOf,
-  longestZone,
-  type Name,
-} from '../../message/name.ts'
+import { foldName, isUnder, joinName, labelsOf, longestZone, type Name } from '../../message/name.ts'
 import { type Eventually, type Outcome, whenReady } from '../../message/outcome.ts'
-import { followingAlias, type Query } from '../../message/query.ts'
+import { askingFor, type Query } from '../../message/query.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrClass, rrType } from '../../message/record-types.ts'
-import type { Reply } from '../../message/reply.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
-import { configureGateway, type GatewayConfig, gatewayProperties } from './gateway-config.ts'
+import { configureGateway, type GatewayBlock, type GatewayConfig, gatewayProperties } from './gateway-config.ts'
+import { gatewayWatches } from './gateway-objects.ts'
 import { type Source, sourceKinds, type Target } from './gateway-sources.ts'
+import { allReady, type Resolving, resolveTargets } from './resolve-targets.ts'
 
-export const k8sGateway: PluginDefinition<GatewayConfig> = definePlugin<GatewayConfig>({
+export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBlock>({
   name: 'k8s_gateway',
   before: 'file',
   summary: 'Answers [the hostnames of Ingresses, routes and LoadBalancer Services](../dns-ingress-hostnames.md).',
   syntax: '[ZONES...]',
   properties: gatewayProperties,
   configure: configureGateway,
-  watch: ({ resources, controller }) => [
-    ...new Set([
-      ...resources.flatMap((kind) => sourceKinds.get(kind)?.watch ?? []),
-      ...(controller ? ['Service'] : []),
-    ]),
-  ],
+  watch: ({ directives }) => gatewayWatches(directives),
   kubeconfig: ({ kubeconfig }) => kubeconfig,
-  create(config, { cluster, log }) {
-    const sources = config.resources.flatMap((kind) => {
-      if (!sourceKinds.has(kind)) log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
-      return sourceKinds.get(kind)?.create(cluster, config, kind) ?? []
-    })
-    const zoneOf = (query: Query): Name | undefined => longestZone(config.zones, foldName(query.name))
+  create({ directives, zones }, { cluster, log, resolveHost }) {
+    const byName = new Map<Name | undefined, ServedZone>()
+    for (const config of directives) {
+      const sources = config.resources.flatMap((kind) => {
+        if (!sourceKinds.has(kind)) log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
+        return sourceKinds.get(kind)?.(cluster, config, kind) ?? []
+      })
+      for (const zone of config.zones) byName.set(zone, { config, sources, zone })
+    }
+    const zoneOf = (name: Name): ServedZone | undefined => byName.get(longestZone(zones, foldName(name)))
+    const ownTargets = (name: Name): readonly Target[] | undefined => {
+      const served = zoneOf(name)
+      return served && targetsOf(served, name)
+    }
     return {
       handle(query, context) {
-        const zone = zoneOf(query)
-        return zone === undefined ? dns.next : answerInZone({ config, sources, zone, query, context })
+        const served = zoneOf(query.name)
+        return served === undefined ? dns.next : answerInZone({ ...served, query, context, ownTargets, resolveHost })
       },
-      ignores: (query) => zoneOf(query) === undefined,
+      ignores: (query) => zoneOf(query.name) === undefined,
     }
   },
 })
 
-interface Lookup {
+interface ServedZone {
   readonly config: GatewayConfig
   readonly sources: readonly Source[]
   readonly zone: Name
-  readonly query: Query
-  readonly context: PluginContext
 }
+
+type Lookup = ServedZone & Resolving
 
 /** Of SOA and NS records and their addresses, whatever `ttl` says. */
 const apexTtlSeconds = 60
-/** A load balancer's hostname may lead back here, so both the depth and the width of the lookups are limited. */
-const maxAliasSteps = 2
-const maxHostnames = 4
+const addressTypes: readonly number[] = [rrType.A, rrType.AAAA]
 
 function answerInZone(lookup: Lookup): Eventually<Outcome> {
   const { config, zone, query } = lookup
   const name = foldName(query.name)
   const [primary] = config.nameServers
   if (name === joinName(primary, zone)) {
-    const addresses = nameServerAddresses(lookup, primary, query.name)
-    return recordsOrDenial(
-      lookup,
-      addresses.filter(({ type }) => type === query.type),
-    )
+    if (!addressTypes.includes(query.type)) return denial(lookup)
+    return whenReady(nameServerAddresses(lookup, primary, query), (records) => recordsOrDenial(lookup, records))
   }
   if (isUnder(joinName(primary, zone), name)) return denial(lookup, rcode.NXDOMAIN)
   const targets = targetsOf(lookup, name)
@@ -95,7 +85,7 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
 }
 
 /** The name itself wins over a wildcard, then the first kind that has a target. Objects may leave the zone out. */
-function targetsOf({ sources, zone }: Lookup, name: Name): readonly Target[] {
+function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Target[] {
   const zoneLabels = labelsOf(zone)
   const all = labelsOf(name)
   const labels = all.slice(0, all.length - zoneLabels.length)
@@ -111,53 +101,38 @@ function targetsOf({ sources, zone }: Lookup, name: Name): readonly Target[] {
 }
 
 function answerAddresses(lookup: Lookup, targets: readonly Target[]): Eventually<Outcome> {
-  const { config, query, context } = lookup
-  const hostnames = valuesOf(targets, 'hostname').filter(isValidName).map(absoluteName).slice(0, maxHostnames)
-  const mayResolve = (query.aliasSteps ?? 0) < maxAliasSteps
-  const pending = mayResolve ? hostnames.map((name) => context.lookup(followingAlias(query, name))) : []
-  const replies = pending.some((one) => one instanceof Promise)
-    ? Promise.all(pending)
-    : (pending as (Reply | undefined)[])
-  return whenReady(replies, (known) => {
-    const resolved = known
-      .flatMap((reply) => reply?.answer ?? [])
-      .flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))
-    const records = addressRecords(query.name, config.ttlSeconds, [...valuesOf(targets, 'address'), ...resolved])
-    const [hostname] = hostnames
-    // This server cannot resolve the hostname, for example because it has no `forward`. The client's resolver may.
-    if (records.length === 0 && hostname !== undefined && !known.some((reply) => reply?.rcode === rcode.NOERROR))
-      return dns.reply({ answer: [dns.nameRecord(query.name, rrType.CNAME, config.ttlSeconds, hostname)] })
-    return recordsOrDenial(
-      lookup,
-      records.filter(({ type }) => type === query.type),
-    )
-  })
-}
-
-function nameServers(lookup: Lookup): Outcome {
-  const { config, zone, query } = lookup
-  return dns.reply({
-    answer: config.nameServers.map((left) =>
-      dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(left, zone)),
-    ),
-    additional: config.nameServers.flatMap((left) => nameServerAddresses(lookup, left, joinName(left, zone))),
-  })
-}
-
-function nameServerAddresses({ sources }: Lookup, hostname: string, owner: Name): readonly DnsRecord[] {
-  return addressRecords(
-    owner,
-    apexTtlSeconds,
-    valuesOf(
-      sources.flatMap((source) => source(hostname)),
-      'address',
-    ),
+  const { config, query } = lookup
+  return whenReady(resolveTargets(lookup, targets), ({ addresses, alias }) =>
+    alias === undefined
+      ? recordsOrDenial(lookup, addressRecords(query, config.ttlSeconds, addresses))
+      : dns.reply({ answer: [dns.nameRecord(query.name, rrType.CNAME, config.ttlSeconds, alias)] }),
   )
 }
 
-function addressRecords(owner: Name, ttlSeconds: number, texts: readonly string[]): readonly DnsRecord[] {
+function nameServers(lookup: Lookup): Eventually<Outcome> {
+  const { config, zone, query } = lookup
+  const answer = config.nameServers.map((left) =>
+    dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(left, zone)),
+  )
+  const glue = config.nameServers.flatMap((left) =>
+    addressTypes.map((type) => nameServerAddresses(lookup, left, askingFor(query, joinName(left, zone), type))),
+  )
+  return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
+}
+
+function nameServerAddresses(lookup: Lookup, hostname: string, query: Query): Eventually<readonly DnsRecord[]> {
+  const targets = lookup.sources.flatMap((source) => source(hostname))
+  return whenReady(resolveTargets({ ...lookup, query }, targets), ({ addresses }) =>
+    addressRecords(query, apexTtlSeconds, addresses),
+  )
+}
+
+/** Those of the query's type. */
+function addressRecords({ name, type }: Query, ttlSeconds: number, texts: readonly string[]): readonly DnsRecord[] {
   const addresses = new Set(texts.flatMap((text) => parseGoIp(text) ?? []))
-  return [...addresses].map((address) => dns.addressRecord(owner, ttlSeconds, address))
+  return [...addresses]
+    .map((address) => dns.addressRecord(name, ttlSeconds, address))
+    .filter((record) => record.type === type)
 }
 
 function valuesOf(targets: readonly Target[], kind: Target['kind']): readonly string[] {

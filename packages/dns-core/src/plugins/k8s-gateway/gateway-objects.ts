@@ -1,0 +1,98 @@
+// What k8s_gateway watches, and the little that it keeps of each object.
+
+import { type EndpointSlice, type KubeObject, keyOf, type Service, serviceNameLabel } from '@kubewire/kube-model'
+import type { PluginWatch } from '../../extension/watched-kinds.ts'
+import { type GatewayConfig, routeKinds } from './gateway-config.ts'
+
+export const ignoreLabel = 'k8s-gateway.dns/ignore'
+const endpointsAnnotation = 'k8s-gateway.dns/resolve-endpoints'
+const ownHostname = 'coredns.io/hostname'
+const alphaHostname = 'external-dns.alpha.kubernetes.io/hostname'
+const stableHostname = 'external-dns.kubernetes.io/hostname'
+
+/** The fields to keep; those of a list apply to each item. */
+type Fields = true | { readonly [name: string]: Fields }
+
+const only = (...names: readonly string[]): { readonly [name: string]: Fields } =>
+  Object.fromEntries(names.map((name) => [name, true]))
+const metadata = { ...only('name', 'namespace'), labels: only(ignoreLabel, serviceNameLabel) }
+const balancer = { loadBalancer: { ingress: only('ip', 'hostname') } }
+
+const fieldsByKind: { readonly [kind: string]: Fields } = {
+  Ingress: { metadata, spec: { ingressClassName: true, rules: only('host') }, status: balancer },
+  ...Object.fromEntries(routeKinds.map((kind) => [kind, { metadata, spec: only('hostnames', 'parentRefs') }])),
+  Gateway: { metadata, spec: only('gatewayClassName'), status: only('addresses') },
+  DNSEndpoint: { metadata, spec: { endpoints: only('dnsName', 'recordType', 'targets') } },
+  Node: { metadata, status: only('addresses') },
+}
+const serviceFields: Fields = {
+  metadata: {
+    ...metadata,
+    labels: true,
+    annotations: only(endpointsAnnotation, ownHostname, alphaHostname, stableHostname),
+  },
+  spec: only('type', 'externalIPs', 'clusterIP', 'clusterIPs'),
+  status: balancer,
+}
+const dnsEndpoints = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
+
+/** k8s_gateway 1.8 has no permission on EndpointSlices, so they are read only while a Service asks for its endpoints. */
+const endpointSlices: PluginWatch = {
+  kind: 'EndpointSlice',
+  trim: { id: 'k8s_gateway', apply: readyAddresses },
+  onlyFor: { kind: 'Service', when: usesEndpoints },
+}
+
+/** The watches of all directives of a server block. */
+export function gatewayWatches(configs: readonly GatewayConfig[]): readonly PluginWatch[] {
+  const named = configs.flatMap(({ resources }) => resources)
+  const isWanted = (kind: string): boolean =>
+    kind === 'Gateway' ? routeKinds.some((route) => named.includes(route)) : named.includes(kind)
+  const watches = Object.entries(fieldsByKind)
+    .filter(([kind]) => isWanted(kind))
+    .map(
+      ([kind, fields]): PluginWatch => ({
+        kind,
+        ...(kind === 'DNSEndpoint' && dnsEndpoints),
+        trim: { id: 'k8s_gateway', apply: (object) => pick(object, fields) },
+      }),
+    )
+  const controllers = configs.flatMap(({ controller }) => controller?.key ?? [])
+  if (isWanted('Service')) return [...watches, services(controllers), endpointSlices]
+  return controllers.length > 0 ? [...watches, services(controllers)] : watches
+}
+
+/** Whether the Service resolves to its endpoints. */
+export function usesEndpoints({ metadata }: KubeObject): boolean {
+  return metadata?.annotations?.[endpointsAnnotation] === 'true'
+}
+
+/** The names of a Service; none unless it is a LoadBalancer or resolves to its endpoints. */
+export function serviceHostnames(service: Service): readonly string[] {
+  if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
+  const { name, namespace, annotations = {} } = service.metadata ?? {}
+  const listed = (key: string): readonly string[] | undefined => annotations[key]?.replaceAll(' ', '').split(',')
+  // 1.8 does not know the stable annotation, so that must take no name away.
+  return (
+    listed(ownHostname) ?? [...(listed(alphaHostname) ?? [`${name}.${namespace}`]), ...(listed(stableHostname) ?? [])]
+  )
+}
+
+function services(controllers: readonly string[]): PluginWatch {
+  const isRead = (service: Service): boolean =>
+    serviceHostnames(service).length > 0 || controllers.includes(keyOf(service))
+  const apply = (service: Service): Service | undefined => (isRead(service) ? pick(service, serviceFields) : undefined)
+  return { kind: 'Service', trim: { id: `k8s_gateway ${controllers}`, apply } }
+}
+
+function readyAddresses(slice: EndpointSlice): EndpointSlice {
+  const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
+  return { ...pick(slice, { metadata }), endpoints: [{ addresses: ready.flatMap(({ addresses = [] }) => addresses) }] }
+}
+
+function pick<T>(value: T, fields: Fields): T {
+  if (fields === true || typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map((item) => pick(item, fields)) as T
+  const kept = Object.entries(value).filter(([name]) => Object.hasOwn(fields, name))
+  return Object.fromEntries(kept.map(([name, inner]) => [name, pick(inner, fields[name] ?? true)])) as T
+}

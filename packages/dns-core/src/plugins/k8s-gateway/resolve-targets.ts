@@ -1,0 +1,75 @@
+// Turns the hostnames of load balancers into addresses: by the plugin's own objects, this server, and the system's resolver.
+
+import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
+import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
+import { type Eventually, whenReady } from '../../message/outcome.ts'
+import { followingAlias, type Query } from '../../message/query.ts'
+import { rcode } from '../../message/record-types.ts'
+import type { Reply } from '../../message/reply.ts'
+import type { Target } from './gateway-sources.ts'
+
+/** An A or AAAA query, and the means to resolve names for it. */
+export interface Resolving {
+  readonly query: Query
+  readonly context: PluginContext
+  readonly resolveHost: PluginPorts['resolveHost']
+  /** `undefined` for a name outside the plugin's zones. */
+  ownTargets(name: Name): readonly Target[] | undefined
+}
+
+export interface Resolved {
+  /** Of either family. */
+  readonly addresses: readonly string[]
+  /** Set if no target could be resolved here: a name that the client's own resolver may know. */
+  readonly alias?: Name
+}
+
+/** A hostname may lead back here, so both the depth and the width of the lookups are limited. */
+const maxAliasSteps = 2
+const maxHostnames = 4
+
+/** The addresses of the targets. It is synchronous unless a lookup has to wait. */
+export function resolveTargets(resolving: Resolving, targets: readonly Target[]): Eventually<Resolved> {
+  const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
+  const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
+  const hostnames = [...new Map(named.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))].slice(
+    0,
+    maxHostnames,
+  )
+  const lookups = hostnames.map(([name, ip]) =>
+    whenReady(resolveHostname(resolving, name), (found) => found ?? (ip ? [ip] : undefined)),
+  )
+  return whenReady(allReady(lookups), (results) => {
+    const addresses = [...given, ...results.flatMap((found) => found ?? [])]
+    if (given.length > 0 || results.some((found) => found !== undefined)) return { addresses }
+    const [alias] = hostnames.find(([name]) => resolving.ownTargets(name) === undefined) ?? []
+    return { addresses, ...(alias && { alias }) }
+  })
+}
+
+/** Like `Promise.all`, but without a promise if no value is one. */
+export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readonly T[]> {
+  return values.some((value) => value instanceof Promise) ? Promise.all(values) : (values as readonly T[])
+}
+
+/** `undefined` if the name is not known, and empty if it has no address of the query's type. */
+function resolveHostname(resolving: Resolving, name: Name): Eventually<readonly string[] | undefined> {
+  const { context, resolveHost, ownTargets } = resolving
+  // RFC 6761 §6.3. Desktop clusters publish this name.
+  if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
+  if ((resolving.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
+  const query = followingAlias(resolving.query, name)
+  const own = ownTargets(name)
+  const askLaterPlugins = (): Eventually<Reply | undefined> =>
+    whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
+  // Our zone hides the public records of a name that is its own target, or that no object has.
+  const isOwnTarget = own?.some(({ value }) => foldName(absoluteName(value)) === name)
+  const replied = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
+    isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? askLaterPlugins() : reply,
+  )
+  return whenReady(replied, (reply): Eventually<readonly string[] | undefined> => {
+    if (reply?.rcode === rcode.NOERROR)
+      return reply.answer.flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))
+    return resolveHost?.(name).then((addresses) => (addresses.length > 0 ? addresses : undefined))
+  })
+}
