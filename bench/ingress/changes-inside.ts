@@ -12,6 +12,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import type { RuleMatch } from '@kubewire/kube-model/gateway'
 import { gateway, gatewayObject, httpRoute } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, gatewayApiDefinitions, type MiniApiServer } from '@kubewire/mini-apiserver'
+import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { makePair } from './objects.ts'
@@ -72,7 +73,7 @@ async function withCluster(
       `--validating-webhook-key=${dir}/key`,
     ],
   ]
-  const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
+  const running = startProgram({ program, args, env: ingressEnv('shop', 'bench') })
   try {
     await msUntilServed('plain', 20)
     await untilIdle(running.pid)

@@ -9,6 +9,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { gatewayGroup, type RouteFilter } from '@kubewire/kube-model/gateway'
 import { gateway, gatewayObject, httpRoute, namespace } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, gatewayApiDefinitions, type MiniApiServer } from '@kubewire/mini-apiserver'
+import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { type RunningProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import {
@@ -52,7 +53,7 @@ function route(name: string, service = 'web', filters: readonly RouteFilter[] = 
 }
 
 async function whileRunning<T>([program, ...args]: Command, use: (running: RunningProgram) => Promise<T>): Promise<T> {
-  const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
+  const running = startProgram({ program, args, env: ingressEnv('shop', 'bench') })
   return use(running).finally(() => running.stop('SIGTERM'))
 }
 

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { bundleDaemon, startDaemon } from '../../test/harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
 import { clusterOf, hostAt, hostWithoutTls, ingressAt, makePair, sliceAt } from './objects.ts'
@@ -88,12 +89,12 @@ async function startWorld(netns: Netns, dir: string, count: number, isLogged: bo
   const startMs = Date.now()
   const daemon = await startDaemon({
     daemon: 'ingress-ts',
-    env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+    env: ingressEnv(),
     netns,
     args: [
-      ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`, '--sync-rate-limit=100'],
+      ...ingressArgs(kubeconfig, join(dir, 'run')),
       `--enable-metrics=${isLogged}`,
-      ...['--post-shutdown-grace-period=0', '--watch-ingress-without-class', '--configmap=bench/settings'],
+      ...['--watch-ingress-without-class', '--configmap=bench/settings'],
       // Hosts as servers, so that a change of an Ingress is a reload.
       '--routes=static',
     ],

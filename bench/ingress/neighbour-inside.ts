@@ -10,6 +10,7 @@ import type { TLSSocket } from 'node:tls'
 import type { Ingress, KubeObject, Secret } from '@kubewire/kube-model'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { makePair } from '../../test/deploy/canaries.ts'
+import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { ingressTsCommand, median, startBackend } from './peer-measures.ts'
@@ -79,7 +80,7 @@ async function reloads(): Promise<number> {
 }
 
 function forceReload(): void {
-  api.apply(ofTenant(site('small', { 'proxy-read-timeout': String(100 + ++changes) })))
+  api.apply(ofTenant(site('small', { 'proxy-next-upstream-timeout': String(100 + ++changes) })))
 }
 
 /** Each change comes at another moment after `before`. */
@@ -102,7 +103,7 @@ const [program, ...args] = [
   '--sync-rate-limit=100',
   `--max-server-blocks=${blockCount}`,
 ]
-const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
+const running = startProgram({ program, args, env: ingressEnv('shop', 'bench') })
 try {
   await newPath()
   const usual = [await waits(newPath, () => {}), await waits(newCertificate, () => {})]

@@ -34,7 +34,7 @@ export function makePair(): Pair {
 export function ingressAt(i: number, timeoutSeconds = 60): KubeObject {
   const backend = { service: { name: `s${i}`, port: { number: 80 } } }
   const paths = ['/', '/api', '/static'].map((path) => ({ path, pathType: 'Prefix' as const, backend }))
-  const annotations = { 'nginx.ingress.kubernetes.io/proxy-read-timeout': String(timeoutSeconds) }
+  const annotations = { 'nginx.ingress.kubernetes.io/proxy-next-upstream-timeout': String(timeoutSeconds) }
   const tls = [{ hosts: [hostAt(i)], secretName: 'all' }]
   return ingress(`bench/i${i}`, { rules: [{ host: hostAt(i), http: { paths } }], tls }, annotations)
 }

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
+import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { mustRun, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site, snippetsAllowed, tlsSecret } from '../../test/ingress/sites.ts'
 import {
@@ -44,7 +45,7 @@ async function measure(
     site('last'),
   )
   const [program, ...args] = command(api.url)
-  const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
+  const running = startProgram({ program, args, env: ingressEnv('shop', 'bench') })
   try {
     const start = {
       'start, ms': Math.round(await msUntilServed('last', 20)),

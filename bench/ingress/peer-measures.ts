@@ -3,6 +3,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ingressFlags } from '@kubewire/nginx-gen'
+import { ingressArgs } from '../../test/harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
 
 export const median = (values: number[]): number => Number(values.sort((a, b) => a - b)[values.length >> 1]?.toFixed(1))
@@ -82,11 +84,10 @@ export function startBackend(dir: string): RunningProgram {
 export const ingressTsCommand = (bundle: string, apiUrl: string, runDir: string): readonly [string, ...string[]] => [
   process.execPath,
   bundle,
-  `--apiserver-host=${apiUrl}`,
-  `--run-directory=${runDir}`,
+  ...ingressArgs(apiUrl, runDir),
   '--configmap=shop/settings',
   '--disable-sync-events',
-  '--post-shutdown-grace-period=0',
+  `--sync-rate-limit=${ingressFlags['sync-rate-limit'].default}`,
 ]
 
 export const traefikCommand = (program: string, provider: string, apiUrl: string): readonly [string, ...string[]] => [

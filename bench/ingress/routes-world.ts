@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { bundleDaemon, startDaemon } from '../../test/harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import type { Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
 import { hostAt, makePair } from './objects.ts'
@@ -119,11 +120,12 @@ export async function startRoutesWorld(
   const startMs = Date.now()
   const daemon = await startDaemon({
     daemon: 'ingress-ts',
-    env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+    env: ingressEnv(),
     netns,
     args: [
-      ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`, '--configmap=bench/settings'],
-      ...['--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--watch-ingress-without-class'],
+      ...ingressArgs(kubeconfig, join(dir, 'run')),
+      '--configmap=bench/settings',
+      '--watch-ingress-without-class',
       `--routes=${form}`,
     ],
     isReady: () => first.answeredAtMs() !== undefined,

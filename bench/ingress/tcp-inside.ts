@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { gatewayGroup } from '@kubewire/kube-model/gateway'
 import { gateway, gatewayObject } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
+import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { mustRun, runProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf } from '../../test/ingress/sites.ts'
 import {
@@ -60,7 +61,7 @@ async function start({ controllerName, port, command }: (typeof sides)[number]) 
     }),
   )
   const [program, ...args] = command(api.url)
-  const running = startProgram({ program, args, env: { POD_NAME: 'bench', POD_NAMESPACE: 'shop' } })
+  const running = startProgram({ program, args, env: ingressEnv('shop', 'bench') })
   const stop = (): Promise<void> => running.stop('SIGTERM').then(() => api.close())
   const isServed = async (): Promise<boolean> =>
     (await runProgram({ program: 'curl', args: ['-fsm1', `127.0.0.1:${port}`] })).exitCode === 0

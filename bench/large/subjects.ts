@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { readMetrics } from '../../test/conformance/proxy/read-metrics.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import type { Netns } from '../../test/harness/netns.ts'
 import type { ProgramOptions } from '../../test/harness/process.ts'
 import { nodeName, probe } from './objects.ts'
@@ -68,11 +69,8 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
   'ingress-ts': {
     name: 'ingress-ts with nginx',
     command: async ({ dir, kubeconfig }) => ({
-      ...(await ours('ingress-ts', [
-        ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`, '--watch-ingress-without-class'],
-        '--post-shutdown-grace-period=0',
-      ])),
-      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'bench' },
+      ...(await ours('ingress-ts', [...ingressArgs(kubeconfig, join(dir, 'run')), '--watch-ingress-without-class'])),
+      env: ingressEnv('bench'),
     }),
     // Its Service has endpoints that nothing reaches: any answer but "no such host" says that the host is known.
     isComplete: async (scene) => {

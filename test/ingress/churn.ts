@@ -11,6 +11,7 @@ import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../harness/process.ts'
 import { controlArguments } from './control.ts'
 import { openGrpcStreams, openWebSockets, type Streams, startBackends } from './long-streams.ts'
@@ -70,7 +71,7 @@ function kinds(): readonly { readonly [name: string]: string }[] {
     { 'rewrite-target': '/$1' },
     { 'permanent-redirect': 'https://new.example.org/' },
     { 'app-root': '/start' },
-    { 'proxy-read-timeout': '77' },
+    { 'proxy-next-upstream-timeout': '77' },
     { 'upstream-vhost': 'tea.shop.example.org' },
   ]
 }
@@ -91,12 +92,8 @@ function oneHost(
 function startController(): RunningProgram {
   return startProgram({
     program: process.execPath,
-    args: [
-      controllerFile,
-      ...[`--apiserver-host=${api.url}`, `--run-directory=${runDir}`, '--watch-ingress-without-class'],
-      ...['--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--update-status=false'],
-    ],
-    env: { POD_NAME: 'kubewire-0', POD_NAMESPACE: 'shop' },
+    args: [controllerFile, ...ingressArgs(api.url, runDir), '--watch-ingress-without-class', '--update-status=false'],
+    env: ingressEnv('shop', 'kubewire-0'),
   })
 }
 

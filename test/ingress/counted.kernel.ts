@@ -53,7 +53,7 @@ describe.skipIf(missing !== undefined)('requests', () => {
   })
 
   it('are counted after a reload', async () => {
-    await world.put(site('milk', { 'nginx.ingress.kubernetes.io/proxy-read-timeout': '13' }))
+    await world.put(site('milk', { 'nginx.ingress.kubernetes.io/proxy-next-upstream-timeout': '13' }))
     await world.until('200 one', 'milk.example.org')
     // Old workers accept connections for a moment longer, and may exit without sending their last counts.
     const logged = (pattern: RegExp): number => world.daemon.output().split(pattern).length - 1

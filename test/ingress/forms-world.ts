@@ -44,6 +44,10 @@ const hoistable: readonly Texts[] = [
   { 'upstream-vhost': '$service_name.internal' },
   { 'enable-cors': 'true' },
   { 'whitelist-source-range': '127.0.0.1' },
+  { 'whitelist-source-range': '10.0.0.0/8,127.0.0.0/30,127.0.0.1,::/0', 'denylist-source-range': '127.0.0.2/31' },
+  { 'enable-cors': 'true', 'cors-allow-origin': 'https://a.test, https://*.b.test', 'cors-expose-headers': 'X-A' },
+  { 'enable-cors': 'true', 'cors-allow-origin': 'https://c.test', 'cors-allow-methods': 'PUT', 'cors-max-age': '7' },
+  { 'limit-rpm': '1', 'limit-burst-multiplier': '1000', 'proxy-read-timeout': '77' },
   { 'auth-type': 'basic', 'auth-secret': 'missing' },
   { 'from-to-www-redirect': 'true' },
   { 'permanent-redirect': 'https://moved.test$request_uri' },
@@ -58,6 +62,7 @@ const withHelpers: readonly Texts[] = [
     'auth-signin': 'https://login.test/',
     'auth-response-headers': 'X-User',
   },
+  { 'auth-url': 'http://10.244.9.9:8080/other$request_uri', 'auth-signin': 'https://login.test/in?to=$host' },
 ]
 const settings: readonly Texts[] = [
   {},
@@ -138,6 +143,7 @@ export function formsWorld(seed: number): Required<Pick<StepSpec, 'apply' | 'con
         path: pick(...targets),
         headers: {
           'X-Request-ID': 'fixed',
+          ...pick({}, ...['https://A.test', 'https://x.b.test', 'https://c.test'].map((Origin) => ({ Origin }))),
           'X-Gate': pick('200', '200', '401'),
           ...pick({}, { 'X-Echo-Status': '404' }, { 'X-Forwarded-Host': 'outer.test' }),
         },

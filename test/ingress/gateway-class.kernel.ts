@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasHelm, root } from '../deploy/render-chart.ts'
 import { originalBinary, type RealApiServer, startRealApiServer, whyNoOriginals } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -45,15 +46,11 @@ describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayCl
       daemon: 'ingress-ts',
       netns,
       args: [
-        ...[
-          `--kubeconfig=${dir}/kubeconfig`,
-          `--run-directory=${dir}/run`,
-          '--nginx-user=root',
-          '--enable-gateway-api',
-        ],
-        ...['--disable-leader-election', '--publish-status-address=192.0.2.1', '--post-shutdown-grace-period=0'],
+        ...ingressArgs(`${dir}/kubeconfig`, `${dir}/run`),
+        ...['--nginx-user=root', '--enable-gateway-api'],
+        ...['--disable-leader-election', '--publish-status-address=192.0.2.1'],
       ],
-      env: { POD_NAME: 'edge-0', POD_NAMESPACE: 'default' },
+      env: ingressEnv('default', 'edge-0'),
     })
   }
 

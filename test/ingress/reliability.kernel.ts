@@ -101,7 +101,7 @@ describe.skipIf(missing !== undefined)('the ingress daemon goes on serving', () 
   it('when the disk is full, and applies what waited once there is room', async () => {
     const { bavail, bsize } = statfsSync(disk)
     writeFileSync(join(disk, 'filler'), Buffer.alloc(bavail * bsize))
-    await world.put(site('later', { 'proxy-read-timeout': '71' }))
+    await world.put(site('later', { 'proxy-next-upstream-timeout': '71' }))
     await world.daemon.waitUntil(() => /sync failed.*(?:ENOSPC|no space)/i.test(world.daemon.output()), 15_000)
     expect(await world.ask(host('tea'))).toBe('200 one')
     rmSync(join(disk, 'filler'))
@@ -122,7 +122,9 @@ describe.skipIf(missing !== undefined)('the ingress daemon goes on serving', () 
   })
 
   it('when the ConfigMap holds garbage, and goes on changing', async () => {
-    await world.put(settings({ 'http-snippet': '} nonsense {', 'proxy-read-timeout': 'soon', 'no-such-key': '\u0000' }))
+    await world.put(
+      settings({ 'http-snippet': '} nonsense {', 'proxy-next-upstream-timeout': 'soon', 'no-such-key': '\u0000' }),
+    )
     await world.put(site('after-garbage'))
     await world.until('200 one', host('after-garbage'))
     expect(await world.ask(host('tea'))).toBe('200 one')

@@ -16,7 +16,7 @@ const site = (seconds: number) =>
     'shop/tea',
     { rules: [{ host: 'tea.example.org', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }] },
     {
-      'nginx.ingress.kubernetes.io/proxy-read-timeout': String(seconds),
+      'nginx.ingress.kubernetes.io/proxy-next-upstream-timeout': String(seconds),
       'nginx.ingress.kubernetes.io/limit-rps': String(seconds * 10_000),
     },
   )

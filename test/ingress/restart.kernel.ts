@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -77,15 +78,9 @@ describe.skipIf(missing !== undefined).each([
     })
     daemon = await startDaemon({
       daemon: 'ingress-ts',
-      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+      env: ingressEnv(),
       netns,
-      args: [
-        `--kubeconfig=${kubeconfig}`,
-        `--run-directory=${join(dir, 'run')}`,
-        '--sync-rate-limit=100',
-        '--post-shutdown-grace-period=0',
-        ...flags,
-      ],
+      args: [...ingressArgs(kubeconfig, join(dir, 'run')), ...flags],
       isReady: async () => (await health('/healthz')) === 'ok',
     })
     await daemon.waitUntil(async () => (await ask()) === '200 one')

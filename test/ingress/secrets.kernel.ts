@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { originalBinary, type RealApiServer, startRealApiServer } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -97,11 +98,8 @@ describe.skipIf(missing !== undefined)('a controller that may read named Secrets
     daemon = await startDaemon({
       daemon: 'ingress-ts',
       netns,
-      args: [
-        ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`, '--watch-ingress-without-class'],
-        ...['--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--update-status=false'],
-      ],
-      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'shop' },
+      args: [...ingressArgs(kubeconfig, join(dir, 'run')), '--watch-ingress-without-class', '--update-status=false'],
+      env: ingressEnv('shop'),
     })
     await daemon.waitUntil(async () => (await served()) === 'first', 20_000)
   })

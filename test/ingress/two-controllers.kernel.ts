@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundleDaemon, startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -44,8 +45,9 @@ describe.skipIf(missing !== undefined)('two controllers with one nginx', () => {
     JSON.parse((await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/syncz`])).stdout)
   const startController = async (port: number): Promise<void> => {
     const args = [
-      ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${join(dir, 'run')}`, `--healthz-port=${port}`],
-      ...['--watch-ingress-without-class', '--post-shutdown-grace-period=0', '--update-status=false'],
+      ...ingressArgs(kubeconfig, join(dir, 'run')),
+      `--healthz-port=${port}`,
+      ...['--watch-ingress-without-class', '--update-status=false'],
     ]
     const isReady = async (): Promise<boolean> => {
       const { stdout } = await netns.run('curl', ['-s', '--max-time', '3', `http://127.0.0.1:${port}/healthz`])
@@ -55,7 +57,7 @@ describe.skipIf(missing !== undefined)('two controllers with one nginx', () => {
       daemon: 'ingress-ts',
       netns,
       args,
-      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+      env: ingressEnv(),
     })
     controllers.push(started)
     await started.waitUntil(isReady)

@@ -15,7 +15,7 @@ const site = (seconds: number): KubeObject =>
   ingress(
     'shop/tea',
     { rules: [{ host: 'tea.example.org', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }] },
-    { 'nginx.ingress.kubernetes.io/proxy-read-timeout': String(seconds) },
+    { 'nginx.ingress.kubernetes.io/proxy-next-upstream-timeout': String(seconds) },
   ) as KubeObject
 const slice = (address: string): KubeObject => endpointSlice('shop/tea', [address]) as KubeObject
 

@@ -7,6 +7,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
@@ -78,11 +79,8 @@ export async function startWorld(options: WorldOptions): Promise<World> {
   const daemon = await startDaemon({
     daemon: 'ingress-ts',
     netns,
-    args: [
-      ...[`--kubeconfig=${kubeconfig}`, `--run-directory=${options.runDir ?? join(dir, 'run')}`],
-      ...['--sync-rate-limit=100', '--post-shutdown-grace-period=0', ...(options.flags ?? [])],
-    ],
-    env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress', ...options.env },
+    args: [...ingressArgs(kubeconfig, options.runDir ?? join(dir, 'run')), ...(options.flags ?? [])],
+    env: { ...ingressEnv(), ...options.env },
     isReady: async () => (await health('/healthz')) === 'ok',
     readyLimitMs: 90_000,
     ...(options.prepare === undefined ? {} : { prepare: options.prepare }),

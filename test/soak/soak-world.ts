@@ -9,6 +9,7 @@ import { type DaemonName, startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoEndpoint } from '../harness/echo-server.ts'
 import { startForwarder } from '../harness/forwarder.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { connectNetns, createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 import { endpointAddress, endpointsPerService, places, ports } from './soak-objects.ts'
@@ -64,7 +65,7 @@ export async function createSoakWorld(probed: number, prepare: (api: MiniApiServ
       daemon: name as DaemonName,
       netns: node,
       args,
-      env: { POD_NAME: 'soak-0', POD_NAMESPACE: 'shop' },
+      env: ingressEnv('shop', 'soak-0'),
       readyLimitMs: 60_000,
       isReady: () => isReady(readyUrl),
     })
@@ -163,7 +164,7 @@ function daemonStarts(
   writeFileSync(proxy, JSON.stringify(configuration))
   const run = join(dir, 'run')
   mkdirSync(run)
-  const ingress = [`--kubeconfig=${kubeconfig}`, `--run-directory=${run}`, '--disable-leader-election=true']
+  const ingress = [...ingressArgs(kubeconfig, run), '--disable-leader-election=true']
   return {
     'coredns-ts': { args: ['-conf', corefile], readyUrl: 'http://127.0.0.1:8181/ready' },
     'kube-proxy-ts': { args: ['--config', proxy], readyUrl: 'http://127.0.0.1:10256/healthz' },

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { ConfigMap, IngressClass } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { startDaemon } from '../harness/daemon.ts'
+import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { requestHttp } from './node.ts'
 import type { CreateSubject } from './subject.ts'
 
@@ -46,19 +47,15 @@ export const ingressSubject: CreateSubject = (node) => {
       mkdirSync(run)
       const args = [
         ...portFlags.map((name, at) => `--${name}-port=${port + at}`),
-        ...[`--kubeconfig=${node.cluster.kubeconfig}`, `--run-directory=${run}`, '--configmap=shop/ingress'],
-        ...[
-          '--disable-leader-election=true',
-          '--update-status=false',
-          '--sync-rate-limit=20',
-          '--post-shutdown-grace-period=0',
-        ],
+        ...ingressArgs(node.cluster.kubeconfig, run),
+        '--configmap=shop/ingress',
+        ...['--disable-leader-election=true', '--update-status=false', '--sync-rate-limit=20'],
       ]
       const program = await startDaemon({
         daemon: 'ingress-ts',
         netns: node.netns,
         args,
-        env: { POD_NAME: `ingress-${pods}`, POD_NAMESPACE: 'shop' },
+        env: ingressEnv('shop', `ingress-${pods}`),
       })
       return {
         program,

@@ -7,7 +7,7 @@ import { type Log, type Shutdown, systemClock } from '@kubewire/daemon-kit'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { luaFiles } from '@kubewire/nginx-gen'
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
+import { Pipeline, shutdownLimitMs, wholeData } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 import { serveAdmission } from './admission.ts'
 import { type Base, createBase } from './base.ts'
@@ -21,11 +21,13 @@ import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
 import { createLookUp } from './names/look-up.ts'
 import { createNameResolver } from './names/name-resolver.ts'
 import { serveNames } from './names/serve-names.ts'
+import { createBusyPorts } from './nginx/busy-ports.ts'
 import { createDataPush } from './nginx/data-push.ts'
 import { geoip2Folder } from './nginx/installed-modules.ts'
 import { linkLua } from './nginx/link-lua.ts'
 import { createNginxFiles } from './nginx/nginx-files.ts'
 import { createNginxProcess, nginxVersionOf } from './nginx/nginx-process.ts'
+import { createOldWorkerCheck } from './nginx/old-workers.ts'
 import { restoreLinks } from './nginx/restore-links.ts'
 import { endOf, findRunningNginx, killGroup, type RunningNginx } from './nginx/running-nginx.ts'
 import { createStaticPush } from './nginx/static-push.ts'
@@ -131,8 +133,9 @@ async function run(base: Base, { found, foundStreams, extension, fallbackCertifi
   )
   const resolver = createNameResolver(createLookUp(), (key) => controller.note({ kind: 'names', key }))
   shutdown.defer('name resolver', () => resolver.close())
+  const busyPorts = createBusyPorts(() => controller.note({ kind: 'busyPorts', key: '' }))
   const pipeline = new Pipeline(
-    { ...state, resolve: resolver.resolve },
+    { ...state, resolve: resolver.resolve, isPortBusy: busyPorts.has },
     {
       options,
       paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
@@ -149,13 +152,18 @@ async function run(base: Base, { found, foundStreams, extension, fallbackCertifi
     runDir: files.runDir,
   })
   const streams = startStreams(base, {
-    ...{ pipeline, files, push, found: foundStreams, onPorts: onStreamPorts },
+    ...{ pipeline, files, push, busyPorts, found: foundStreams, onPorts: onStreamPorts },
     beforeRestart: () => restoreLinks(files.runDir, luaFolder(), log),
   })
   registerNginxMetrics(metrics, labels, [
     { status: push.status, masterPid: () => nginx.pid },
     { status: streams.nginx.status, masterPid: () => streams.nginx.pid },
   ])
+  const workerTimeout = (): string => pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0'
+  const checkOldWorkers = createOldWorkerCheck(base)
+  const limitOldWorkers = (): void =>
+    checkOldWorkers([nginx.pid ?? [], streams.nginx.pid ?? []].flat(), workerTimeout())
+  const oldWorkerTimer = setInterval(limitOldWorkers, 5000).unref()
   const running = nginx.pid === undefined ? undefined : found
   const controller = createController({
     pipeline,
@@ -167,7 +175,10 @@ async function run(base: Base, { found, foundStreams, extension, fallbackCertifi
     push,
     flags,
     log,
-    report,
+    report: (news) => {
+      report(news)
+      if (news.kind === 'reloaded') limitOldWorkers()
+    },
     streams,
   })
   const { synchronizer } = controller
@@ -191,8 +202,11 @@ async function run(base: Base, { found, foundStreams, extension, fallbackCertifi
   shutdown.defer('health endpoint', () => endpoints.close())
   // Whoever has taken over goes on with it.
   shutdown.defer('nginx', async () => {
+    clearInterval(oldWorkerTimer)
     const isOwner = await push.isOwner().catch(() => true)
-    await Promise.all([nginx, streams.nginx].map((one) => (isOwner ? one.quit(workerLimitMs) : one.leave())))
+    await Promise.all(
+      [nginx, streams.nginx].map((one) => (isOwner ? one.quit(shutdownLimitMs(workerTimeout())) : one.leave())),
+    )
   })
   shutdown.defer('sync loop', () => controller.close())
   if (status !== undefined) shutdown.defer('status', () => status.close())
@@ -254,9 +268,6 @@ async function followCluster(
 function unlessEnding(error: unknown, { signal }: Shutdown): void {
   if (!signal.aborted) throw error
 }
-
-// Longer than any worker-shutdown-timeout: nginx ends its workers itself before.
-const workerLimitMs = 290_000
 
 async function watchCluster(
   { flags, cluster, log, shutdown }: Base,

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Pipeline, WantedStreams } from '@kubewire/nginx-gen/internal'
 import type { Base } from './base.ts'
+import type { BusyPorts } from './nginx/busy-ports.ts'
 import type { DataPush } from './nginx/data-push.ts'
 import type { NginxFiles } from './nginx/nginx-files.ts'
 import type { RunningNginx } from './nginx/running-nginx.ts'
@@ -24,6 +25,7 @@ interface StreamParts {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
   readonly push: DataPush
+  readonly busyPorts: BusyPorts
   readonly found: RunningNginx | undefined
   readonly beforeRestart: () => void
   /** Called when other ports are open. */
@@ -56,7 +58,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
     } else if (news.kind === 'failed') {
       const error = news.error instanceof Error ? news.error.message : String(news.error)
       log.error('failed to update the nginx for streams, retrying', { error })
-      metrics.reloaded(false, [error])
+      metrics.reloaded(false, [])
       events.tell({
         object: pod,
         type: 'Warning',
@@ -73,7 +75,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
     }
   }
   const files = createStreamFiles(parts.files.runDir)
-  const nginx = createStreamNginx({ binary: flags['nginx-binary'], log, onExit }, files, parts.found)
+  const nginx = createStreamNginx({ binary: flags['nginx-binary'], log, onExit }, files, parts.found, parts.busyPorts)
   const sync = createStreamSync({
     nginx,
     wanted: () => pipeline.streams as WantedStreams,

@@ -7,10 +7,18 @@ export type { Change, ClusterView } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
 export type { WantedStreams } from './control/pipeline/stream-stage.ts'
 export type { Quarantined } from './control/quarantine/quarantine.ts'
+export {
+  type MemoryUse,
+  type OldWorker,
+  oldWorkerBudget,
+  shutdownLimitMs,
+  workersToStop,
+} from './control/sync/old-workers.ts'
 export { wholeData } from './control/sync/pending.ts'
 export type { Accepted, ReloadRequest, SyncPort, SyncReport } from './control/sync/sync-port.ts'
 export { Synchronizer } from './control/sync/synchronizer.ts'
 export { namesUnderAliases } from './generate/routing/listed-names.ts'
+export type { ReloadCause } from './generate/shared-memory/changes.ts'
 export { claimantsOf, translateIngresses as translateCluster } from './generate/translate-ingresses.ts'
 export { differenceOfRules } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'

@@ -12,6 +12,7 @@ import {
   type KeyPair,
   type StepSpec,
 } from '@kubewire/nginx-gen/cases'
+import { ingressArgs, ingressEnv } from '../../harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../harness/process.ts'
 import { type Backends, startBackends } from './backends.ts'
 
@@ -109,10 +110,7 @@ export async function createScene(data: IngressCase, tools: SceneTools): Promise
 /** Command line of the controller for a case, without what the scene adds. */
 export function startController(data: IngressCase, tools: SceneTools, apiUrl: string, runDir: string): RunningProgram {
   const own = [
-    `--apiserver-host=${apiUrl}`,
-    `--run-directory=${runDir}`,
-    '--sync-rate-limit=100',
-    '--post-shutdown-grace-period=0',
+    ...ingressArgs(apiUrl, runDir),
     `--healthz-port=${healthPort}`,
     `--routes=${tools.routes}`,
     ...(data.configMap === undefined && !hasConfigMapStep(data)
@@ -129,7 +127,7 @@ export function startController(data: IngressCase, tools: SceneTools, apiUrl: st
   return startProgram({
     program: process.execPath,
     args: [tools.controllerFile, ...own, ...(data.flags ?? [])],
-    env: { POD_NAME: 'kubewire-0', POD_NAMESPACE: 'kubewire-test', ...data.env },
+    env: { ...ingressEnv('kubewire-test', 'kubewire-0'), ...data.env },
   })
 }
 

@@ -13,8 +13,8 @@ let changes = 0
 export async function settle(lab: Lab, ...objects): Promise<void> {
   lab.apply(...objects)
   const host = `change-${++changes}.victim.test`
-  // A new timeout needs a reload, which also serves every settings class that came before.
-  lab.apply(ingress('victim', 'change', { 'proxy-read-timeout': String(100 + changes) }, { host }))
+  // This setting needs a reload, which also serves every settings class that came before.
+  lab.apply(ingress('victim', 'change', { 'proxy-next-upstream-timeout': String(100 + changes) }, { host }))
   await until(() => get(host), '200 victim', 60_000)
   await until(async () => (await lab.health('/syncz')).includes('"isSettled":true'))
   // Old workers accept connections for another 100 ms.

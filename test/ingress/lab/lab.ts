@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { decode, encode } from 'dns-packet'
 import { workersOf } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
+import { ingressArgs, ingressEnv } from '../../harness/ingress-launch.ts'
 import { startProgram } from '../../harness/process.ts'
 import { addresses, configMap, gateway, gatewayApi, ingress, route, service } from './objects.ts'
 
@@ -105,14 +106,15 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       program: process.execPath,
       args: [
         file,
-        ...[`--apiserver-host=${api.url}`, `--run-directory=${runDir}`, '--configmap=ingress/settings'],
-        ...['--nginx-user=root', '--sync-rate-limit=100', '--post-shutdown-grace-period=0', '--enable-metrics'],
+        ...ingressArgs(api.url, runDir),
+        '--configmap=ingress/settings',
+        ...['--nginx-user=root', '--enable-metrics'],
         ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
         ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
         ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp'],
         ...['--udp-services-configmap=ingress/udp', ...flags, ...more],
       ].filter(isKnown),
-      env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
+      env: ingressEnv(),
     })
   const socketPath = join(runDir, 'control/control.sock')
   const lab = {

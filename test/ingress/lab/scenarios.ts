@@ -1,11 +1,13 @@
 import { boundary } from './boundary.ts'
 import { clientAddressScenarios } from './client-address.ts'
+import { addApplications, makeEdits, prepareDeployments } from './deployments.ts'
 import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
 import { manyRouteScenarios } from './many-routes.ts'
 import { postgres } from './postgres.ts'
+import { routeDataScenarios } from './route-data.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
@@ -21,6 +23,10 @@ export const scenarios = {
   ...streamNginxScenarios,
   ...headerMatchScenarios,
   ...manyRouteScenarios,
+  ...routeDataScenarios,
+  prepareDeployments,
+  makeEdits,
+  addApplications,
   boundary,
   growth,
   postgres,

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { makePair } from '../../deploy/canaries.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
@@ -109,13 +110,33 @@ export const sharedNginxScenarios = {
     assert.match(await text(waiting), /^HTTP\/1.1 200 .*victim$/s)
   },
 
+  'a connection that waited through a reload is not served under the old rules': async (lab: Lab) => {
+    const hosts = ['open.victim.test', 'open-route.victim.test', 'shop.victim.test', 'menu.victim.test']
+    await settle(lab, ingress('victim', 'open'), route('victim', 'open-route'))
+    for (const host of hosts) await until(() => get(host), '200 victim')
+    const waiting = hosts.map(() => connect(80, '127.0.0.1'))
+    await settle(lab)
+    lab.apply(ingress('victim', 'open', { 'allowlist-source-range': '192.0.2.0/24' }))
+    lab.remove(route('victim', 'open-route'))
+    // Requests that meet a reload are still routed as before, for two seconds.
+    await Promise.all([sleep(2000), until(() => get(hosts[0]), '403'), until(() => get(hosts[1]), '404')])
+    const answers = waiting.map((socket, at) => {
+      socket.write(`GET / HTTP/1.0\r\nHost: ${hosts[at]}\r\n\r\n`)
+      return text(socket).then(
+        (answer) => answer.slice(9, 12),
+        () => '',
+      )
+    })
+    assert.deepEqual(await Promise.all(answers), ['', '', '200', '200'])
+  },
+
   'a worker that crashes before a reload loses no update': async (lab: Lab) => {
     await settle(lab, ingress('victim', 'closing'))
     // With an open connection the controller drains before the reload.
     const open = connect(80, '127.0.0.1').on('error', () => {})
     const master = readFileSync(join(lab.runDir, 'nginx.pid'), 'utf8').trim()
     const workers = execFileSync('pgrep', ['-P', master, '-f', 'worker process$'], { encoding: 'utf8' })
-    lab.apply(ingress('victim', 'closing', { 'allowlist-source-range': '192.0.2.0/24' }))
+    lab.apply(ingress('victim', 'closing', { 'allowlist-source-range': '192.0.2.0/24', 'proxy-body-size': '7k' }))
     await until(
       async () => existsSync(join(lab.runDir, 'control/routes')) || (await get('closing.victim.test')) === '403',
     )

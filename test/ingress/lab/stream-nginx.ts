@@ -120,6 +120,19 @@ export const streamNginxScenarios = {
     await until(() => lab.health(), '200 ok', 90_000)
     assert.deepEqual((await progress(lab)).streams, { pid: before.streams.pid, reloads: 0, isSettled: true })
     await sessions.assertKept()
+  },
+
+  'a deleted Service or listener ends no session of another': async (lab: Lab) => {
+    const port = await podPort(lab, 'streams', 'tcp-5433')
+    lab.apply({
+      ...streams,
+      spec: { ...streams.spec, listeners: streams.spec.listeners.filter((one) => one.port !== 5433) },
+    })
+    await until(() => tcp(port), 'closed')
+    lab.remove(...streamService('other', []))
+    await until(() => tcp(9001), 'closed')
+    await settle(lab, ...streamService('other', [addresses.tenant]))
+    await sessions.assertKept()
     sessions.close()
   },
 
@@ -134,7 +147,8 @@ export const streamNginxScenarios = {
     assert.equal(await get('shop.victim.test'), '200 victim')
     blocker.close()
     await until(() => lab.health(), '200 ok')
-    assert.deepEqual([await tcp(9000), (await progress(lab)).pid], ['victim', before.pid])
+    await until(() => tcp(9000), 'victim')
+    assert.equal((await progress(lab)).pid, before.pid)
   },
 
   'new sessions need no controller, and lose no datagram': async (lab: Lab) => {
@@ -190,14 +204,19 @@ export const streamNginxScenarios = {
     looping.destroy()
   },
 
-  'a port that is in use is reported, and stops neither endpoints nor HTTP': async (lab: Lab) => {
+  'a port that is in use is reported and skipped, also by a new controller': async (lab: Lab) => {
     const blocker = createServer().listen(9005)
-    lab.apply(configMap('ingress', 'tcp', { ...exposed, 9005: 'victim/db:80' }))
+    lab.apply(configMap('ingress', 'tcp', { ...exposed, 9005: 'victim/db:80', 9006: 'victim/db:80' }))
     await until(() => /bind\(\) to .*9005 failed/.test(lab.controller.output()))
     lab.apply(...streamService('other', [addresses.victim]), ...service('victim', 'web', [addresses.tenant]))
     await until(() => tcp(9001), 'victim')
     await until(() => get('shop.victim.test'), '200 tenant')
-    assert.deepEqual([await lab.health(), (await progress(lab)).streams.isSettled], ['200 ok', false])
+    await until(() => tcp(9006), 'victim')
+    await until(() => lab.controller.output().includes('cannot open the port TCP 9005'))
+    await lab.controller.stop()
+    lab.controller = lab.start()
+    await until(() => lab.health(), '200 ok', 90_000)
+    assert.equal(await tcp(9006), 'victim')
     blocker.close()
     lab.apply(...service('victim', 'web', [addresses.victim]))
     await until(() => tcp(9005), 'victim')

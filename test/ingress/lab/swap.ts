@@ -74,7 +74,11 @@ export const swapScenarios = {
     const idle = []
     try {
       await until(() => client.output().includes('opened'))
-      for (const annotations of [{ 'proxy-read-timeout': '71' }, { 'ssl-ciphers': 'HIGH' }, { 'ssl-ciphers': 'ALL' }]) {
+      for (const annotations of [
+        { 'proxy-next-upstream-timeout': '71' },
+        { 'ssl-ciphers': 'HIGH' },
+        { 'ssl-ciphers': 'ALL' },
+      ]) {
         idle.push(connect(80, '127.0.0.1').on('error', () => {}))
         const before = await lab.control('/generation')
         lab.apply(ingress('victim', 'strict', annotations, { host: 'localhost' }))

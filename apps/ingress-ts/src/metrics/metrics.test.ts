@@ -1,19 +1,6 @@
 import { createMetrics } from '@kubewire/daemon-kit'
 import { describe, expect, it } from 'vitest'
-import { createControllerMetrics, kindOfReason } from './metrics.ts'
-
-describe('The metric of reload reasons counts by kind', () => {
-  it.each([
-    ['start', 'start'],
-    ['setting hsts changed', 'setting'],
-    ['host tea.example.org added', 'host'],
-    ['host tea.example.org path prefix /cups changed', 'path'],
-    ['stream service TCP 9000 changed', 'stream'],
-    ['content of a file changed', 'file'],
-    ['default certificate changed', 'certificate'],
-    ['and 12 more', 'other'],
-  ])('%s → %s', (reason, kind) => expect(kindOfReason(reason)).toBe(kind))
-})
+import { createControllerMetrics } from './metrics.ts'
 
 describe('What there is one of per Ingress', () => {
   const labels = { controller_namespace: 'ingress', controller_class: 'k8s.io/ingress-nginx', controller_pod: 'pod-0' }

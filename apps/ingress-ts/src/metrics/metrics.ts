@@ -3,6 +3,7 @@
 
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
+import type { ReloadCause } from '@kubewire/nginx-gen/internal'
 import type { AdmissionCost } from '../admission.ts'
 
 type Gauge = ReturnType<Metrics['gauge']>
@@ -17,8 +18,9 @@ export interface ControllerLabels {
 
 /** Values the controller reports. */
 export interface ControllerMetrics {
-  /** `reasons` in the words of the log; counted by kind. */
-  reloaded(isAccepted: boolean, reasons: readonly string[]): void
+  reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][]): void
+  /** The replaced workers that run, and those that were stopped just now. */
+  oldWorkers(running: number, stopped: number): void
   /** What was wanted is in force, also where that took no reload. */
   accepted(): void
   configHash(hash: number): void
@@ -98,12 +100,16 @@ export function createControllerMetrics(
     },
     pushed: (kind, isAccepted) => failing.set({ ...labels, kind }, isAccepted ? 0 : 1),
     rejectedSettings: (keys) => rejected(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
-    reloaded: (isAccepted, reasons) => {
+    reloaded: (isAccepted, causes) => {
       successful.set({ ...labels }, isAccepted ? 1 : 0)
-      if (isAccepted) for (const reason of new Set(reasons.map(kindOfReason))) because.inc({ ...labels, reason })
+      if (isAccepted) for (const reason of new Set(causes)) because.inc({ ...labels, reason })
       if (!isAccepted) return errors.inc({ ...labels })
       successTime.set({ ...labels }, Math.floor(Date.now() / 1000))
       success.inc({ ...labels })
+    },
+    oldWorkers: (running, stopped) => {
+      series.oldWorkers.set({ ...labels }, running)
+      series.stoppedWorkers.inc({ ...labels }, stopped)
     },
     accepted: () => successful.set({ ...labels }, 1),
     configHash: (value) => hash.set({ ...labels }, value),
@@ -165,14 +171,6 @@ function wholeGauge(metrics: Metrics, name: string, help: string, labelNames: re
   return (list) => {
     waiting = list
   }
-}
-
-/** Kind of a reason, so that series do not grow with hosts: start, setting, host, path, stream, file, certificate. */
-export function kindOfReason(reason: string): string {
-  if (/^host \S+ path /.test(reason)) return 'path'
-  const kind = /^(?:start|setting|host|stream|default certificate|content of a file)\b/.exec(reason)?.[0]
-  if (kind === 'content of a file') return 'file'
-  return kind === 'default certificate' ? 'certificate' : (kind ?? 'other')
 }
 
 /** Names, help texts and labels. */
@@ -252,6 +250,11 @@ function registerSeries(metrics: Metrics) {
     quarantine,
     expire,
     info,
+    oldWorkers: gauge('old_workers', 'Workers that a reload has replaced and that still have sessions.'),
+    stoppedWorkers: counter(
+      'old_workers_stopped_total',
+      'Old workers that the controller stopped, ending their sessions.',
+    ),
   }
 }
 

@@ -1,6 +1,7 @@
 // The second nginx, which serves TCP and UDP.
 
 import { writeAtomic } from '@kubewire/daemon-kit'
+import { type BusyPorts, listensOf } from './busy-ports.ts'
 import { askSocket, runningConfigId, waitForConfig, withConfigId } from './config-id.ts'
 import { createNginxProcess, type NginxOptions, type NginxProcess } from './nginx-process.ts'
 import type { RunningNginx } from './running-nginx.ts'
@@ -26,9 +27,11 @@ export function createStreamNginx(
   options: Omit<NginxOptions, 'runDir'>,
   files: StreamFiles,
   found: RunningNginx | undefined,
+  busyPorts: BusyPorts,
 ): StreamNginx {
   const { runDir, configFile } = files
   let loaded = found?.config
+  let confirmed = loaded
   const nginx = createNginxProcess({ ...options, runDir }, found?.pid)
   return {
     files,
@@ -51,8 +54,16 @@ export function createStreamNginx(
         files.removeSockets()
         await nginx.start(configFile)
       } else nginx.reload()
-      await waitForConfig(nginx, runDir, config.id, loadLimitMs)
+      await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
+        const running = nginx.pid === undefined ? '' : confirmed
+        if (running !== undefined) await busyPorts.find(text, running)
+        // Without the busy port this may be all that is wanted, and another reload would end the UDP sessions.
+        if (listensOf(text).some(({ port }) => busyPorts.has(port)) && (await runningConfigId(runDir)) !== config.id)
+          loaded = confirmed
+        throw error
+      })
       loaded = text
+      confirmed = text
     },
     isAnswering: async () => (await runningConfigId(runDir)) !== undefined,
     status: () => askSocket(files.statusSocket),

@@ -56,8 +56,8 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
         break
       case 'reloaded': {
         const reasons = news.reasons.join('; ')
-        log.info(reasons === 'start' ? 'nginx started' : 'nginx reloaded', { reasons })
-        metrics.reloaded(true, news.reasons)
+        log.info(news.causes.includes('start') ? 'nginx started' : 'nginx reloaded', { reasons })
+        metrics.reloaded(true, news.causes)
         metrics.configHash(hashOf(news.text))
         const message = `NGINX reload triggered due to a change in configuration: ${reasons}`
         events.tell({ object: pod, type: 'Normal', reason: 'RELOAD', message })
@@ -69,7 +69,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
         break
       case 'rejected':
         log.error('nginx rejected the configuration, searching for the cause', { message: news.message })
-        metrics.reloaded(false, [news.message])
+        metrics.reloaded(false, [])
         events.tell({
           object: pod,
           type: 'Warning',

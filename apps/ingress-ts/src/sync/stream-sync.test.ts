@@ -25,8 +25,8 @@ function start() {
     ...{ nginx, clock, reloadsPerSecond: 0.1, wanted: () => world.wanted, isOwner: async () => world.isOwner },
     report: (report) => report.kind === 'accepted' && world.accepted.push(report.streams.text),
   })
-  const want = (text, tables = '', settings = {}, stream = []) => {
-    world.wanted = { text, tables, hasStreams: text !== 'none', model: { settings, stream } }
+  const want = (text, tables = '', settings = {}) => {
+    world.wanted = { text, tables, hasStreams: text !== 'none', model: { settings } }
     sync.note()
     return vi.advanceTimersByTimeAsync(10)
   }
@@ -99,7 +99,7 @@ it('leaves nginx and its tables to a controller that has taken over', async () =
 
 it('lets the other nginx wait only for a port that it still holds', async () => {
   const { sync, want } = start()
-  await want('a', '', {}, [{ protocol: 'TCP', port: 9000 }])
+  await want('listen 9000;\nlisten 80 udp reuseport;')
   await want('b')
   const freed = []
   for (const port of ['80', '[::]:9000']) void sync.freePortsFor(`  listen ${port} ssl;`).then(() => freed.push(port))

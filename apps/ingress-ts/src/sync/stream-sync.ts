@@ -3,6 +3,7 @@
 
 import { type Clock, createSyncLoop, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import type { WantedStreams } from '@kubewire/nginx-gen/internal'
+import { listensOf } from '../nginx/busy-ports.ts'
 import type { StreamNginx } from '../nginx/stream-nginx.ts'
 
 /** What the loops work with. */
@@ -118,9 +119,9 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       if (written !== undefined) processLoop.markDirty()
     },
     freePortsFor: async (text) => {
-      const listened = new Set([...text.matchAll(/^ *listen "?(?:\S*:)?(\d+)[" ;]/gm)].map(([, port]) => Number(port)))
+      const listened = new Set(listensOf(text).map(({ port }) => port))
       const untilMs = clock.nowMs() + portLimitMs
-      while (tcpPortsOf(accepted).some((port) => listened.has(port)) && clock.nowMs() < untilMs)
+      while (listensOf(accepted?.text ?? '').some(({ port }) => listened.has(port)) && clock.nowMs() < untilMs)
         await clock.sleep(portPollMs)
     },
     isSettled: () => accepted !== undefined && accepted === wanted() && isServed(accepted),
@@ -133,12 +134,4 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     },
     close: async () => void (await Promise.all([tableLoop.close(), processLoop.close()])),
   }
-}
-
-function tcpPortsOf(streams: WantedStreams | undefined): readonly number[] {
-  const { stream = [], gateway } = streams?.model ?? {}
-  return [
-    ...stream.flatMap(({ protocol, port }) => (protocol === 'UDP' ? [] : port)),
-    ...(gateway?.streams ?? []).flatMap(({ protocol, localPort }) => (protocol === 'UDP' ? [] : localPort)),
-  ]
 }

@@ -158,6 +158,8 @@ export interface ResolvedAuth {
   readonly requestHeaders: readonly string[]
   /** Copied from the response to the backend request; empty for all. */
   readonly responseHeaders: readonly string[]
+  /** The effect of the filters that are written before it, if there are any. */
+  readonly before?: Pick<ResolvedFilters, 'requestHeaders' | 'redirect' | 'rewrite'>
 }
 
 /** One change to a header. */

@@ -160,7 +160,14 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
     const filter = written.find((one) => one.externalAuth)?.externalAuth
     if (fault !== undefined || filter === undefined) return fault ?? filters
     const externalAuth = resolveAuth(filter, lookups.backend)
-    return isFault(externalAuth) ? externalAuth : { ...filters, externalAuth }
+    if (isFault(externalAuth)) return externalAuth
+    const earlier = written.slice(
+      0,
+      written.findIndex((one) => one.externalAuth),
+    )
+    const { requestHeaders, redirect, rewrite } = combineFilters(earlier, () => undefined)
+    const order = earlier.length === 0 ? {} : { before: { requestHeaders, redirect, rewrite } }
+    return { ...filters, externalAuth: { ...externalAuth, ...order } }
   }
   let shared: ResolvedFilters | Fault | undefined
   const ruleFilters = (): ResolvedFilters | Fault => {

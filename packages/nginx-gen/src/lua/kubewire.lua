@@ -16,6 +16,7 @@ local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
 local request_headers = require("kubewire.request_headers")
 local route = require("kubewire.route")
+local route_data = require("kubewire.route_data")
 local route_tables = require("kubewire.route_tables")
 local routes = require("kubewire.routes")
 local ssl = require("ngx.ssl")
@@ -63,7 +64,9 @@ function _M.rewrite()
   end
   drain.announce()
   -- Made with all its fields: a table that grows is made anew.
-  ngx.ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
+  local ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
+  ngx.ctx = ctx
+  route_data.apply(ctx)
 end
 
 -- rewrite of an error page.
@@ -80,6 +83,9 @@ end
 local function draining(router)
   return function(drops_underscores, limits_size)
     backends.version()
+    if ngx.worker.exiting() then
+      routes.compare_with(route_tables.successor())
+    end
     if drain.must_restart() then
       return ngx.exec("@drain")
     end

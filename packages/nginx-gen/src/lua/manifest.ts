@@ -4,6 +4,7 @@
 /** Paths below the folder of `lua_package_path`, sorted. */
 export const luaFiles: readonly string[] = [
   'kubewire.lua',
+  'kubewire/address_ranges.lua',
   'kubewire/affinity.lua',
   'kubewire/backends.lua',
   'kubewire/balancer.lua',
@@ -33,6 +34,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/ring.lua',
   'kubewire/round_robin.lua',
   'kubewire/route.lua',
+  'kubewire/route_data.lua',
   'kubewire/route_tables.lua',
   'kubewire/routes.lua',
   'kubewire/stage_routes.lua',

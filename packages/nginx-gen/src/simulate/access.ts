@@ -43,7 +43,7 @@ export function checkAccess(
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isRule))
   const passed: SourceNode[] = []
-  for (const node of level?.filter(isRule) ?? []) {
+  for (const node of [...(level?.filter(isRule) ?? []), ...(state.routeRules ?? [])]) {
     const [range = ''] = node.args
     const isAllowed = node.name === 'allow'
     if (!covers(range, state.request.clientAddress)) {

@@ -37,6 +37,7 @@ export function beginAction(
     const to = redirect.port ?? (redirect.scheme === undefined ? port : usual)
     return {
       kind: 'answer',
+      followsAccess: action.redirectsLate ?? false,
       status: statusCode,
       location: `${scheme}://${hostname}${to === usual ? '' : `:${to}`}${target}`,
       what: 'the RequestRedirect filter answers',
@@ -86,7 +87,7 @@ function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<Action
   const cleared = (auth?.copied ?? []).map(
     (name) => ({ action: 'remove', name, variable: auth?.variables[name] }) as const,
   )
-  return [...cleared, ...request]
+  return request.toSpliced(auth?.changesBefore ?? 0, 0, ...cleared)
 }
 
 function changedValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {

@@ -27,6 +27,7 @@ import { beginAction, finishAction } from './gateway-action.ts'
 import { type LuaPort, routedRequest } from './lua-port.ts'
 import { modelLua } from './model-lua.ts'
 import { type FullRequest, fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
+import { applyRouteData } from './route-data.ts'
 import { simulateSource } from './run.ts'
 import { sourceTree } from './source-tree.ts'
 import type { Trace } from './trace.ts'
@@ -180,6 +181,7 @@ function traceTarget(
     )
     const variables = { [earlyAnswers.slash]: '', [earlyAnswers.tooLarge]: '', ...set, pass_port: String(port.port) }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
+    applyRouteData(target.data, lookupIn(renderedOf(model).table), state)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options

@@ -4,6 +4,7 @@
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
 import { qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
+import { applyRouteData } from './route-data.ts'
 import type { TraceStep } from './trace.ts'
 import { type RequestState, variable } from './variables.ts'
 
@@ -14,6 +15,8 @@ export type LuaEffect =
       readonly what: string
       readonly status: number
       readonly location?: string
+      /** It is given only to a request that passes the access checks. */
+      readonly followsAccess?: boolean
       readonly fact?: TraceStep['fact']
     }
   | { readonly kind: 'enter'; readonly what: string; readonly location: string }
@@ -73,6 +76,8 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
   for (const [name, value] of Object.entries(match.set)) state.values.set(name, value)
+  if (!applyRouteData(match.set['route_data'], lookup, state))
+    return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }
 }
 

@@ -162,7 +162,8 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const { state, steps, levels } = run
   const script = inForce(levels, 'rewrite_by_lua_block')[0]
   const said = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
-  if (script !== undefined && said !== undefined) {
+  const late = said?.kind === 'answer' && said.followsAccess ? said : undefined
+  if (script !== undefined && said !== undefined && late === undefined) {
     const fact = said.kind === 'enter' ? 'enters-class' : said.kind === 'answer' ? said.fact : undefined
     steps.push({ phase: 'rewrite', node: script, what: said.what, ...(fact && { fact }) })
     if (said.kind === 'answer') return { kind: 'answer', status: said.status, ...locationOf(said.location) }
@@ -172,6 +173,10 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   for (const { node, what, verdict, fact } of access.checks)
     steps.push({ phase: 'access', node, what: `${verdict}: ${what}`, ...(fact === access.fact && { fact }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
+  if (late !== undefined) {
+    steps.push({ phase: 'access', node: script, what: late.what })
+    return { kind: 'answer', status: late.status, ...locationOf(late.location) }
+  }
   const text = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = contentOf(levels, text, state)
   steps.push({

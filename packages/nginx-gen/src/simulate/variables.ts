@@ -22,6 +22,8 @@ export interface RequestState {
   readonly values: Map<string, string>
   /** Names that were asked for and that the simulation does not know; they count as empty. */
   readonly unknown: Set<string>
+  /** The `allow` and `deny` rules of the route's data. They apply after those of the configuration. */
+  routeRules?: readonly SourceNode[]
 }
 
 /** A text with its variables filled in. */

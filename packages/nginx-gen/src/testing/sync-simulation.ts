@@ -20,7 +20,7 @@ type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
 /** Timeouts of 13 and 666 seconds, an undefined `$tier`, a zone defined twice, and a file with the word REJECTED. */
 export function rejectionOf({ text, files }: Candidate): Rejection | undefined {
   const found =
-    /(?:proxy_read_timeout|client_body_timeout) (?:13|666)s/.exec(text)?.[0] ??
+    /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0] ??
     (text.includes('map $host $tier') ? undefined : /\$tier/.exec(text)?.[0]) ??
     /(location \/twice)[\s\S]*\1/.exec(text)?.[1] ??
     (files.some(({ name, content }) => text.includes(name) && String(content).includes('REJECTED'))

@@ -21,11 +21,13 @@ export interface ClusterView {
   /** The Secrets that were looked up and have not been read yet. */
   unreadSecrets(): ReadonlySet<ObjectKey>
   readonly resolve: ResolveName
+  /** Whether nginx cannot open a port, such as `TCP 5432`. After another answer, the pipeline must get the change `busyPorts`. */
+  readonly isPortBusy?: (port: string) => boolean
 }
 
 /** An object that changed. The key of `endpointSlices` is that of their Service, and the key of `names` a DNS name. */
 export interface Change {
-  readonly kind: keyof GatewaySnapshot | 'names' | 'kinds'
+  readonly kind: keyof GatewaySnapshot | 'names' | 'kinds' | 'busyPorts'
   readonly key: string
 }
 

@@ -20,7 +20,8 @@ const minutes = fc.integer({ min: 0, max: 3 })
 const validAnnotations = [
   {},
   {},
-  { 'proxy-read-timeout': '70' },
+  { 'proxy-next-upstream-timeout': '70' },
+  { 'proxy-read-timeout': '70', 'denylist-source-range': '192.0.2.1' },
   { 'rewrite-target': '/$1' },
   { canary: 'true', 'canary-weight': '30' },
   { affinity: 'cookie' },
@@ -36,14 +37,14 @@ const validAnnotations = [
   { 'auth-url': 'http://auth.example.org/' },
   { 'service-upstream': 'true' },
   { 'custom-headers': 'headers' },
-  { 'proxy-read-timeout': 'never' },
+  { 'proxy-next-upstream-timeout': 'never' },
   { 'limit-rps': '5' },
   { 'auth-type': 'none' },
   { 'kubewire/share-hosts-with': 'bar' },
 ]
 
 function anIngress(mayBeRejected) {
-  const rejected = mayBeRejected ? [{ 'proxy-read-timeout': '13' }, { 'upstream-vhost': '$tier' }] : []
+  const rejected = mayBeRejected ? [{ 'proxy-next-upstream-timeout': '13' }, { 'upstream-vhost': '$tier' }] : []
   return fc
     .record({
       key: fc.constantFrom('shop/one', 'shop/two', 'shop/three', 'shop/four', 'bar/one'),
@@ -127,7 +128,7 @@ const others = [
   configMap('shop/ca', { 'ca.crt': pem.certificate }),
   configMap('shop/headers', { 'x-one': '1' }),
   configMap('shop/headers', { 'x-one': '2' }),
-  settings({ 'proxy-read-timeout': '61' }),
+  settings({ 'proxy-next-upstream-timeout': '61' }),
   settings({ 'http-snippet': 'map $host $tier {}', hsts: 'false' }),
   settings({ 'global-auth-url': 'http://auth.example.org/', 'custom-http-errors': '404' }),
   settings({ 'global-allowed-response-headers': 'x-one' }),
@@ -226,7 +227,7 @@ it.each(faults)('a crash of the %s at any step loses no update', async (fault) =
   const after = [
     site('a', { 'auth-url': 'http://auth.example.org/' }),
     site('b', { 'use-regex': 'true' }, { path: '/x' }),
-    site('c', { 'proxy-read-timeout': '13' }),
+    site('c', { 'proxy-next-upstream-timeout': '13' }),
   ]
   const wanted = await new Simulation([...tea, ...after]).settled()
   for (let calls = 1, isBusy = true; isBusy; calls++) {

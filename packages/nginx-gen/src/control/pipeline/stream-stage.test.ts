@@ -2,6 +2,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
 const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })
@@ -100,4 +101,49 @@ it('an extension that transforms the tree gets the streams in it', () => {
   pipeline.configure({}, { extension: { file: 'x.mjs', transform: (tree) => tree } })
   expect(now().http).toContain('listen 9000;')
   expect(pipeline.streams?.hasStreams).toBe(false)
+})
+
+it('a busy port is skipped and reported, until it is free', () => {
+  const { world, pipeline, now } = start([configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'shop/tea:80' })])
+  const withBusy = (busy) => {
+    pipeline.view.isPortBusy = (port) => port === busy
+    world.note({ kind: 'busyPorts', key: '' })
+    return [now().text.match(/(?<=listen )900\d/g), pipeline.outputs.problems.values().length]
+  }
+  expect(withBusy('TCP 9000')).toEqual([['9001'], 1])
+  expect(withBusy('UDP 9000')).toEqual([['9000', '9001'], 0])
+})
+
+it('a removed listener or route changes only the tables, until a new listener needs a reload', () => {
+  const listening = (...ports) =>
+    gateway(
+      'shop/edge',
+      ports.map((port) => ({ protocol: 'UDP', port })),
+    )
+  const route = gatewayObject('UDPRoute', 'dns', {
+    parentRefs: [{ name: 'edge' }],
+    rules: [{ backendRefs: [{ name: 'dns', port: 53 }] }],
+  })
+  const record = configMap(
+    'shop/ports',
+    Object.fromEntries([1, 2, 3].map((port) => [20_000 + port, `shop/edge:${port}/UDP`])),
+  )
+  const world = new Cluster(
+    [...around, listening(1, 2), route, record, service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] })],
+    {
+      ...options,
+      gateway: { controllerName: 'kubewire/ingress-ts', serviceType: 'ClusterIP', portsConfigMap: 'shop/ports' },
+    },
+    { streamNginx: { directory: '/run/streams', script: 'source' } },
+  )
+  const { text } = world.updated().streams
+  const after = world.put(listening(1)).remove(route).updated().streams
+  expect(text).toContain('proxy_responses 1')
+  expect([after.text, after.tables.has('udp-20002')]).toEqual([text, false])
+  expect(
+    world
+      .put(listening(1, 3))
+      .updated()
+      .streams.text.match(/(?<=listen )2000\d/g),
+  ).toEqual(['20001', '20003'])
 })

@@ -10,7 +10,7 @@ import { Quarantine } from './quarantine.ts'
 
 const started = (...objects) => new Simulation(withBasics(objects)).settled()
 const timeout = (name, seconds, more = {}, options = {}) =>
-  site(name, { 'proxy-read-timeout': String(seconds), ...more }, options)
+  site(name, { 'proxy-next-upstream-timeout': String(seconds), ...more }, options)
 const sites = ['b', 'c', 'd'].map((name) => timeout(name, 60))
 const quarantined = (world, kind = 'ingress') =>
   world.pipeline.quarantine
@@ -26,8 +26,8 @@ describe('an Ingress that nginx rejects', () => {
   it('is quarantined, each with its reason, and the rest is served', async () => {
     const world = await started(...sites, timeout('a', 13), timeout('z', 666))
     expect(quarantined(world)).toEqual([
-      'shop/a: proxy_read_timeout 13s is rejected',
-      'shop/z: proxy_read_timeout 666s is rejected',
+      'shop/a: proxy_next_upstream_timeout 13 is rejected',
+      'shop/z: proxy_next_upstream_timeout 666 is rejected',
     ])
     expect(hostsIn(world)).toEqual(['b.example.org', 'c.example.org', 'd.example.org'])
     expect(entries(world).map(({ servesLastGood }) => servesLastGood)).toEqual([false, false])
@@ -40,9 +40,9 @@ describe('an Ingress that nginx rejects', () => {
     const world = await started(timeout('a', 61))
     await world.put(timeout('a', 13)).settled()
     expect([answerOf(world, 'a.example.org'), entries(world)[0].servesLastGood]).toEqual(['shop/a', true])
-    expect(world.nginx.text).toContain('proxy_read_timeout 61s')
+    expect(world.nginx.text).toContain('proxy_next_upstream_timeout 61')
     await world.put(timeout('a', 62)).settled()
-    expect([quarantined(world), world.nginx.text.includes('proxy_read_timeout 62s')]).toEqual([[], true])
+    expect([quarantined(world), world.nginx.text.includes('proxy_next_upstream_timeout 62')]).toEqual([[], true])
   })
 
   it('is forgotten when it is deleted, with its last good version', async () => {
@@ -63,7 +63,10 @@ describe('an Ingress that nginx rejects', () => {
     const world = await started(...sites)
     await world.put(timeout('a', 13)).run(calls)
     await world.put(timeout('a', 62), timeout('late', 13)).settled()
-    expect([quarantined(world), hostsIn(world).length]).toEqual([['shop/late: proxy_read_timeout 13s is rejected'], 4])
+    expect([quarantined(world), hostsIn(world).length]).toEqual([
+      ['shop/late: proxy_next_upstream_timeout 13 is rejected'],
+      4,
+    ])
   })
 
   it('is released when its Secret is repaired', async () => {
@@ -118,7 +121,7 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
   const admin = (annotations, path = '/admin') => site('admin', annotations, { host: 'a.example.org', path })
 
   it.each([
-    ['nginx rejects it', admin({ ...guarded, 'proxy-read-timeout': '13' })],
+    ['nginx rejects it', admin({ ...guarded, 'proxy-next-upstream-timeout': '13' })],
     ['an annotation is invalid', admin({ ...guarded, 'limit-rps': 'many' })],
     ['a Service name is invalid', site('admin', guarded, { host: 'a.example.org', path: '/admin', to: 'a b' })],
     ['nginx cannot compile its regex', admin({ ...guarded, 'use-regex': 'true' }, '/admin/(REJECTED)')],
@@ -141,9 +144,9 @@ describe('the paths of an Ingress with access rules do not fall through', () => 
   })
 
   it('while those of one without access rules do', async () => {
-    expect(answerOf(await started(open, admin({ 'proxy-read-timeout': '13' })), 'a.example.org', '/admin')).toBe(
-      'shop/open',
-    )
+    expect(
+      answerOf(await started(open, admin({ 'proxy-next-upstream-timeout': '13' })), 'a.example.org', '/admin'),
+    ).toBe('shop/open')
   })
 })
 
@@ -159,10 +162,9 @@ describe('when the ConfigMap stops allowing a snippet', () => {
     )
     await world.put(settings({})).settled()
     expect([answerOf(world, 'a.example.org'), answerOf(world, 'b.example.org')]).toEqual(['503', 'shop/b'])
-    expect(['add_header secret', 'proxy_read_timeout 61s'].map((text) => world.nginx.text.includes(text))).toEqual([
-      false,
-      true,
-    ])
+    expect(
+      ['add_header secret', 'proxy_next_upstream_timeout 61'].map((text) => world.nginx.text.includes(text)),
+    ).toEqual([false, true])
   })
 
   it.each([
@@ -188,7 +190,7 @@ describe('when the ConfigMap stops allowing a snippet', () => {
   it('and not before: the last good version keeps its snippet', async () => {
     const world = await started(settings(blocked), site('a', { 'configuration-snippet': 'deny all;' }))
     await world.put(timeout('a', 13)).settled()
-    expect([answerOf(world, 'a.example.org'), world.nginx.text.includes('proxy_read_timeout 13s')]).toEqual([
+    expect([answerOf(world, 'a.example.org'), world.nginx.text.includes('proxy_next_upstream_timeout 13')]).toEqual([
       'shop/a',
       false,
     ])

@@ -8,7 +8,7 @@ import { httpRoute, settings, site, tlsPolicy, withBasics, withSnippets } from '
 import { rejectionOf } from '../../testing/sync-simulation.ts'
 import { findRejected } from './find-rejected.ts'
 
-const slow = (name) => site(name, { 'proxy-read-timeout': '13' })
+const slow = (name) => site(name, { 'proxy-next-upstream-timeout': '13' })
 const twice = (name, kind, path) =>
   site(name, { [`${kind}-snippet`]: 'location /twice {}' }, { host: 'a.example.org', path })
 const ca = (text) => ({ 'ca.crt': text + pem.certificate })
@@ -96,10 +96,13 @@ it('a protective setting falls back to its last good value, and denies once ngin
 })
 
 it('finds one setting after the other', async () => {
-  const cluster = changed([], [site('a'), settings({ 'client-body-timeout': '666', 'proxy-read-timeout': '13' })])
+  const cluster = changed(
+    [],
+    [site('a'), settings({ 'client-body-timeout': '666', 'proxy-next-upstream-timeout': '13' })],
+  )
   expect([await search(cluster), await search(cluster)]).toEqual([
     ['setting client-body-timeout'],
-    ['setting proxy-read-timeout'],
+    ['setting proxy-next-upstream-timeout'],
   ])
 })
 

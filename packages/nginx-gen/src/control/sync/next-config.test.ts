@@ -5,7 +5,7 @@ import { Cluster } from '../../testing/sync-cluster.ts'
 import { settings, site, tea, withBasics } from '../../testing/sync-objects.ts'
 import { NextConfig } from './next-config.ts'
 
-const timeout = (seconds, name = 'a') => site(name, { 'proxy-read-timeout': String(seconds) })
+const timeout = (seconds, name = 'a') => site(name, { 'proxy-next-upstream-timeout': String(seconds) })
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 
 /** The configuration after a change, beside an nginx that runs the one before. */
@@ -16,12 +16,12 @@ function nextAfter(objects, change) {
 }
 
 it.each([
-  ['is kept', [timeout(61)], [timeout(62)], 'proxy_read_timeout 61s', 1],
+  ['is kept', [timeout(61)], [timeout(62)], 'proxy_next_upstream_timeout 61', 1],
   [
     'is dropped under other settings',
     [timeout(61)],
     [timeout(62), settings({ hsts: 'false' })],
-    'proxy_read_timeout 61s',
+    'proxy_next_upstream_timeout 61',
     0,
   ],
   [

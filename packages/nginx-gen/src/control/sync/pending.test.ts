@@ -6,7 +6,7 @@ import { Cluster } from '../../testing/sync-cluster.ts'
 import { around, backend, httpRoute, settings, site, withBasics } from '../../testing/sync-objects.ts'
 import { checkpoint, earlyChange, newCertificates, reasonsToReload } from './pending.ts'
 
-const timeout = (name, seconds, options = {}) => site(name, { 'proxy-read-timeout': String(seconds) }, options)
+const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const block = { 'ssl-ciphers': 'HIGH' }
 const secure = site('t', {}, { host: 'tea.example', tls: 'cert' })
@@ -65,7 +65,7 @@ describe('the reasons for a reload', () => {
   const isNew = (host) => `host ${host} has settings that are new`
   const many = Array.from({ length: 12 }, (_, at) => timeout(`h${at}`, 61))
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }]
-  const own = { ...settings({ 'proxy-read-timeout': '61' }), metadata: { namespace: 'shop', name: 'own' } }
+  const own = { ...settings({ 'proxy-next-upstream-timeout': '61' }), metadata: { namespace: 'shop', name: 'own' } }
 
   it.each([
     [
@@ -92,7 +92,9 @@ describe('the reasons for a reload', () => {
     ['no host if none has changed', [], [expect.not.stringContaining('host')]],
   ])('name %s', (_, objects, reasons) => {
     const { cluster, frame, classes } = running([site('a'), ...(objects.includes(own) ? around : [])])
-    expect(reasonsToReload(cluster.put(...objects).updated(), { frame: frame.id, classes }, frame)).toEqual(reasons)
+    expect(
+      reasonsToReload(cluster.put(...objects).updated(), { frame: frame.id, classes }, frame).map(({ text }) => text),
+    ).toEqual(reasons)
   })
 })
 

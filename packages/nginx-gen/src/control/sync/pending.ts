@@ -1,7 +1,7 @@
 // What nginx, and the reports, have not got yet: the journals of the pipeline's tables.
 
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import { classesIn, type DataChange, reloadReasons } from '../../generate/shared-memory/changes.ts'
+import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import type { Table } from '../graph/graph.ts'
@@ -74,18 +74,22 @@ export function added<V>(table: Table<V>): readonly (readonly [string, V])[] {
 }
 
 /** Why nginx reloads, for the log. */
-export function reasonsToReload({ outputs, frame }: Pipeline, loaded: Loaded, before: WantedFrame): readonly string[] {
+export function reasonsToReload(
+  { outputs, frame }: Pipeline,
+  loaded: Loaded,
+  before: WantedFrame,
+): readonly ReloadCause[] {
   const hosts = outputs.data.routes
     .changes()
     .filter(([key, text = '']) => !/^[SP]/.test(key) && classesIn(text).some((name) => !loaded.classes.has(name)))
-    .map(([key]) => `host ${key.split(' ').at(-1)} has settings that are new`)
+    .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${key.split(' ').at(-1)} has settings that are new` }))
     .slice(0, 10)
-  if (frame.id === before.id) return hosts.length > 0 ? hosts : ['settings of routes are new']
+  if (frame.id === before.id) return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
   const blocksOf = ({ model, routed }: WantedFrame): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routed.has(host)),
   })
-  return [...hosts, ...reloadReasons(blocksOf(before), blocksOf(frame))].slice(0, 11)
+  return [...hosts, ...reloadCauses(blocksOf(before), blocksOf(frame))].slice(0, 11)
 }
 
 /** The certificates that hosts get with the pending data. */

@@ -2,7 +2,7 @@
 
 import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import type { DataChange } from '../../generate/shared-memory/changes.ts'
+import type { DataChange, ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { Certificate, NamedFile } from '../../read/model/tls.ts'
 import type { Rejection } from '../quarantine/isolate.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
@@ -39,7 +39,12 @@ export interface Accepted {
 /** What a synchronizer reports. */
 export type SyncReport =
   | ({ readonly kind: 'accepted' } & Accepted)
-  | { readonly kind: 'reloaded'; readonly reasons: readonly string[]; readonly text: string }
+  | {
+      readonly kind: 'reloaded'
+      readonly reasons: readonly string[]
+      readonly causes: readonly ReloadCause['kind'][]
+      readonly text: string
+    }
   | { readonly kind: 'adopted'; readonly text: string }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'quarantined'; readonly entry: Quarantined }

@@ -8,7 +8,7 @@ import { Simulation } from '../../testing/sync-simulation.ts'
 import { wholeData } from './pending.ts'
 
 const started = (...objects) => new Simulation(withBasics(objects)).settled()
-const timeout = (name, seconds, options = {}) => site(name, { 'proxy-read-timeout': String(seconds) }, options)
+const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const users = (name) => secret('shop/users', { auth: `${name}:hash` })
@@ -206,8 +206,8 @@ describe('reports', () => {
   it('give the reasons of a reload', async () => {
     const world = await (await started(site('a'))).put(timeout('a', 61)).settled()
     expect(reportsOf(world, 'reloaded')).toMatchObject([
-      { reasons: ['start'] },
-      { reasons: ['host a.example.org has settings that are new'], text: world.nginx.text },
+      { reasons: ['start'], causes: ['start'] },
+      { reasons: ['host a.example.org has settings that are new'], causes: ['host'], text: world.nginx.text },
     ])
   })
 
@@ -215,7 +215,7 @@ describe('reports', () => {
     const secure = (name, annotations) => site(name, annotations, { host: `${name}.tea.example`, tls: 'cert' })
     const world = await started(pair, secure('a'))
     await world.put(secure('b')).settled()
-    await world.put(secure('c', { 'proxy-read-timeout': '61' })).settled()
+    await world.put(secure('c', { 'proxy-next-upstream-timeout': '61' })).settled()
     expect(reportsOf(world, 'accepted').map(({ certificates }) => certificates.map(([host]) => host))).toEqual(
       ['a', 'b', 'c'].map((name) => [`${name}.tea.example`]),
     )
@@ -340,9 +340,9 @@ it.each([
   const world = await started(site('a'), settings(data))
   world.hasOldWorkers = true
   await world.put(timeout('a', 61)).run(12)
-  expect(world.nginx.text.includes('61s')).toBe(reloads)
+  expect(world.nginx.text.includes('upstream_timeout 61')).toBe(reloads)
   world.hasOldWorkers = false
-  expect((await world.settled()).nginx.text).toContain('61s')
+  expect((await world.settled()).nginx.text).toContain('upstream_timeout 61')
 })
 
 it('closing waits for the call under way, and starts no other', async () => {

@@ -2,7 +2,7 @@
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import { type DataChange, isEmptyChange } from '../../generate/shared-memory/changes.ts'
+import { type DataChange, isEmptyChange, type ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
@@ -48,7 +48,7 @@ export class Synchronizer {
   #running: RenderedConfig | undefined
   /** From its test until the next rendering. */
   #next: NextConfig | undefined
-  #reasons: readonly string[] = []
+  #reasons: readonly ReloadCause[] = []
   #accept: ReturnType<typeof checkpoint> | undefined
   #certificates: Accepted['certificates'] = []
   readonly #work = new Set<Promise<void>>()
@@ -272,7 +272,10 @@ export class Synchronizer {
   async #test(): Promise<SyncEvent> {
     const { loaded } = this.#state
     this.#next = new NextConfig(this.#pipeline, this.#running)
-    this.#reasons = loaded && this.#running ? reasonsToReload(this.#pipeline, loaded, this.#running.frame) : ['start']
+    this.#reasons =
+      loaded && this.#running
+        ? reasonsToReload(this.#pipeline, loaded, this.#running.frame)
+        : [{ kind: 'start', text: 'start' }]
     const rejection = await this.#port.test(this.#next)
     return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
   }
@@ -298,7 +301,12 @@ export class Synchronizer {
     this.#pipeline.outputs.data.routes.commitAll(data.routes)
     this.text = text
     this.#running = { frame, classes, settings }
-    this.#port.report({ kind: 'reloaded', reasons: this.#reasons, text })
+    this.#port.report({
+      kind: 'reloaded',
+      reasons: this.#reasons.map((one) => one.text),
+      causes: this.#reasons.map(({ kind }) => kind),
+      text,
+    })
     return { kind: 'reloaded', loaded: { frame: frame.id, classes: new Set(classes.map(({ name }) => name)) } }
   }
 }

@@ -16,7 +16,7 @@ import { speaksGrpc, upstreaming } from '../../read/annotations/backend-protocol
 import { privatePattern } from '../../read/annotations/captures.ts'
 import { substitutePrefix } from '../../read/annotations/default-backend.ts'
 import { luaRewrite } from '../../read/annotations/lua-directives.ts'
-import { families } from '../../read/annotations/registry.ts'
+import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import {
@@ -100,7 +100,11 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   const placed = placedBy(location.features, context, render.model.options.extraFamilies)
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(placed, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
+  const data = builtInFamilies.flatMap(
+    (family) => family.routeData?.(featureOf(location.features, family), context) ?? [],
+  )
   return {
+    data: data.length === 0 ? undefined : Object.assign({}, ...data),
     body: withoutInherited([...variables, ...renderHsts(server, render), ...body], render.inherited),
     server: placed.flatMap((one) => (one.kind === 'server' ? one.nodes : [])),
     redirects: placed.filter((one) => one.kind === 'host-redirect'),
@@ -156,7 +160,11 @@ function placedBy(
 }
 
 /** The context that families render in. */
-function renderContext(location: Location, server: Server, { model, filePath, paths }: RenderModel): RenderContext {
+function renderContext(
+  location: Location,
+  server: Server,
+  { model, filePath, paths, hasRouteData = false }: RenderModel,
+): RenderContext {
   const isGrpc = speaksGrpc(featureOf(location.features, upstreaming), location.route.backend)
   return {
     location,
@@ -165,6 +173,7 @@ function renderContext(location: Location, server: Server, { model, filePath, pa
     options: model.options,
     filePath,
     tempDir: paths.tempDir,
+    hasRouteData,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
   }
 }

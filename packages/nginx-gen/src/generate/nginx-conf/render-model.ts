@@ -7,6 +7,7 @@ import { featureOf, type HostRedirect, type RenderContext } from '../../read/mod
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
+import type { RouteData } from '../../read/model/route-data.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { type Inherited, inheritedFrom } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
@@ -23,6 +24,8 @@ export interface RenderModel {
   readonly headers: readonly RequestHeader[]
   /** Whether the directives of a location without annotations are written once, in `http`. */
   readonly hoists: boolean
+  /** Whether it renders settings classes, as `RenderContext` has it. */
+  readonly hasRouteData?: boolean
   /** Location defaults in `http`. */
   readonly defaults: readonly ConfigNode[]
   readonly inherited: Inherited
@@ -47,6 +50,8 @@ export interface RenderedSettings {
   readonly server: readonly ConfigNode[]
   /** Answers of the whole host. */
   readonly redirects: readonly HostRedirect[]
+  /** What the directives leave to Lua. */
+  readonly data?: RouteData | undefined
   readonly http: readonly ConfigNode[]
 }
 

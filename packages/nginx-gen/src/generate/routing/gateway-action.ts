@@ -2,17 +2,21 @@
 
 import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
+import type { Settings } from '../../read/config-map/registry.ts'
 import { gatewayBackendName, wholeMatch } from '../../read/model/gateway.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
+import { headerVariable } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry, AuthEntry, CorsEntry } from './gateway-entry.ts'
+import { isUsualAuthHeader, managedVariable, sentVariable, valueVariable } from './header-variables.ts'
 import type { ServedTarget } from './target-features.ts'
+import { redirectsLate } from './target-features.ts'
 
-/** The action of a target; `undefined` if it only forwards. `managed` are the headers that nginx sets itself. */
+/** The action of a target; `undefined` if it only forwards. `headers` are those that nginx sets itself. */
 export function actionOf(
   rule: ResolvedRule,
-  { target: { backend, filters, failure }, isExempt }: ServedTarget,
+  { target: { backend, filters, failure }, isExempt, features }: ServedTarget,
   isGrpc: boolean,
-  managed: readonly RequestHeader[],
+  { headers: managed, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
 ): ActionEntry | undefined {
   // gRPC clients read 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
@@ -25,6 +29,7 @@ export function actionOf(
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
     redirect: redirect && target,
+    redirectsLate: redirectsLate(filters, features) || undefined,
     path: path && pathOf(path),
     request: unlessEmpty(
       [...filters.requestHeaders, ...host].map((change) => ({ ...change, variable: variableOf(change.name) })),
@@ -38,7 +43,10 @@ export function actionOf(
     backendTimeout: secondsOf(rule.backendTimeoutMs),
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
-    auth: filters.externalAuth && authOf(filters.externalAuth, managed),
+    auth:
+      filters.externalAuth && filters.externalAuth.before?.redirect === undefined
+        ? authOf(filters.externalAuth, managed, settings)
+        : undefined,
     isChallenge: isExempt || undefined,
   }
   return Object.values(action).every((value) => value === undefined)
@@ -46,23 +54,27 @@ export function actionOf(
     : { ...action, isHttp2: backend?.isHttp2 }
 }
 
-function authOf({ backend, pathPrefix, responseHeaders }: ResolvedAuth, managed: readonly RequestHeader[]): AuthEntry {
+function authOf(
+  { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
+  managed: readonly RequestHeader[],
+  settings: Settings,
+): AuthEntry {
+  const { requestHeaders: changes = [], rewrite } = before ?? {}
+  // A route must not choose the address that its Gateway's source ranges see.
+  const ofAddress = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
+    headerVariable,
+  )
+  const firstUnsafe = changes.findIndex(({ name }) => ofAddress.includes(`$${valueVariable(name, managed)}`))
   return {
+    sent: requestHeaders.filter(isUsualAuthHeader).map((name) => [sentVariable(name), valueVariable(name, managed)]),
+    changesBefore: firstUnsafe === -1 ? changes.length : firstUnsafe,
+    path: rewrite?.path && pathOf(rewrite.path),
+    host: rewrite?.hostname,
     backend: gatewayBackendName(backend),
     pathPrefix,
     copied: unlessEmpty(responseHeaders.map((name) => name.toLowerCase())),
     variables: Object.fromEntries(managed.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
   }
-}
-
-/** The variable through which a filter changes a header that nginx sets itself. */
-export function managedVariable(header: string): string {
-  return `gateway_${header.toLowerCase().replaceAll(/\W/g, '_')}_header`
-}
-
-/** The variables of these headers are maps: `set` would read the address before nginx has replaced it. */
-export function hasClientAddress({ name }: RequestHeader): boolean {
-  return /^x-(?:real-ip|forwarded-for)$/i.test(name)
 }
 
 /** Lua tests for absence more cheaply than for emptiness. */

@@ -4,12 +4,13 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'
 import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
-import { headerVariable, type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
+import { type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
+import { sentVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
 
 /** What nginx must know in advance about a filter. */
 export interface AuthTransport {
-  /** `allowedHeaders`. */
+  /** Those of `allowedHeaders` that are not among `usualAuthHeaders`. */
   readonly headers: readonly string[]
   readonly tls: UpstreamTls | undefined
 }
@@ -56,25 +57,22 @@ export function renderAuth(
   return {
     body: [directive('auth_request', path)],
     server: [block('location', ['=', path], children)],
-    http: [pool.node],
+    http: [pool.node, ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${sentVariable(name)}`], []))],
   }
 }
 
-/** A header that nginx sets for backends, such as X-Forwarded-For, has nginx's value and not the client's. */
 function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
   const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])
   const passed = [...names]
     .filter((name) => !hopByHop.test(name))
-    .map(
-      (name) =>
-        managed.find((one) => one.name.toLowerCase() === name.replaceAll('_', '-')) ?? {
-          name,
-          value: word(headerVariable(name)),
-        },
-    )
-  return withHeaders(passed, [
-    { name: 'Host', value: word('$gateway_auth_host') },
-    { name: 'Content-Length', value: literal('0') },
-    { name: 'Connection', value: literal('') },
-  ])
+    .map((name) => ({ name, value: word(`$${valueVariable(name, managed)}`) }))
+  const usual = usualAuthHeaders.map((name) => ({ name, value: word(`$${sentVariable(name)}`) }))
+  return withHeaders(
+    [...usual, ...passed],
+    [
+      { name: 'Host', value: word('$gateway_auth_host') },
+      { name: 'Content-Length', value: literal('0') },
+      { name: 'Connection', value: literal('') },
+    ],
+  )
 }

@@ -21,10 +21,10 @@ import type { FeatureValues, Location, Route } from '../../read/model/location.t
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { locationSettings } from '../nginx-conf/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
-import { hasClientAddress, managedVariable } from './gateway-action.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
+import { hasClientAddress, managedVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 
@@ -53,6 +53,13 @@ export const commonTransports: readonly Transport[] = [false, true].flatMap((isH
   ...[0, mirrorSlots(1)].flatMap((slots) =>
     [undefined, []].map((retryCodes) => ({ isHttp2, hasAction: true, mirrorSlots: slots, retryCodes })),
   ),
+  ...(isHttp2 ? [] : [undefined, []]).map((retryCodes) => ({
+    isHttp2,
+    hasAction: true,
+    mirrorSlots: 0,
+    retryCodes,
+    auth: { headers: [], tls: undefined },
+  })),
 ])
 
 /** The class and the table entry of a route. */
@@ -148,6 +155,7 @@ function withTransport(
   const leftToSnippet = snippetSettings(settings)
   return {
     redirects: [],
+    data: common.data,
     body: [
       ...(hasAction
         ? render.headers

@@ -86,6 +86,8 @@ export interface ActionEntry {
   /** Fail with this status. */
   readonly status?: number | undefined
   readonly redirect?: Omit<RequestRedirect, 'path'> | undefined
+  /** Source ranges or an ExternalAuth filter come before the redirect. */
+  readonly redirectsLate?: boolean | undefined
   /** For the redirect or the backend; `value` is percent-encoded. */
   readonly path?: { readonly value: string; readonly isPrefix: boolean } | undefined
   /** `variable` holds the value of a header that nginx sets itself. */
@@ -111,6 +113,13 @@ export interface AuthEntry {
   readonly pathPrefix: string
   /** The headers that the backend gets from the authentication service and never from the client; absent for all that it sends. */
   readonly copied?: readonly string[] | undefined
+  /** The variables of the usual headers that the service gets, each with the one that has its value. */
+  readonly sent?: readonly (readonly [target: string, source: string])[]
+  /** How many of the changes to request headers are written before the filter. */
+  readonly changesBefore?: number
+  /** Those of a URLRewrite that is written before it. */
+  readonly path?: ActionEntry['path']
+  readonly host?: string | undefined
   /** The variables of the headers that nginx sets itself. */
   readonly variables: { readonly [header: string]: string }
 }

@@ -28,9 +28,11 @@ import {
   type ValueEntry,
 } from './gateway-entry.ts'
 import { printReserved } from './gateway-headers.ts'
+import { snippetExcludesAuth } from './gateway-snippets.ts'
+import { isUsualAuthHeader } from './header-variables.ts'
 import type { RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { type ServedTarget, serveTarget } from './target-features.ts'
+import { type ServedTarget, serveTarget, withoutGlobalAuth } from './target-features.ts'
 
 /** A rendered route. It depends on the Gateway, but not on the hostname or the listener. */
 export interface RenderedRoute {
@@ -51,11 +53,16 @@ export interface RulesContext {
 }
 
 /** The classes that nginx always has. */
-export function commonClasses(gateway: RulesContext['gateway'], split: SplitTarget): readonly SettingsClass[] {
+export function commonClasses(
+  gateway: RulesContext['gateway'],
+  split: SplitTarget,
+  settings: Settings,
+): readonly SettingsClass[] {
   const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, undefined)
-  return commonTransports.map(
-    (transport) => split(anyRoute, gateway.features[''] as FeatureValues, transport).settingsClass,
-  )
+  const plain = gateway.features[''] as FeatureValues
+  return commonTransports
+    .filter(({ auth }) => auth === undefined || !snippetExcludesAuth(settings))
+    .map((transport) => split(anyRoute, transport.auth ? withoutGlobalAuth(plain) : plain, transport).settingsClass)
 }
 
 /** Renders the rules of a route. */
@@ -86,8 +93,9 @@ export function renderRoute({ ref, rules, foreignHosts = [] }: RestrictedRoute, 
       const targets = served.map((target, at) => {
         const { action, key } = ofTargets[at] as StoredAction
         const entryFor = (change: Partial<Transport>): RouteEntry & { readonly reserved: string } => {
-          const { route, settingsClass } = splitTarget(ref, rule, match, target, action, context, change)
+          const { route, settingsClass, data } = splitTarget(ref, rule, match, target, action, context, change)
           classes.add(settingsClass)
+          if (data !== undefined) shared.set(data.key, data.text)
           const set = route.set.toSpliced(
             route.set.findIndex((name, i) => i % 2 === 0 && name === 'location_path'),
             2,
@@ -124,7 +132,7 @@ function actionsOf(
   ref: ObjectRef,
   rule: ResolvedRule,
   served: readonly ServedTarget[],
-  { gateway, headers }: RulesContext,
+  context: RulesContext,
 ): readonly StoredAction[] {
   const all: StoredAction[] = []
   for (const one of served) {
@@ -135,7 +143,7 @@ function actionsOf(
     )
     const create = (): StoredAction => {
       const action =
-        gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', headers) : { status: 503 }
+        context.gateway.denied === undefined ? actionOf(rule, one, ref.kind === 'GRPCRoute', context) : { status: 503 }
       const text = JSON.stringify(action ?? null)
       return { action, text, key: action && sharedKey(text) }
     }
@@ -189,7 +197,10 @@ function splitTarget(
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
     retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
     tls: tlsOf(backend?.tls),
-    auth: auth && { headers: auth.requestHeaders, tls: tlsOf(auth.backend.tls) },
+    auth: auth && {
+      headers: auth.requestHeaders.filter((name) => !isUsualAuthHeader(name)),
+      tls: tlsOf(auth.backend.tls),
+    },
     compression: policy?.compression,
     ...change,
   })

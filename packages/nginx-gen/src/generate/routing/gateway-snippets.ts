@@ -37,8 +37,13 @@ export function snippetControlsAccess(settings: Settings): boolean {
   return snippetsHave(settings, /^(?:satisfy$|access_by_lua)/)
 }
 
+/** Whether a snippet leaves no room for an ExternalAuth filter. */
+export function snippetExcludesAuth(settings: Settings): boolean {
+  return snippetControlsAccess(settings) || snippetsHave(settings, /^auth_request$/)
+}
+
 /** Whether routes inherit such a directive from a snippet. */
-export function snippetsHave(settings: Settings, pattern: RegExp): boolean {
+function snippetsHave(settings: Settings, pattern: RegExp): boolean {
   return snippetKeys.some((key) => inheritedNames(settings, key).some((name) => pattern.test(name)))
 }
 

@@ -29,7 +29,7 @@ export function renderGatewayTable(
   split: SplitTarget,
 ): GatewayTable {
   const entries = new Map<string, string>()
-  const classes = new Map(commonClasses(gateway, split).map((one) => [one.name, one]))
+  const classes = new Map(commonClasses(gateway, split, settings).map((one) => [one.name, one]))
   for (const port of gateway.ports) {
     const { clientPairFile, policy } = port
     const rendered = oncePerObject((route: ResolvedRoute) => {

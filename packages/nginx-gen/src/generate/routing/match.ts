@@ -63,6 +63,7 @@ export function variablesOf(
 ): { readonly [name: string]: string } {
   const set: { [name: string]: string } = { route_host: entry.name }
   for (let at = 0; at < route.set.length; at += 2) set[route.set[at] ?? ''] = route.set[at + 1] ?? ''
+  if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
   const variable = (name: string): string => set[name] ?? request.variable(name)
   for (const { variable: name, parts } of route.fill ?? []) {

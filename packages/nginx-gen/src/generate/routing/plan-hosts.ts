@@ -63,12 +63,14 @@ const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettin
     if (node.kind === 'raw') return readsCaptures(node.text)
     if (node.kind === 'block') return node.children.some(reads)
     if (node.kind !== 'directive' || node.name === 'rewrite') return false
-    return node.args.some(
-      (arg) =>
-        arg.kind === 'interpolated' &&
-        readsCaptures(arg.text) &&
-        !(arg.carrier?.kind === 'variable' && arg.carrier.pattern),
-    )
+    return node.args
+      .flatMap((arg) => (arg.kind === 'list' && arg.items[0]?.carrier ? arg.items : arg))
+      .some(
+        (arg) =>
+          arg.kind === 'interpolated' &&
+          readsCaptures(arg.text) &&
+          !(arg.carrier?.kind === 'variable' && arg.carrier.pattern),
+      )
   }
   return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
 })

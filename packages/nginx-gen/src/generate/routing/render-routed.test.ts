@@ -44,7 +44,9 @@ describe('what is data changes no byte of the configuration', () => {
 
   it('other settings are another class and the same frame', () => {
     const one = renderRouted(modelOf(host('a.example.org')))
-    const two = renderRouted(modelOf(host('a.example.org'), host('b.example.org', { 'proxy-read-timeout': '77' })))
+    const two = renderRouted(
+      modelOf(host('a.example.org'), host('b.example.org', { 'proxy-next-upstream-timeout': '77' })),
+    )
     expect(two.frame).toBe(one.frame)
     expect(two.classes.length).toBe(one.classes.length + 1)
     expect(two.classes).toEqual(expect.arrayContaining([...one.classes]))
@@ -63,7 +65,9 @@ it('a text that names what changes after the route is found stays in its class',
 })
 
 it('the frame and the classes are read back from the text', () => {
-  const routed = renderRouted(modelOf(host('a.example.org'), host('b.example.org', { 'proxy-read-timeout': '77' })))
+  const routed = renderRouted(
+    modelOf(host('a.example.org'), host('b.example.org', { 'proxy-next-upstream-timeout': '77' })),
+  )
   expect(readFrame(printConfig(routed.tree))).toEqual({ frame: routed.frame, classes: routed.rendered })
   expect(readFrame('http { }')).toBeUndefined()
 })
@@ -145,7 +149,7 @@ describe('a renderer that goes on', () => {
   it('keeps every class that the running routes use, however many', () => {
     const renderer = createRoutedRenderer()
     const hosts = Array.from({ length: 70 }, (_, i) =>
-      host(`h${i}.example.org`, { 'proxy-read-timeout': `${100 + i}` }),
+      host(`h${i}.example.org`, { 'proxy-next-upstream-timeout': `${100 + i}` }),
     )
     const first = renderer.render(modelOf(...hosts))
     expect(first.classes.length).toBeGreaterThan(70)
@@ -154,7 +158,7 @@ describe('a renderer that goes on', () => {
 
   it('keeps classes that nginx has and no route enters any more', () => {
     const renderer = createRoutedRenderer()
-    const before = renderer.render(modelOf(host('a.example.org', { 'proxy-read-timeout': '77' })))
+    const before = renderer.render(modelOf(host('a.example.org', { 'proxy-next-upstream-timeout': '77' })))
     const after = renderer.render(modelOf(host('a.example.org')), {}, before.rendered)
     expect(after.rendered).toEqual(expect.arrayContaining([...before.rendered]))
     expect(after.classes.length).toBeLessThan(after.rendered.length)

@@ -64,6 +64,8 @@ export interface RouteEntry {
   /** Variables whose texts name others, or groups of `pattern`. */
   readonly fill?: readonly { readonly variable: string; readonly parts: readonly TemplatePart[] }[]
   readonly pattern?: string
+  /** The key of the entry that has its source ranges, CORS origins and timeouts. */
+  readonly data?: string
   /** Largest body; absent for any. */
   readonly maxBody?: number
   /** Path to which nginx sends a URI that lacks only the closing slash, as it stands in the answer. */

@@ -60,7 +60,7 @@ export function routerServer(
 function renderDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
-    ...['route_host', 'subdomain', earlyAnswers.slash, earlyAnswers.tooLarge],
+    ...['route_host', 'route_data', 'subdomain', earlyAnswers.slash, earlyAnswers.tooLarge],
   ]
   return block(
     'location',

@@ -19,6 +19,8 @@ import { type RouteTable, routeTable } from './table.ts'
 /** A model, and what is rendered once for all models with its settings. */
 export interface Routing {
   readonly render: RenderModel
+  /** The same for settings classes. */
+  readonly ofClasses: RenderModel
   readonly splitOnce: SplitOnce
   readonly splitTarget: SplitTarget
   /** The settings of a server's locations, and why it must keep its block. */
@@ -31,31 +33,36 @@ export interface Routing {
 /** The routing of a model; what `before` rendered under the same settings is kept. */
 export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
   const render = renderModelOf(model, paths, before?.render, false)
+  const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
+  // The directives of an extension may build on those that route data replaces.
+  const ofClasses = { ...render, rendered, hasRouteData: model.options.extraFamilies.length === 0 }
   const lookAt = oncePerObject((server: Server) => {
-    const settings = server.locations.map((location) => locationSettings(location, server, render))
+    const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
     return { settings, reason: whyStatic(server, model, settings) }
   })
   // The same settings keep the same map of servers.
-  if (before !== undefined && render.servers === before.render.servers) return { ...before, render, lookAt }
+  if (before !== undefined && render.servers === before.render.servers) return { ...before, render, ofClasses, lookAt }
   const outer: readonly ConfigNode[] = [
     ...render.defaults,
     { kind: 'raw', text: model.settings['http-snippet'] },
     { kind: 'raw', text: model.settings['server-snippet'] },
   ]
   const splitOnce = createSplitter(outer)
-  return { render, splitOnce, splitTarget: createTargetSplitter(render, splitOnce), lookAt }
+  return { render, ofClasses, splitOnce, splitTarget: createTargetSplitter(ofClasses, splitOnce), lookAt }
 }
 
 /** The table of these hosts and of the model's Gateways, and the classes that it names. */
 export function routesOf(
   servers: readonly Server[],
   redirects: Model['wwwRedirects'],
-  { render, splitOnce, splitTarget, lookAt }: Routing,
+  { render, ofClasses, splitOnce, splitTarget, lookAt }: Routing,
 ): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
   const { model } = render
   const used = new Map<string, SettingsClass>()
+  const shared = new Map<string, string>()
   const entries = servers.map((server) => {
-    const { entry, classes } = hostRoutes(server, lookAt(server).settings, render, splitOnce)
+    const { entry, classes, locations } = hostRoutes(server, lookAt(server).settings, ofClasses, splitOnce)
+    for (const { data } of locations) if (data !== undefined) shared.set(data.key, data.text)
     for (const one of classes) used.set(one.name, one)
     if (server.host !== catchAllHost) return { server, entry }
     const { own } = routerParts(render)
@@ -65,5 +72,5 @@ export function routesOf(
   const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
   for (const one of gateways?.classes ?? []) used.set(one.name, one)
   const moved = redirects.map((one) => [one.from, movedHost(one, model.settings['http-redirect-code'])] as const)
-  return { table: routeTable(entries, moved, gateways?.entries), used }
+  return { table: routeTable(entries, moved, new Map([...shared, ...(gateways?.entries ?? [])])), used }
 }

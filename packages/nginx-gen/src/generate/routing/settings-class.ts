@@ -6,6 +6,7 @@ import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/no
 import { block, directive, literal, regex, word } from '../../language/syntax/node.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
+import { sharedKey } from './gateway-entry.ts'
 import { maxBodyBytes } from './max-body-bytes.ts'
 import { parseTemplate } from './template.ts'
 
@@ -32,6 +33,8 @@ export interface CarriedText {
 export interface SplitSettings {
   readonly settingsClass: SettingsClass
   readonly carried: readonly CarriedText[]
+  /** Its `RouteData` as an entry of the table. */
+  readonly data: { readonly key: string; readonly text: string } | undefined
 }
 
 /** Variables of the answers that a class gives before anything else: nginx gives them while it looks for a location. */
@@ -64,7 +67,9 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   const http = [...declared, ...settings.http]
   const name = `@class-${hashText(JSON.stringify([body, server, http]))}`
   const location = block('location', [name], [...renderEarlyAnswers(), ...body])
+  const text = settings.data && JSON.stringify(settings.data)
   return {
+    data: text === undefined ? undefined : { key: sharedKey(text), text },
     settingsClass: { name, location, server, http, maxBodyBytes: maxBodyBytes([...outer, ...settings.body]) },
     carried,
   }

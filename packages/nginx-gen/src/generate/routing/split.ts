@@ -9,11 +9,11 @@ import type { Server } from '../../read/model/server.ts'
 import { routeVariables } from '../nginx-conf/location.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import type { PathPattern, RouteEntry } from './route.ts'
-import { type CarriedText, type SettingsClass, type SplitSettings, splitSettings } from './settings-class.ts'
+import { type SettingsClass, type SplitSettings, splitSettings } from './settings-class.ts'
 import { parseTemplate } from './template.ts'
 
 /** A location of a routed host. */
-export interface SplitLocation {
+export interface SplitLocation extends Pick<SplitSettings, 'data'> {
   readonly route: RouteEntry
   readonly settingsClass: SettingsClass
   /** What the location needs of its whole host. */
@@ -42,8 +42,8 @@ export function splitLocation(
   splitOnce: SplitOnce,
 ): SplitLocation {
   const settings = withServerSettings(own, server, render)
-  const { settingsClass, carried } = splitOnce(settings)
-  return { settings, settingsClass, route: routeOf(location, settingsClass, carried) }
+  const split = splitOnce(settings)
+  return { settings, settingsClass: split.settingsClass, data: split.data, route: routeOf(location, split) }
 }
 
 // What a server block would say for all its locations, as far as they do not say it themselves.
@@ -63,8 +63,7 @@ export function patternOf({ route }: Location, at: number): PathPattern {
 
 function routeOf(
   { route, denied }: Location,
-  { name, maxBodyBytes }: SettingsClass,
-  carried: readonly CarriedText[],
+  { settingsClass: { name, maxBodyBytes }, carried, data }: SplitSettings,
 ): RouteEntry {
   const set: string[] = []
   for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
@@ -77,6 +76,7 @@ function routeOf(
   if (filled.length > 0)
     entry.fill = filled.map(({ variable, text }) => ({ variable, parts: parseTemplate(text.text) }))
   if (pattern !== undefined) entry.pattern = pattern
+  if (data !== undefined) entry.data = data.key
   if (maxBodyBytes !== 0) entry.maxBody = maxBodyBytes
   if (hasSlash && route.path !== '/') entry.slash = escapePath(route.path)
   return entry

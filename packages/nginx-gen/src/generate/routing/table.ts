@@ -14,9 +14,9 @@ export interface RouteTable {
 export function routeTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
   moved: readonly (readonly [host: string, entry: HostMoved])[],
-  gateways?: ReadonlyMap<string, string>,
+  others?: ReadonlyMap<string, string>,
 ): RouteTable {
-  const table = new Map<string, string>(gateways)
+  const table = new Map<string, string>(others)
   const put = (name: string, text: string): void => {
     if (!table.has(name)) table.set(name, text)
   }

@@ -312,3 +312,24 @@ describe('HTTPS without verification', () => {
     expect(serve({ extension })).toMatchObject({ answer: 500, problems: expect.stringContaining('needs both') })
   })
 })
+
+const moves = { type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }
+
+it.each([
+  ["a client outside the Gateway's allow list", office, [moves], '192.0.2.1', 403, false],
+  ['one inside, without a password', { ...office, ...basic, ...sso }, [moves], '10.0.0.1', 302, false],
+  ['a client of an ExternalAuth filter before it', undefined, [asks(), moves], '10.0.0.1', 302, true],
+  ['a client of one after it', undefined, [moves, asks()], '10.0.0.1', 302, false],
+])('a redirect answers %s', (_, policy, filters, clientAddress, status, isAsked) => {
+  const { answer, directives } = serve({ policy, rule: { filters, backendRefs: [] }, request: { clientAddress } })
+  expect([answer, directives.some((line) => line.startsWith('auth_request'))]).toEqual([status, isAsked])
+})
+
+it.each([
+  ['X-App', 1],
+  ['CF-Connecting-IP', 0],
+])('a change of %s before an ExternalAuth filter runs early %d times', (name, count) => {
+  const filters = [{ ...header, requestHeaderModifier: { set: [{ name, value: '10.0.0.1' }] } }, asks(), header]
+  const { model } = serve({ rule: { filters }, settings: { 'forwarded-for-header': 'CF-Connecting-IP' } })
+  expect(Object.values(renderRouted(model).table).join()).toContain(`"changesBefore":${count}`)
+})

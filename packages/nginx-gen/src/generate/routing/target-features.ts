@@ -12,7 +12,7 @@ import { type Family, featureOf } from '../../read/model/annotation.ts'
 import { extensionKey, type GatewayModel, type GatewayPolicy, isGiven } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { snippetControlsAccess, snippetsHave } from './gateway-snippets.ts'
+import { snippetExcludesAuth } from './gateway-snippets.ts'
 
 /** What a target's settings depend on besides its route. */
 export interface TargetContext extends Pick<GatewayModel, 'features'> {
@@ -47,10 +47,27 @@ export function serveTarget(
   }
   const own = ownFeatures(context, namespace, target)
   const whole = policy === undefined ? own : underPolicy(policy)(own)
+  if (redirectsLate(target.filters, whole) && !isSolver(rule, target))
+    return { target, features: forRedirects(whole), isExempt: false }
   const features = target.filters.externalAuth === undefined ? whole : withoutGlobalAuth(whole)
   const exempt = isSolver(rule, target) ? forChallenges(features) : features
   return { target, features: exempt, isExempt: exempt !== features }
 }
+
+/** Whether a redirect must wait for source ranges, or for an ExternalAuth filter that is written before it. */
+export function redirectsLate(
+  { redirect, externalAuth: filter }: RuleTarget['filters'],
+  features: FeatureValues,
+): boolean {
+  const { allowed, denied } = featureOf(features, sourceRanges)
+  const hasRanges = allowed.length + denied.length > 0 && !satisfiesAny(features)
+  return redirect !== undefined && (hasRanges || (filter !== undefined && filter.before?.redirect === undefined))
+}
+
+/** A redirect to HTTPS must not first ask for a password over HTTP. */
+const forRedirects = oncePerObject(
+  (features: FeatureValues): FeatureValues => ({ ...withoutGlobalAuth(features), [basicAuth.name]: undefined }),
+)
 
 /** Why the protections of a target and its Gateway cannot all be applied. A location has one check of each kind. */
 export function conflictOf(
@@ -63,7 +80,7 @@ export function conflictOf(
   const hasFilter = target.filters.externalAuth !== undefined
   if (hasFilter && (isGiven(own, 'auth-url') || satisfiesAny(own)))
     return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
-  if (hasFilter && (snippetControlsAccess(settings) || snippetsHave(settings, /^auth_request$/)))
+  if (hasFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isGiven(policy.features, ...accessKeys)) return undefined
   const { source, features } = policy
@@ -148,7 +165,8 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   })
 }
 
-const withoutGlobalAuth = oncePerObject(
+/** An ExternalAuth filter replaces `global-auth-url`. */
+export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = oncePerObject(
   (features: FeatureValues): FeatureValues =>
     featureOf(features, externalAuth) === undefined ? features : { ...features, [externalAuth.name]: undefined },
 )

@@ -39,27 +39,43 @@ export function classesIn(entry: string): readonly string[] {
 
 const mostReasons = 10
 
+/** A reason for a reload. The metric counts its kind, so that series do not grow with hosts. */
+export interface ReloadCause {
+  readonly kind: 'start' | 'setting' | 'host' | 'path' | 'stream' | 'file' | 'certificate' | 'other'
+  readonly text: string
+}
+
+const cause = (kind: ReloadCause['kind'], text: string): ReloadCause => ({ kind, text })
+
 /** Why the text differs, for logs: settings, hosts, paths; at most ten. */
 export function reloadReasons(before: Model, after: Model): readonly string[] {
-  const reasons = [
-    ...changedKeys(before.settings, after.settings).map((key) => `setting ${key} changed`),
+  return reloadCauses(before, after).map(({ text }) => text)
+}
+
+/** The same with their kinds. */
+export function reloadCauses(before: Model, after: Model): readonly ReloadCause[] {
+  const ifChanged = (
+    partOf: (model: Model) => unknown,
+    kind: ReloadCause['kind'],
+    what: string,
+  ): readonly ReloadCause[] => (deepEqual(partOf(before), partOf(after)) ? [] : [cause(kind, `${what} changed`)])
+  const streamsOf = ({ stream }: Model): object =>
+    Object.fromEntries(stream.map((one) => [`${one.protocol} ${one.port}`, one]))
+  const causes = [
+    ...changedKeys(before.settings, after.settings).map((key) => cause('setting', `setting ${key} changed`)),
     ...serverReasons(before.servers, after.servers),
-    ...changedKeys(
-      Object.fromEntries(before.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
-      Object.fromEntries(after.stream.map((s) => [`${s.protocol} ${s.port}`, s])),
-    ).map((port) => `stream service ${port} changed`),
-    ...changedKeys(namesOf(before.files), namesOf(after.files)).map(() => 'content of a file changed'),
+    ...changedKeys(streamsOf(before), streamsOf(after)).map((port) =>
+      cause('stream', `stream service ${port} changed`),
+    ),
+    ...ifChanged(({ files }) => namesOf(files), 'file', 'content of a file'),
+    ...ifChanged(({ tls }) => tls.defaultCertificate?.id, 'certificate', 'default certificate'),
+    ...ifChanged(gatewayPortsOf, 'other', 'ports of Gateways'),
+    ...ifChanged(({ gateway }) => gateway?.streams ?? [], 'stream', 'stream routes'),
+    ...ifChanged(({ gateway }) => gateway?.passthrough ?? [], 'other', 'TLS routes on an HTTPS port'),
   ]
-  if (before.tls.defaultCertificate?.id !== after.tls.defaultCertificate?.id)
-    reasons.push('default certificate changed')
-  if (!deepEqual(gatewayPortsOf(before), gatewayPortsOf(after))) reasons.push('ports of Gateways changed')
-  if (!deepEqual(before.gateway?.streams ?? [], after.gateway?.streams ?? [])) reasons.push('stream routes changed')
-  if (!deepEqual(before.gateway?.passthrough ?? [], after.gateway?.passthrough ?? []))
-    reasons.push('TLS routes on an HTTPS port changed')
-  const unique = [...new Set(reasons)]
-  if (unique.length === 0) return ['configuration changed']
-  const more = unique.length - mostReasons
-  return more > 0 ? [...unique.slice(0, mostReasons), `and ${more} more`] : unique
+  if (causes.length === 0) return [cause('other', 'configuration changed')]
+  const more = causes.length - mostReasons
+  return more > 0 ? [...causes.slice(0, mostReasons), cause('other', `and ${more} more`)] : causes
 }
 
 function gatewayPortsOf({ gateway }: Model): unknown {
@@ -68,23 +84,23 @@ function gatewayPortsOf({ gateway }: Model): unknown {
     .map(({ localPort, scheme, clientValidation }) => [localPort, scheme, clientValidation])
 }
 
-function serverReasons(before: readonly Server[], after: readonly Server[]): string[] {
+function serverReasons(before: readonly Server[], after: readonly Server[]): ReloadCause[] {
   const old = new Map(before.map((server) => [server.host, server]))
   const now = new Map(after.map((server) => [server.host, server]))
-  const reasons: string[] = []
-  for (const host of old.keys()) if (!now.has(host)) reasons.push(`host ${host} removed`)
+  const reasons: ReloadCause[] = []
+  for (const host of old.keys()) if (!now.has(host)) reasons.push(cause('host', `host ${host} removed`))
   for (const [host, server] of now) {
     const was = old.get(host)
-    if (was === undefined) reasons.push(`host ${host} added`)
+    if (was === undefined) reasons.push(cause('host', `host ${host} added`))
     else if (!deepEqual(was, server)) reasons.push(...hostReasons(was, server))
   }
   return reasons
 }
 
-function hostReasons(before: Server, after: Server): string[] {
+function hostReasons(before: Server, after: Server): ReloadCause[] {
   const paths = changedKeys(byPath(before), byPath(after))
-  if (paths.length > 0) return paths.map((path) => `host ${after.host} path ${path} changed`)
-  return [`host ${after.host} changed`]
+  if (paths.length > 0) return paths.map((path) => cause('path', `host ${after.host} path ${path} changed`))
+  return [cause('host', `host ${after.host} changed`)]
 }
 
 function byPath(server: Server): { readonly [path: string]: unknown } {

@@ -85,7 +85,10 @@ local function dial(backend, ctx)
     return ngx.exit(ngx.HTTP_BAD_GATEWAY)
   end
   ctx.kubewire_last_peer = peer
-  local retries = ctx.kubewire_retries
+  local retries, timeouts = ctx.kubewire_retries, ctx.kubewire_timeouts
+  if timeouts then
+    ngx_balancer.set_timeouts(timeouts[1], timeouts[2], timeouts[3])
+  end
   if retries then
     ctx.kubewire_retries = retries - 1
     if ctx.kubewire_timed_out or not limit_time(ctx, retries > 0 and #backend.peers > 1) then

@@ -6,6 +6,7 @@ local backends = require("kubewire.backends")
 local cors = require("kubewire.gateway_cors")
 local hops = require("kubewire.hops")
 local response = require("ngx.resp")
+local route_data = require("kubewire.route_data")
 
 local _M = {}
 
@@ -69,7 +70,35 @@ local function is_plain_get(var)
   return (method == "GET" or method == "HEAD") and var.request_uri == var.uri
 end
 
--- rewrite: answers the requests that no backend gets.
+local function change_header(change)
+  local name, value, variable = change.name, change.value, change.variable
+  if hops.is_counter(name) then
+    return
+  end
+  if change.action == "add" then
+    local separator = name:lower() == "cookie" and "; " or ","
+    local old = variable and ngx.var[variable] or rawget(ngx.req.get_headers(0), name:lower())
+    if old and old ~= "" then
+      value = (type(old) == "table" and table.concat(old, separator) or old) .. separator .. value
+    end
+  end
+  if variable then
+    ngx.var[variable] = value or ""
+  else
+    ngx.req.set_header(name, value)
+  end
+end
+
+-- The authentication service sees the effect of the filters that are written before it.
+local function prepare_auth(var, action)
+  for i = 1, action.auth.changesBefore do
+    change_header(action.request[i])
+  end
+  local target = action.auth.path and table.concat({ changed_target(action.auth.path) }) or var.request_uri
+  var.gateway_auth_target = action.auth.pathPrefix .. target
+end
+
+-- rewrite: answers the requests that no backend gets, and applies what comes before authentication.
 function _M.begin()
   hops.count()
   local var = ngx.var
@@ -91,29 +120,14 @@ function _M.begin()
     return ngx.exit(ngx.HTTP_BAD_REQUEST)
   elseif action.cors and cors.is_preflight() then
     return ngx.exit(ngx.HTTP_NO_CONTENT)
-  elseif action.redirect then
+  elseif action.redirect and not action.redirectsLate then
     return redirect(action)
-  elseif not backend then
+  elseif not backend and not action.redirect then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-end
-
-local function change_header(change)
-  local name, value, variable = change.name, change.value, change.variable
-  if hops.is_counter(name) then
-    return
-  end
-  if change.action == "add" then
-    local separator = name:lower() == "cookie" and "; " or ","
-    local old = variable and ngx.var[variable] or rawget(ngx.req.get_headers(0), name:lower())
-    if old and old ~= "" then
-      value = (type(old) == "table" and table.concat(old, separator) or old) .. separator .. value
-    end
-  end
-  if variable then
-    ngx.var[variable] = value or ""
-  else
-    ngx.req.set_header(name, value)
+  route_data.apply(ngx.ctx)
+  if action.auth then
+    prepare_auth(var, action)
   end
 end
 
@@ -125,7 +139,9 @@ function _M.change_request()
   if action.auth then
     auth.decide(action.auth)
   end
-  if action.path then
+  if action.redirect then
+    return redirect(action)
+  elseif action.path then
     local path, query = changed_target(action.path)
     ngx.var.gateway_target = path .. query
     -- grpc_pass takes no URI.
@@ -133,14 +149,15 @@ function _M.change_request()
       ngx.req.set_uri(decode(path), false, true)
     end
   end
-  for _, change in ipairs(action.request or none) do
-    change_header(change)
+  for i = 1 + (action.auth and action.auth.changesBefore or 0), #(action.request or none) do
+    change_header(action.request[i])
   end
 end
 
 -- rewrite and header_filter of the subrequest of an ExternalAuth filter.
 function _M.ask()
-  return auth.ask(actions[ngx.var.gateway_action].auth)
+  local action = actions[ngx.var.gateway_action]
+  return auth.ask(action.auth, action.requestTimeout)
 end
 _M.note_answer = auth.note_answer
 

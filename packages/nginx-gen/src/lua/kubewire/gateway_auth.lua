@@ -17,23 +17,28 @@ local function is_own(name)
   return own[name] or name == "content-length" or name == "content-type" or name == "content-encoding"
 end
 
--- rewrite of the subrequest.
-function _M.ask(auth)
+-- rewrite of the subrequest. `seconds` is the rule's `timeouts.request`.
+function _M.ask(auth, seconds)
   local var = ngx.var
   local backend = backends.get(auth.backend)
   if not backend then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  var.gateway_auth_target = auth.pathPrefix .. var.request_uri
+  for _, one in ipairs(auth.sent) do
+    var[one[1]] = var[one[2]] or ""
+  end
   -- The host that chose the route: an absolute request target overrides the Host header.
-  var.gateway_auth_host = var.host .. ((var.http_host or ""):match(":%d+$") or "")
+  var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
   ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
+  ngx.ctx.kubewire_action = seconds and { requestTimeout = seconds, endsOnTimeout = true }
 end
 
--- header_filter of the subrequest. A status from 500 on stays, and auth_request answers 500.
+-- header_filter of the subrequest. But for a timeout, a status from 500 on stays, and auth_request answers 500.
 function _M.note_answer()
   local var, status = ngx.var, ngx.status
-  if status >= 500 then
+  if ngx.ctx.kubewire_timed_out or status == ngx.HTTP_GATEWAY_TIMEOUT and ngx.ctx.kubewire_action then
+    status = ngx.HTTP_GATEWAY_TIMEOUT
+  elseif status >= 500 then
     return
   end
   local headers = {}

@@ -6,6 +6,7 @@ local gateway_action = require("kubewire.gateway_action")
 local gateway_match = require("kubewire.gateway_match")
 local hostnames = require("kubewire.hostnames")
 local request_headers = require("kubewire.request_headers")
+local route_data = require("kubewire.route_data")
 local routes = require("kubewire.routes")
 local template = require("kubewire.template")
 local find_route = require("kubewire.match").find
@@ -32,6 +33,15 @@ local function fill(var, route, uri)
   end
 end
 
+-- An early answer lacks what a location would set, but not the texts of its directives.
+local function set_carried(var, set)
+  for i = 1, #set, 2 do
+    if set[i]:find("^route_") then
+      var[set[i]] = set[i + 1]
+    end
+  end
+end
+
 -- Enters the class of a route.
 local function enter(var, route, uri, lacks_slash)
   -- nginx checks the body size and the trailing slash before a location sets its variables; the class answers.
@@ -40,8 +50,10 @@ local function enter(var, route, uri, lacks_slash)
     var.route_too_large = "1"
     ngx.req.clear_header("Expect")
     ngx.req.discard_body()
+    set_carried(var, route.set)
   elseif lacks_slash then
     var.route_slash = route.slash .. (var.is_args or "") .. (var.args or "")
+    set_carried(var, route.set)
   else
     local set = route.set
     for i = 1, #set, 2 do
@@ -50,6 +62,7 @@ local function enter(var, route, uri, lacks_slash)
     if route.fill then
       fill(var, route, uri)
     end
+    route_data.hand_over(var, route)
   end
   return ngx.exec(route.class)
 end
@@ -79,6 +92,12 @@ function _M.route()
   local route, lacks_slash = find_route(entry, uri)
   if not route then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
+  elseif not route_data.load(route, version) then
+    -- Another worker may have replaced the route since the version was read.
+    if routes.latest_version() ~= version then
+      return _M.route()
+    end
+    return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   if label and byte(entry.name, 1) == 42 then
     var.subdomain = label
@@ -91,6 +110,15 @@ local function is_misdirected(var, socket, site, version)
   local name = var.ssl_server_name
   return site.is_passthrough
     or name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
+end
+
+local function by_protocol(var, target)
+  if target.websocket and (var.http_upgrade or ""):lower() == "websocket" then
+    return target.websocket
+  elseif target.grpc and (var.content_type or ""):find("^application/grpc%f[^%w-]") then
+    return target.grpc
+  end
+  return target
 end
 
 -- `restart` routes the request again; `unmatched` takes it if no rule does. Both get the remaining arguments.
@@ -106,7 +134,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   local rule = routes.get(match.targets, version)
   local target = rule and gateway_match.draw(rule)
   local action = target and target.action and routes.get(target.action, version)
-  local is_whole = target and (action or not target.action)
+  local route = target and by_protocol(var, target)
+  local is_whole = target and (action or not target.action) and route_data.load(route, version)
   -- Another worker may have replaced the route and removed its parts since the version was read.
   if not (is_whole and (not target.backend or backends.get(target.backend))) and routes.latest_version() ~= version then
     return restart(...)
@@ -122,12 +151,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   if action then
     gateway_action.hand_over(action, match.prefix, site.port)
   end
-  if target.websocket and (var.http_upgrade or ""):lower() == "websocket" then
-    target = target.websocket
-  elseif target.grpc and (var.content_type or ""):find("^application/grpc%f[^%w-]") then
-    target = target.grpc
-  end
-  return enter(var, target, uri)
+  return enter(var, route, uri)
 end
 
 local function not_found()

@@ -8,6 +8,7 @@ local dict = ngx.shared.route_table
 
 -- Old workers still route the requests whose headers are on their way.
 local keep_old_seconds = 60
+local handover_seconds = 2
 
 local own
 
@@ -91,6 +92,13 @@ function _M.drop_old_later()
       end)
     end
   end)
+end
+
+-- The prefix of the table that has replaced this worker's, once the requests that met the reload have been routed.
+function _M.successor()
+  local seconds_left = dict:ttl(in_use_key(own)) or 0
+  local is_replaced = (dict:get("current") or 0) > own and keep_old_seconds - seconds_left >= handover_seconds
+  return is_replaced and _M.current() or nil
 end
 
 -- The prefix of the table that takes pushes, also in an old worker.

@@ -9,6 +9,8 @@ local now = ngx.now
 local seen_version, seen_at
 -- The keys of this worker's table: see route_tables.lua.
 local version_key, host_key, next_key
+-- In an old worker: the table of the new ones, and a fraction of a version that makes every cache read again.
+local successor, rereads = nil, 0
 
 -- What a host has none of is not written (generate/routing/table.ts of nginx-gen). Thousands of entries in turn cost cache lines: an
 -- entry has no field for it.
@@ -49,12 +51,29 @@ local function known(name)
 end
 
 -- Text and version of a host's entry: the staged one once its version counts, else the settled one.
-local function read(name, version)
-  local text, stamp = dict:get(next_key .. name)
+local function read_from(staged, settled, version)
+  local text, stamp = dict:get(staged)
   if text and stamp <= version then
     return text ~= "" and text or nil, stamp
   end
-  return dict:get(host_key .. name)
+  return dict:get(settled)
+end
+
+local function read(name, version)
+  local text, stamp = read_from(next_key .. name, host_key .. name, version)
+  if successor then
+    local latest = dict:get(successor .. "version") or 0
+    if text ~= read_from(successor .. "next:" .. name, successor .. "host:" .. name, latest) then
+      return ngx.exit(ngx.HTTP_CLOSE)
+    end
+  end
+  return text, stamp
+end
+
+-- Before an old worker routes a request. If the entries for it differ in the table with this prefix, the connection is
+-- closed like an idle one, and the client comes back to a new worker.
+function _M.compare_with(prefix)
+  successor, rereads, seen_at = prefix, rereads + 2 ^ -20, nil
 end
 
 -- Version of the table, looked up once in a millisecond; nil before the first push.
@@ -63,6 +82,7 @@ function _M.version()
   if time ~= seen_at then
     seen_at = time
     seen_version = dict:get(version_key)
+    seen_version = seen_version and seen_version + rereads
   end
   return seen_version
 end

@@ -13,7 +13,15 @@ import {
   literal,
 } from '../../language/syntax/node.ts'
 import { anyLine, flag, integer, listOf, splitList, validatedText } from '../../language/values/values.ts'
-import { at, defineAnnotation, featureOf, inHttp, type Placed, type RenderContext } from '../model/annotation.ts'
+import {
+  at,
+  defineAnnotation,
+  featureOf,
+  inHttp,
+  type Placed,
+  perRoute,
+  type RenderContext,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { snippets } from './snippets.ts'
 import { unknownVariable } from './variables.ts'
@@ -159,38 +167,55 @@ export const cors: BuiltInFamily<Cors | undefined> = {
       maxAgeSeconds: read(corsMaxAge) ?? 1728000,
     }
   },
+  routeData: (value, { hasRouteData }) =>
+    hasRouteData && typeof value?.origins === 'object' && value.origins.length > 0
+      ? { origins: originsPattern(value.origins) }
+      : undefined,
   render: (value, context) => {
     if (value === undefined) return []
-    const { location, http } = renderCors(value)
+    const { location, http } = renderCors(value, context)
     const placed: Placed[] = [at('cors', ...renderCorsVariables(value, context), ...location)]
     return http.length === 0 ? placed : [...placed, inHttp(...http)]
   },
 }
 
 /** The directives of a location and the maps they read. */
-export function renderCors(value: Cors): {
+export function renderCors(
+  value: Cors,
+  context: RenderContext,
+): {
   readonly location: readonly ConfigNode[]
   readonly http: readonly ConfigNode[]
 } {
   if (value.origins === '*') {
-    const headers = renderHeaders(value, literal('Access-Control-Allow-Origin: *'))
+    const headers = renderHeaders(value, literal('Access-Control-Allow-Origin: *'), context)
     return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
   }
   if (value.origins.length === 0) return { location: [], http: [] }
-  const id = hashText(value.origins.join(','))
-  const headers = renderHeaders(value, interpolated('Access-Control-Allow-Origin: $http_origin'))
-  const pattern = `~*^(?:${value.origins.map(originPattern).join('|')})$`
+  const isAllowed = originVariable(value.origins, context)
+  const isPreflight = isAllowed.replace('cors', 'cors_preflight')
+  const headers = renderHeaders(value, interpolated('Access-Control-Allow-Origin: $http_origin'), context)
+  const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
   return {
-    location: [renderPreflight([`$cors_preflight_${id}`], headers), block('if', [`$cors_${id}`], headers)],
+    location: [renderPreflight([isPreflight], headers), block('if', [isAllowed], headers)],
     http: [
-      block('map', ['$http_origin', `$cors_${id}`], [directive('default', literal('')), directive(pattern, '1')]),
+      block('map', ['$http_origin', isAllowed], [directive('default', literal('')), ...entries]),
       block(
         'map',
-        [interpolated(`$request_method$cors_${id}`), `$cors_preflight_${id}`],
+        [interpolated(`$request_method${isAllowed}`), isPreflight],
         [directive('default', literal('')), directive('OPTIONS1', '1')],
       ),
     ],
   }
+}
+
+/** The variable that is 1 for an allowed origin. */
+function originVariable(origins: readonly string[], { hasRouteData }: RenderContext): string {
+  return hasRouteData ? '$route_cors' : `$cors_${hashText(origins.join(','))}`
+}
+
+function originsPattern(origins: readonly string[]): string {
+  return `^(?:${origins.map(originPattern).join('|')})$`
 }
 
 function renderPreflight(condition: readonly (Argument | string)[], headers: readonly ConfigNode[]): ConfigNode {
@@ -202,19 +227,24 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
   ])
 }
 
-function renderHeaders(value: Cors, allowOrigin: Argument): readonly ConfigNode[] {
-  const set = (name: string, text: string): ConfigNode =>
-    directive(
+function renderHeaders(value: Cors, allowOrigin: Argument, { hasRouteData }: RenderContext): readonly ConfigNode[] {
+  const set = (name: string, text: string, variable?: `route_${string}`): ConfigNode => {
+    const fixed = unknownVariable(text) === undefined ? interpolated(text) : literal(text)
+    const isCarried = hasRouteData && variable !== undefined && !text.includes('$')
+    return directive(
       'more_set_headers',
-      list('', literal(`${name}: `), unknownVariable(text) === undefined ? interpolated(text) : literal(text)),
+      list('', literal(`${name}: `), isCarried ? perRoute(variable, literal(text)) : fixed),
     )
+  }
   return [
     directive('more_set_headers', allowOrigin),
     ...(value.credentials ? [set('Access-Control-Allow-Credentials', 'true')] : []),
-    set('Access-Control-Allow-Methods', value.methods),
-    set('Access-Control-Allow-Headers', value.headers),
-    ...(value.exposeHeaders === undefined ? [] : [set('Access-Control-Expose-Headers', value.exposeHeaders)]),
-    set('Access-Control-Max-Age', String(value.maxAgeSeconds)),
+    set('Access-Control-Allow-Methods', value.methods, 'route_cors_methods'),
+    set('Access-Control-Allow-Headers', value.headers, 'route_cors_headers'),
+    ...(value.exposeHeaders === undefined
+      ? []
+      : [set('Access-Control-Expose-Headers', value.exposeHeaders, 'route_cors_expose')]),
+    set('Access-Control-Max-Age', String(value.maxAgeSeconds), 'route_cors_age'),
   ]
 }
 
@@ -230,11 +260,12 @@ function originPattern(text: string): string {
 }
 
 /** COMPAT: the template of ingress-nginx leaves `$cors` behind, and for `*` it overwrites `$http_origin`; snippets read both. */
-function renderCorsVariables({ origins }: Cors, { location, settings }: RenderContext): readonly ConfigNode[] {
+function renderCorsVariables({ origins }: Cors, context: RenderContext): readonly ConfigNode[] {
+  const { location, settings } = context
   const text = `${featureOf(location.features, snippets).location} ${settings['location-snippet']}`
   const origin = origins === '*' && text.includes('$http_origin') ? [directive('set', '$http_origin', '*')] : []
   if (!/\$\{?cors\b/.test(text)) return origin
   if (origins.length === 0) return [directive('set', '$cors', literal(''))]
   const allowed = directive('set', '$cors', 'true')
-  return [...origin, origins === '*' ? allowed : block('if', [`$cors_${hashText(origins.join(','))}`], [allowed])]
+  return [...origin, origins === '*' ? allowed : block('if', [originVariable(origins, context)], [allowed])]
 }

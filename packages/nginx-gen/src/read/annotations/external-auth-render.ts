@@ -4,6 +4,7 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
+  type Argument,
   block,
   type ConfigNode,
   directive,
@@ -15,6 +16,7 @@ import {
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
+import { carriedStart, hashOfClassPart } from './as-data.ts'
 import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaQuestion } from './auth-keepalive.ts'
 import { cors, renderCors } from './cors.ts'
 import { withoutModsecurity } from './modsecurity.ts'
@@ -48,8 +50,8 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
   const pass = renderSubrequest(subrequestOf(value, context), context)
-  const body = [...renderQuestion(value, context), ...pass.location]
-  const path = `/_external-auth-${hashText(JSON.stringify(body))}`
+  const body = [...renderQuestion(value, context, pass.isDirect), ...pass.location]
+  const path = `/_external-auth-${hashOfClassPart(body)}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
     inHttp(pass.http),
@@ -62,13 +64,27 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   return placed
 }
 
-function subrequestOf(value: ExternalAuth, { settings }: RenderContext): Subrequest {
+/** Whether the URL is route data. What the route carries then has the whole host and port, which the policy has checked. */
+function isCarried(
+  { url, keepalive, snippet }: ExternalAuth,
+  { hasRouteData = false, settings }: RenderContext,
+): boolean {
+  const isPlain = keepalive === undefined && snippet === undefined && url !== settings['global-auth-url']
+  return hasRouteData && isPlain && /^https?:\/\/[^/$]+\//i.test(withPath(url))
+}
+
+function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
+  return isCarried(value, context) ? carriedStart(`route_auth_${name}`, text) : interpolated(text)
+}
+
+function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
+  const { settings } = context
   const { url, host, requestRedirect = '', setHeaders, keepalive, snippet = '' } = value
   const isGlobal = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
   return {
     use: 'auth',
     url,
-    host,
+    host: textOf('host', host, value, context),
     headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
     // A keepalive upstream has checked endpoints, and a snippet's author counts as an administrator.
     isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
@@ -100,11 +116,13 @@ function cachePath(tempDir: string): ConfigNode {
   )
 }
 
-function renderQuestion(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
+function renderQuestion(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const transport = featureOf(location.features, proxy)
   const buffers = { ...transport, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
+  // A backend can enter any location by X-Accel-Redirect, so one that skips the policy must not read a name that needs it.
+  const target = textOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
   const header = (name: string, text: string): ConfigNode =>
     directive('proxy_set_header', name, text === '' ? literal('') : word(text))
   return [
@@ -114,7 +132,7 @@ function renderQuestion(value: ExternalAuth, context: RenderContext): readonly C
     // Takes the place of inherited pages; nginx never raises this status.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
-    ...renderCache(value),
+    ...renderCache(value, context),
     directive('proxy_pass_request_body', 'off'),
     directive('proxy_pass_request_headers', 'on'),
     header('Content-Length', ''),
@@ -127,7 +145,7 @@ function renderQuestion(value: ExternalAuth, context: RenderContext): readonly C
           header('X-Original-URI', '$request_uri'),
           header('X-Scheme', '$pass_access_scheme'),
         ]),
-    directive('proxy_set_header', 'Host', interpolated(value.host)),
+    directive('proxy_set_header', 'Host', textOf('host', value.host, value, context)),
     directive('proxy_set_header', 'X-Original-URL', interpolated('$scheme://$http_host$request_uri')),
     header('X-Original-Method', '$request_method'),
     directive('proxy_set_header', 'X-Sent-From', literal('nginx-ingress-controller')),
@@ -153,7 +171,7 @@ function renderQuestion(value: ExternalAuth, context: RenderContext): readonly C
       : []),
     ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
     ...(value.keepalive === undefined
-      ? [directive('set', '$auth_target', interpolated(withPath(value.url)))]
+      ? [directive('set', '$auth_target', target)]
       : renderKeptTarget(value.keepalive, value.url)),
   ]
 }
@@ -170,12 +188,16 @@ export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): 
   return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
 }
 
-function renderCache(value: ExternalAuth): readonly ConfigNode[] {
+function renderCache(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
   if (value.cacheKey === undefined) return []
+  const carried = isCarried(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
-    // The path of this location stands for everything that makes up the question.
-    directive('proxy_cache_key', interpolated(`$server_name$uri\${location_path}${value.cacheKey}`)),
+    // The path of this location stands for everything else that makes up the subrequest.
+    directive(
+      'proxy_cache_key',
+      textOf('cache', `${carried}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
+    ),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
 }
@@ -186,11 +208,15 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
     directive('internal'),
     ...withoutModsecurity(context.settings, context.options),
     directive('add_header', 'Set-Cookie', '$auth_cookie'),
-    ...(crossOrigin === undefined ? [] : renderCors(crossOrigin).location),
+    ...(crossOrigin === undefined ? [] : renderCors(crossOrigin, context).location),
     escapedRequestUri(context),
-    directive('return', 302, interpolated(signinUrl(value.signin ?? '', value.signinRedirectParam))),
+    directive(
+      'return',
+      302,
+      textOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
+    ),
   ]
-  const name = `@signin-${hashText(JSON.stringify(children))}`
+  const name = `@signin-${hashOfClassPart(children)}`
   return [
     at('auth', directive('error_page', 401, '=', literal(name))),
     inServer(block('location', [literal(name)], children)),

@@ -2,6 +2,7 @@
 // them is written once in http (generate/nginx-conf/inherit.ts).
 // Source: ingress-nginx 1.15 annotations/proxy, annotations/clientbodybuffersize.
 
+import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   argumentPair,
@@ -19,8 +20,17 @@ import {
   validatedText,
 } from '../../language/values/values.ts'
 import type { RiskLevel } from '../config-map/security.ts'
-import { type Annotation, at, defineAnnotation, featureOf, type ResolveContext } from '../model/annotation.ts'
+import {
+  type Annotation,
+  at,
+  defineAnnotation,
+  featureOf,
+  type RenderContext,
+  type ResolveContext,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import type { RouteData } from '../model/route-data.ts'
+import { mayBeData } from './as-data.ts'
 import { type Upstreaming, upstreaming } from './backend-protocol.ts'
 import { withKnownVariables } from './variables.ts'
 
@@ -233,14 +243,38 @@ export const proxy: BuiltInFamily<Proxy> = {
     refuseBuffers(value, context)
     return value
   },
-  render: (value, { setHeader, location, options }) => [
-    at('body', ...renderBody(value)),
-    at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
-    at(
-      'after-pass',
-      ...renderRedirect(value, featureOf(location.features, upstreaming), options.balancing === 'dynamic'),
-    ),
-  ],
+  routeData: timeoutsAsData,
+  render: (given, context) => {
+    const { setHeader, location, options, settings } = context
+    const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...usualTimeouts(settings) }
+    return [
+      at('body', ...renderBody(value)),
+      at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
+      at(
+        'after-pass',
+        ...renderRedirect(value, featureOf(location.features, upstreaming), options.balancing === 'dynamic'),
+      ),
+    ]
+  },
+}
+
+function usualTimeouts(
+  settings: RenderContext['settings'],
+): Pick<Proxy, 'connectTimeout' | 'sendTimeout' | 'readTimeout'> {
+  return {
+    connectTimeout: Math.max(settings['proxy-connect-timeout'], 0),
+    sendTimeout: Math.max(settings['proxy-send-timeout'], 0),
+    readTimeout: Math.max(settings['proxy-read-timeout'], 0),
+  }
+}
+
+/** The balancer takes no timeout of 0, and would also apply them to FastCGI. */
+function timeoutsAsData(value: Proxy, context: RenderContext): RouteData | undefined {
+  const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
+  const isUsual = deepEqual(timeoutSeconds, Object.values(usualTimeouts(context.settings)))
+  if (isUsual || timeoutSeconds.includes(0) || featureOf(context.location.features, upstreaming).protocol === 'FCGI')
+    return undefined
+  return mayBeData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
 
 /** Sizes that contradict each other stop every later change of the configuration (ngx_http_upstream.c, merge of buffers). */

@@ -1,10 +1,11 @@
-// limit-*: requests, connections and bytes per client. One zone per Ingress, shared by its locations.
+// limit-*: requests, connections and bytes per client. Each Ingress has its own counters: a zone, or under dynamic routing
+// a prefix of the keys in the zone of all that have the same limits.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
 
 import { hashText } from '../../language/encoding/hash.ts'
-import { block, type ConfigNode, directive, list, literal, word } from '../../language/syntax/node.ts'
+import { block, type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
 import { cidrList, integer } from '../../language/values/values.ts'
-import { at, defineAnnotation, inHttp } from '../model/annotation.ts'
+import { at, defineAnnotation, inHttp, perRoute } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 /** Limits of an Ingress; 0 is no limit, rates of bytes in KiB. */
@@ -114,12 +115,17 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     rate: read(limitRate) ?? (isBuiltIn ? 0 : settings['limit-rate']),
     rateAfter: read(limitRateAfter) ?? (isBuiltIn ? 0 : settings['limit-rate-after']),
   }),
-  render: (value, { settings }) => {
+  render: (value, { settings, hasRouteData = false }) => {
     const key = settings['limit-conn-zone-variable']
     // While a limit changes, nginx holds the old and the new settings class, so their zones need different names.
-    const named = { ...value, id: hashText(JSON.stringify([value, key])).slice(0, 16) }
-    const zones = renderZones(named, key)
-    return [at('limits', ...renderLimits(named)), ...(zones.length > 0 ? [inHttp(...zones)] : [])]
+    const named = {
+      ...value,
+      id: hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16),
+    }
+    const zones = renderZones(named, key, hasRouteData)
+    if (zones.length === 0) return [at('limits', ...renderLimits(named))]
+    const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
+    return [at('limits', ...owner, ...renderLimits(named)), inHttp(...zones)]
   },
 }
 
@@ -142,12 +148,15 @@ function renderLimits(value: RateLimit): ConfigNode[] {
   ]
 }
 
-function renderZones(value: RateLimit, keyVariable: string): ConfigNode[] {
+function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): ConfigNode[] {
   const { id, connections, perSecond, perMinute, unlimited } = value
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
+  const [zoneKey, size] = isShared ? [`$owned_limit_${id}`, '20m'] : [key, '5m']
+  // nginx does not count an empty key.
+  const owned = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
-    directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', key, `zone=${name}_${id}:5m`, ...rate)
+    directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)
   return [
     block(
       'geo',
@@ -159,6 +168,7 @@ function renderZones(value: RateLimit, keyVariable: string): ConfigNode[] {
       [`$unlimited_${id}`, key],
       [directive('default', literal('')), directive('0', list('', word(keyVariable)))],
     ),
+    ...(isShared ? [block('map', [key, zoneKey], owned)] : []),
     ...(connections > 0 ? [zone('conn')] : []),
     ...(perSecond > 0 ? [zone('rps', `rate=${perSecond}r/s`)] : []),
     ...(perMinute > 0 ? [zone('rpm', `rate=${perMinute}r/m`)] : []),

@@ -3,8 +3,10 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidrList, oneOf } from '../../language/values/values.ts'
-import { at, defineAnnotation, type Placed } from '../model/annotation.ts'
+import { at, defineAnnotation, type Placed, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import type { RouteData } from '../model/route-data.ts'
+import { mayBeData } from './as-data.ts'
 
 /** Client addresses; empty lists bar nobody. */
 export interface SourceRanges {
@@ -75,10 +77,13 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
       satisfy: read(satisfyAnnotation),
     }
   },
-  render: (value, { settings }) => {
+  routeData: rangesAsData,
+  render: (value, context) => {
+    const { settings } = context
     const placed: Placed[] = []
     if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
     if (value.allowed.length === 0 && value.denied.length === 0) return placed
+    if (rangesAsData(value, context) !== undefined) return placed
     // Access rules are not merged with those of http, so its own are repeated (the original forgets them).
     const barred = [...settings['block-cidrs'], ...value.denied]
     placed.push(
@@ -91,6 +96,17 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     )
     return placed
   },
+}
+
+/** Lua can only deny, and runs before nginx has worked out an address that needs both the PROXY protocol and a header. */
+function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
+  const { settings } = context
+  const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
+  if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressLate) return undefined
+  // The class inherits `block-cidrs`.
+  return mayBeData(context, /^(?:allow|deny|satisfy)$|real_ip|input_headers|_by_lua/)
+    ? { ranges: { denied, allowed } }
+    : undefined
 }
 
 function sorted(ranges: readonly string[]): readonly string[] {

@@ -116,7 +116,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     'worker_shutdown_timeout',
     nginxTime,
     '240s',
-    'how long old workers may finish',
+    'how long old workers may finish; unless it or enable-serial-reloads is set, the controller keeps them while they have sessions',
     'main',
   ),
   'enable-serial-reloads': plain(flag, false, 'waits for old workers before the next reload'),

@@ -2,7 +2,15 @@
 // without spaces and control characters reaches `proxy_pass`, so a request cannot name a Unix socket or end the request line.
 
 import { parseIp } from '@kubewire/kube-model'
-import { block, type ConfigNode, directive, interpolated, literal, regex } from '../../language/syntax/node.ts'
+import {
+  type Argument,
+  block,
+  type ConfigNode,
+  directive,
+  interpolated,
+  literal,
+  regex,
+} from '../../language/syntax/node.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { RenderContext } from '../model/annotation.ts'
@@ -14,7 +22,7 @@ export interface Subrequest {
   readonly use: 'mirror' | 'auth'
   readonly url: string
   /** The name for SNI. */
-  readonly host: string
+  readonly host: string | Argument
   /** Header values that may have variables. */
   readonly headers: readonly string[]
   /** Whether the policy was applied elsewhere, or an administrator chose the destination. */
@@ -40,7 +48,7 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
 export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
-): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode } {
+): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode; readonly isDirect: boolean } {
   const fixed = fixedAuthority(url)?.host
   const isUpstream = snippetDirectives(settings['http-snippet']).some(
     ({ name, args }) => name === 'upstream' && args[0] === fixed,
@@ -49,9 +57,15 @@ export function renderSubrequest(
   const variable = `$${use}_${isDirect ? 'url' : 'checked_url'}`
   const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)] : checkedUrls(use)
   return {
+    isDirect,
     location: [
       ...renderHeaderCheck(headers),
-      ...(isDirect ? [] : [renderDestinationResolver(options), directive('proxy_ssl_name', interpolated(host))]),
+      ...(isDirect
+        ? []
+        : [
+            renderDestinationResolver(options),
+            directive('proxy_ssl_name', typeof host === 'string' ? interpolated(host) : host),
+          ]),
       // A variable also makes nginx resolve the name at the request: an unknown one cannot stop a reload.
       directive('proxy_pass', variable),
     ],

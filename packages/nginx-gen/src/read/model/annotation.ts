@@ -100,6 +100,8 @@ export interface RenderContext {
   readonly tempDir: string
   /** `grpc_set_header` or `proxy_set_header`, as the location proxies. */
   readonly setHeader: 'grpc_set_header' | 'proxy_set_header'
+  /** Set for a settings class, whose routes can carry what differs between applications. */
+  readonly hasRouteData?: boolean
 }
 
 /**

@@ -2,7 +2,8 @@
 // annotations.
 
 import type { Settings } from '../config-map/registry.ts'
-import type { Family } from './annotation.ts'
+import type { Family, RenderContext } from './annotation.ts'
+import type { RouteData } from './route-data.ts'
 
 /** Absent or 0 means that there is no such protection. */
 export interface Protections {
@@ -40,4 +41,6 @@ export interface BuiltInFamily<V> extends Family<V> {
   changesBackends(value: V): boolean
   /** What the value demands of a request. `kubewire diff` reports it when a change loses or weakens it. */
   protections(value: V, rule: ProtectedRule): Partial<Protections>
+  /** What `render` leaves to Lua in this context. */
+  routeData?(value: V, context: RenderContext): RouteData | undefined
 }

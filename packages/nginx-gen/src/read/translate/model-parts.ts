@@ -41,7 +41,11 @@ export function translateBase(
   data: { readonly [key: string]: string } | undefined,
 ): Base {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
-  const { value: settings, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
+  const { value: given, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
+  // The controller limits old workers by their memory. A serial reload would wait for them forever.
+  const keepsWorkers =
+    options.host !== undefined && data?.['worker-shutdown-timeout'] === undefined && !given['enable-serial-reloads']
+  const settings = keepsWorkers ? { ...given, 'worker-shutdown-timeout': '0' } : given
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []

@@ -1,0 +1,62 @@
+// The stream ports that nginx cannot open. One of them would keep it from opening any other.
+
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+
+/** Ports are written `TCP 5432`. */
+export interface BusyPorts {
+  has(port: string): boolean
+  /** After nginx has failed to load `wanted`: tries the ports that its `running` configuration does not hold. */
+  find(wanted: string, running: string): Promise<void>
+}
+
+interface Listen {
+  readonly port: string
+  readonly host: string
+  readonly number: number
+}
+
+/** What a configuration listens on. */
+export function listensOf(text: string): readonly Listen[] {
+  return Array.from(
+    text.matchAll(/^ *listen "?(?:\[?([\da-f:.]*?)\]?:)?(\d+)"?( udp)?[ ;]/gm),
+    ([, host = '0.0.0.0', number, udp]) => ({
+      port: `${udp ? 'UDP' : 'TCP'} ${number}`,
+      host,
+      number: Number(number),
+    }),
+  )
+}
+
+/** Creates an empty list. A busy port is tried again every `retryMs`, until it is free. */
+export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts {
+  const busy = new Set<string>()
+  const check = async (listen: Listen): Promise<void> => {
+    const isBusy = !(await canOpen(listen))
+    if (isBusy) setTimeout(() => void check(listen), retryMs).unref()
+    if (isBusy === busy.has(listen.port)) return
+    busy[isBusy ? 'add' : 'delete'](listen.port)
+    onChange()
+  }
+  return {
+    has: (port) => busy.has(port),
+    find: async (wanted, running) => {
+      const held = new Set(listensOf(running).map(({ port }) => port))
+      for (const listen of listensOf(wanted)) if (!held.has(listen.port) && !busy.has(listen.port)) await check(listen)
+    },
+  }
+}
+
+async function canOpen({ port, host, number }: Listen): Promise<boolean> {
+  const ipv6Only = host.includes(':')
+  const socket = port.startsWith('UDP')
+    ? createSocket({ type: ipv6Only ? 'udp6' : 'udp4', ipv6Only }).bind(number, host)
+    : createServer((client) => client.destroy()).listen({ port: number, host, ipv6Only })
+  const isOpen = await once(socket, 'listening').then(
+    () => true,
+    () => false,
+  )
+  await new Promise<void>((closed) => socket.close(() => closed()))
+  return isOpen
+}

@@ -1,0 +1,77 @@
+// Measures the workers that reloads have replaced, and stops those that nginx-gen's budget has no room for.
+
+import { totalmem } from 'node:os'
+import { type MemoryUse, type OldWorker, oldWorkerBudget, workersToStop } from '@kubewire/nginx-gen/internal'
+import type { Base } from '../base.ts'
+import { readText } from '../read-text.ts'
+import { workersOf } from './running-nginx.ts'
+
+/** Creates the check, which is to run after each reload and every few seconds. `timeout` is `worker-shutdown-timeout`. */
+export function createOldWorkerCheck({
+  log,
+  controllerMetrics,
+}: Pick<Base, 'log' | 'controllerMetrics'>): (masters: readonly number[], timeout: string) => void {
+  let replacedMs = new Map<number, number>()
+  return (masters, timeout) => {
+    const nowMs = performance.now()
+    const groups = masters.map((master) => {
+      const workers = workersOf(master)
+      const pidsOf = (isOld: boolean): readonly number[] =>
+        workers.filter(({ isExiting }) => isExiting === isOld).map(({ pid }) => pid)
+      return { master, old: pidsOf(true), current: pidsOf(false) }
+    })
+    replacedMs = new Map(groups.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
+    // The kernel lists children in the order of their start.
+    const workers = groups.flatMap(({ old, current }) =>
+      old.map(
+        (pid, at): OldWorker => ({
+          pid,
+          bytes: bytesOf(pid),
+          ageMs: nowMs - (replacedMs.get(pid) ?? nowMs),
+          isLatest: old.length - at <= current.length,
+        }),
+      ),
+    )
+    if (workers.length === 0) return controllerMetrics.oldWorkers(0, 0)
+    const memory = memoryUse(groups.flatMap(({ master, current }) => [master, ...current]))
+    const stopped = workersToStop(workers, memory, timeout)
+    for (const { pid, bytes, ageMs } of stopped) {
+      const facts = {
+        pid,
+        seconds: Math.round(ageMs / 1000),
+        bytes,
+        budgetBytes: Math.round(oldWorkerBudget(memory)),
+        timeout,
+      }
+      log.warn('an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions', facts)
+      stop(pid)
+    }
+    controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
+  }
+}
+
+function memoryUse(nginxPids: readonly number[]): MemoryUse {
+  // Without a limit, Node returns undefined, 0 or a huge number, depending on its version.
+  const [limit, machineBytes] = [process.constrainedMemory(), totalmem()]
+  return {
+    limitBytes: limit > 0 && limit < machineBytes ? limit : undefined,
+    machineBytes,
+    controllerBytes: bytesOf(process.pid),
+    nginxBytes: nginxPids.reduce((sum, pid) => sum + bytesOf(pid), 0),
+  }
+}
+
+/** What the kernel cannot reclaim. The exact share is not readable for a process of another user. */
+function bytesOf(pid: number): number {
+  const kibIn = (file: string, fields: RegExp): number =>
+    [...readText(`/proc/${pid}/${file}`).matchAll(fields)].reduce((sum, [, kib]) => sum + Number(kib), 0)
+  return 1024 * (kibIn('smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm) || kibIn('status', /^RssAnon:\s+(\d+)/gm))
+}
+
+function stop(pid: number): void {
+  try {
+    process.kill(pid, 'SIGTERM')
+  } catch {
+    // It has ended meanwhile.
+  }
+}

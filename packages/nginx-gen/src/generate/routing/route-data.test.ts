@@ -1,0 +1,107 @@
+import { snapshotOf } from '@kubewire/kube-model'
+import { expect, it } from 'vitest'
+import { printConfig } from '../../language/syntax/print.ts'
+import { routedLua } from '../../simulate/model-lua.ts'
+import { simulateRequest } from '../../simulate/run.ts'
+import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+import { translateIngresses } from '../translate-ingresses.ts'
+import { renderRouted } from './render-routed.ts'
+import { lookupIn } from './table.ts'
+
+const options = { watchWithoutClass: true, configMap: 'shop/settings', host: { addresses: [], hasResolver: true } }
+const modelOf = (...objects) => translateIngresses(snapshotOf(objects), options).value
+const textOf = (...objects) => printConfig(renderRouted(modelOf(...objects)).tree)
+const office = { 'allowlist-source-range': '10.1.0.0/16' }
+const application = (at, more = {}) =>
+  site(`app${at}`, {
+    'allowlist-source-range': `10.${at}.0.0/16`,
+    'denylist-source-range': `10.${at}.0.9`,
+    'enable-cors': 'true',
+    'cors-allow-origin': `https://ui${at}.example`,
+    'cors-allow-headers': `X-App-${at}`,
+    'auth-url': `http://sso${at}.example/check/${at}?host=$host`,
+    'auth-signin': `https://sso${at}.example/start`,
+    'auth-cache-key': '$http_authorization',
+    'proxy-read-timeout': `${100 + at}`,
+    'limit-rps': '10',
+    ...more,
+  })
+
+it('applications with their own lists, origins, auth URLs and timeouts have one configuration', () => {
+  expect(textOf(application(2), application(3))).toBe(textOf(application(1)))
+})
+
+it.each(['route_limit', 'route_auth_cache', 'route_auth_url'])('but each has its own $%s', (name) => {
+  const lookup = lookupIn(renderRouted(modelOf(application(1), application(2))).table)
+  const values = [1, 2]
+    .map((at) => lookup(`app${at}.example.org`).routes[0].set)
+    .map((set) => set[set.indexOf(name) + 1])
+  expect(new Set(values).size).toBe(2)
+})
+
+it.each([
+  ['satisfy: any', { ...office, satisfy: 'any' }, {}, 'allow 10.1.0.0/16'],
+  [
+    'a snippet with access rules',
+    { ...office, 'configuration-snippet': 'allow 10.9.9.9;' },
+    withSnippets,
+    'allow 10.1.0.0/16',
+  ],
+  [
+    'an address that nginx learns late',
+    office,
+    { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' },
+    'allow 10.1.0.0/16',
+  ],
+  ['a timeout of 0', { 'proxy-read-timeout': '0' }, {}, 'proxy_read_timeout 0s'],
+  ['FastCGI', { 'proxy-read-timeout': '7', 'backend-protocol': 'FCGI' }, {}, 'proxy_read_timeout 7s'],
+  [
+    'a snippet with a timeout',
+    { 'proxy-read-timeout': '7' },
+    { 'location-snippet': 'proxy_send_timeout 9s;' },
+    'proxy_read_timeout 7s',
+  ],
+  [
+    'an auth URL whose port a variable could extend',
+    { 'auth-url': 'http://10.0.0.1$request_uri' },
+    {},
+    'http://10.0.0.1$request_uri',
+  ],
+  [
+    'an auth URL that needs no lookup',
+    { 'auth-url': 'http://10.0.0.1/' },
+    {},
+    'set $auth_target $route_auth_direct_url',
+  ],
+])('%s has directives of its own', (_, annotations, data, line) => {
+  expect(textOf(site('a', annotations), settings(data))).toContain(line)
+})
+
+it.each([
+  ['10.1.0.1', true, 'proxy'],
+  ['10.1.0.9', true, 403],
+  ['10.2.0.1', true, 403],
+  ['10.1.0.1', false, 503],
+])('the simulator answers %s (the table has the data: %s) with %s', (clientAddress, hasData, answer) => {
+  const model = modelOf(application(1), ...tea)
+  const { tree, table } = renderRouted(model)
+  const lua = routedLua(model, (key) => (hasData || !key.startsWith('S') ? lookupIn(table)(key) : undefined))
+  const request = { host: 'app1.example.org', clientAddress, headers: { origin: 'https://UI1.example' } }
+  const { outcome, responseHeaders } = simulateRequest(tree, request, { lua })
+  expect(outcome.status ?? outcome.kind).toBe(answer)
+  expect(responseHeaders['access-control-allow-headers']).toBe(hasData ? 'X-App-1' : undefined)
+})
+
+it.each([{}, { 'custom-http-errors': '503' }])(
+  'with default-backend and %j, endpoints change no settings class',
+  (more) => {
+    const states = [[], ['10.0.0.1']]
+    const one = site('a', { 'default-backend': 'sorry', ...more })
+    const classes = states.flatMap((own) =>
+      states.map((other) =>
+        renderRouted(modelOf(one, ...backend('shop/tea', ...own), ...backend('shop/sorry', ...other))).classes.join(),
+      ),
+    )
+    expect(new Set(classes).size).toBe(1)
+  },
+)

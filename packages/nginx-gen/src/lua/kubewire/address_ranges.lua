@@ -1,0 +1,80 @@
+-- Allow and deny lists, as ngx_http_access_module reads them. An address is a string of 4 or 16 bytes.
+
+local ffi = require("ffi")
+
+ffi.cdef("int inet_pton(int family, const char *text, void *bytes);")
+
+local AF_INET, AF_INET6 = 2, 10
+local buffer = ffi.new("unsigned char[16]")
+local mapped_ipv4 = ("\0"):rep(10) .. "\255\255"
+
+local _M = {}
+
+local function parse(text)
+  if ffi.C.inet_pton(AF_INET, text, buffer) == 1 then
+    return ffi.string(buffer, 4)
+  end
+  return ffi.C.inet_pton(AF_INET6, text, buffer) == 1 and ffi.string(buffer, 16) or nil
+end
+
+local function range_of(cidr)
+  local text, bits = cidr:match("^([^/]*)/?(%d*)$")
+  local address = assert(parse(text), "failed to parse a source range")
+  local first, last = {}, {}
+  for i = 1, #address do
+    local size = 2 ^ math.min(math.max(8 * i - (tonumber(bits) or 128), 0), 8)
+    first[i] = address:byte(i) - address:byte(i) % size
+    last[i] = first[i] + size - 1
+  end
+  return { first = string.char(unpack(first)), last = string.char(unpack(last)) }
+end
+
+-- Disjoint ranges in order, by the length of their addresses.
+local function index(cidrs)
+  local ranges, by_length = {}, { [4] = {}, [16] = {} }
+  for i, cidr in ipairs(cidrs) do
+    ranges[i] = range_of(cidr)
+  end
+  table.sort(ranges, function(a, b)
+    return a.first < b.first or a.first == b.first and a.last > b.last
+  end)
+  for _, range in ipairs(ranges) do
+    local list = by_length[#range.first]
+    if #list == 0 or range.first > list[#list].last then
+      list[#list + 1] = range
+    end
+  end
+  return by_length
+end
+
+local function covers(by_length, address)
+  local list = by_length[#address]
+  local low, high = 1, #list
+  while low < high do
+    local middle = math.ceil((low + high) / 2)
+    if list[middle].first <= address then
+      low = middle
+    else
+      high = middle - 1
+    end
+  end
+  return high > 0 and list[low].first <= address and address <= list[low].last
+end
+
+-- Prepares the lists `denied` and `allowed`.
+function _M.compile(ranges)
+  return { denied = index(ranges.denied), allowed = #ranges.allowed > 0 and index(ranges.allowed) }
+end
+
+-- Whether they admit the client with this address.
+function _M.admits(rules, text)
+  local address = parse(text)
+  if not address then
+    return false
+  elseif #address == 16 and address:sub(1, 12) == mapped_ipv4 and (rules.allowed or rules.denied[4][1]) then
+    address = address:sub(13)
+  end
+  return not covers(rules.denied, address) and (not rules.allowed or covers(rules.allowed, address))
+end
+
+return _M
