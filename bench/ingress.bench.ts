@@ -5,11 +5,13 @@
 // `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses, and a TCPRoute with Traefik; `gateway tcp` only the latter.
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
+// `deployments [MiB]` counts reloads and ended sessions under a memory limit; `route-data` compares the CPU time of requests.
 // `original OURS THEIRS [hosts]` compares with ingress-nginx; each path is the root file system of an image.
 // With `metrics` in place of the hosts, it measures only requests with metrics.
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { measureDeployments } from './ingress/deployments.ts'
 import { measureKernel } from './ingress/kernel.ts'
 import { measureLibrary } from './ingress/library.ts'
 import { measureInNamespace } from './ingress/peer.ts'
@@ -23,6 +25,8 @@ if (words.includes('peer')) console.table(await measureInNamespace('peer', hosts
 else if (words.includes('tcp')) console.table(await measureInNamespace('tcp', hosts))
 else if (words.includes('gateway'))
   console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
+else if (words.includes('deployments')) console.table(await measureDeployments('sessions', given ?? 512))
+else if (words.includes('route-data')) console.table(await measureDeployments('cpu', 0))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('neighbour')) console.table(await measureInNamespace('neighbour', given ?? 1000))
 else if (words[0] === 'original')

@@ -70,13 +70,13 @@ export async function cpuPerRequest(
   return (1000 * (sumOverTree(pid, cpuMs) - beforeMs)) / Number(/(\d+) requests in/.exec(report)?.[1])
 }
 
-/** An nginx that answers 200 on port 8080, and serves the file `gigabyte` of `dir`. */
-export function startBackend(dir: string): RunningProgram {
+/** An nginx that answers 200 on a port, and serves the file `gigabyte` of `dir`. */
+export function startBackend(dir: string, port = 8080): RunningProgram {
   writeFileSync(
     `${dir}/backend.conf`,
     `daemon off; pid ${dir}/backend.pid; error_log stderr; events {}
   http { access_log off; keepalive_requests 1000000; sendfile on;
-    server { listen 8080; location / { return 200 ok; } location = /gigabyte { root ${dir}; } } }`,
+    server { listen ${port}; location / { return 200 ok; } location = /gigabyte { root ${dir}; } } }`,
   )
   return startProgram({ program: 'nginx', args: ['-c', `${dir}/backend.conf`] })
 }

@@ -143,7 +143,7 @@ export function formsWorld(seed: number): Required<Pick<StepSpec, 'apply' | 'con
         path: pick(...targets),
         headers: {
           'X-Request-ID': 'fixed',
-          ...pick({}, ...['https://A.test', 'https://x.b.test', 'https://c.test'].map((Origin) => ({ Origin }))),
+          ...pick<Texts>({}, ...['https://A.test', 'https://x.b.test', 'https://c.test'].map((Origin) => ({ Origin }))),
           'X-Gate': pick('200', '200', '401'),
           ...pick({}, { 'X-Echo-Status': '404' }, { 'X-Forwarded-Host': 'outer.test' }),
         },

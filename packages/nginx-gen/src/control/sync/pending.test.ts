@@ -65,7 +65,7 @@ describe('the reasons for a reload', () => {
   const isNew = (host) => `host ${host} has settings that are new`
   const many = Array.from({ length: 12 }, (_, at) => timeout(`h${at}`, 61))
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }]
-  const own = { ...settings({ 'proxy-next-upstream-timeout': '61' }), metadata: { namespace: 'shop', name: 'own' } }
+  const own = { ...settings({ 'proxy-body-size': '2m' }), metadata: { namespace: 'shop', name: 'own' } }
 
   it.each([
     [

@@ -1,0 +1,23 @@
+// Reloads and sessions during everyday edits, and the CPU time of route data. The lab of the ingress tests does the work.
+
+import { bundleDaemon } from '../../test/harness/daemon.ts'
+import { mustRun } from '../../test/harness/process.ts'
+import { bundleRelease } from '../../test/ingress/bundle-release.ts'
+import { addresses } from '../../test/ingress/lab/addresses.ts'
+
+/** `sessions` runs under a memory limit in MiB, and keeps its sessions for five minutes. `cpu` needs wrk and the repository's history. */
+export async function measureDeployments(what: 'sessions' | 'cpu', limitMiB: number): Promise<unknown> {
+  const local = Object.values(addresses).map((address) => `ip address add ${address} dev lo`)
+  const command = [
+    ...[
+      process.execPath,
+      await bundleDaemon('test/ingress/lab/deployments-child.ts'),
+      what,
+      await bundleDaemon('ingress-ts'),
+    ],
+    what === 'cpu' ? await bundleRelease('a6ea4c83') : String(limitMiB),
+  ]
+  // `ip netns exec` would hide the cgroups.
+  const args = ['--net', 'sh', '-ec', ['ip link set lo up', ...local, 'exec "$@"'].join(';'), 'sh', ...command]
+  return JSON.parse(await mustRun({ program: 'unshare', args, timeoutMs: 1_800_000 }))
+}
