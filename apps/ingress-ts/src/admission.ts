@@ -1,7 +1,6 @@
 // The admission webhook: AdmissionReview in, answer out; the decision is the library's.
 // Source: ingress-nginx 1.15 internal/admission/controller; reference: admission webhook.
 
-import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import {
   type EndpointReply,
@@ -16,6 +15,7 @@ import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/
 import type { Admission, ControllerOptions } from '@kubewire/nginx-gen'
 import { admitAmong, admitRoute, type Claimant } from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
+import { checkPair } from './certificates/trust.ts'
 
 /** What the webhook works with. */
 export interface AdmissionParts {
@@ -61,9 +61,7 @@ export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> 
   const reload = merge(watchFile(parts.certificateFile), watchFile(parts.keyFile)).subscribe(() => {
     readPair(parts)
       .then((pair) => {
-        // Throws while only one of the two files is new, before the server is touched.
-        if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
-          throw new Error('the key does not match the certificate')
+        checkPair(pair)
         endpoints.setTls(pair)
       })
       .catch((error: unknown) =>

@@ -48,7 +48,7 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 
 // COMPAT: healthy means not shutting down, nginx alive, and backends pushed at least once (ingress-nginx 1.15 checker.go).
 // It also needs a free connection, without which nginx answers every request with 500, and the nginx for streams.
-async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
+export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'
   try {

@@ -7,6 +7,8 @@ export type { Change, ClusterView } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
 export type { WantedStreams } from './control/pipeline/stream-stage.ts'
 export type { Quarantined } from './control/quarantine/quarantine.ts'
+export { isLastReplica, replicaSelector } from './control/status/replicas.ts'
+export { type HandoverStep, handoverSteps } from './control/sync/handover-steps.ts'
 export {
   type MemoryUse,
   type OldWorker,

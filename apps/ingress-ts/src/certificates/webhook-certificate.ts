@@ -1,12 +1,12 @@
 // `ingress-ts webhook-certificate`, which the chart's Jobs run: creates the admission webhook's Secret unless it exists, and
 // makes the API server trust it. A certificate made by the chart itself would change with every `helm template`.
 
-import { X509Certificate } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { connectCluster } from '@kubewire/daemon-kit'
 import { type Cluster, isConflict, WatchError } from '@kubewire/informer'
 import { createSelfSigned } from './self-signed.ts'
+import { caBundleFor } from './trust.ts'
 
 const usage = 'usage: ingress-ts webhook-certificate --namespace NAME --secret NAME --service NAME [--webhook NAME]'
 
@@ -63,20 +63,10 @@ async function ensureSecret(cluster: Cluster, namespace: string, name: string, h
     if (!isConflict(error)) throw error
     return cluster.request<Secret>({ method: 'GET', path: `${secrets}/${name}` })
   })
-  const { 'tls.crt': served = '', 'ca.crt': authority } = stored.data ?? {}
-  if (!isValidFor(host, Buffer.from(served, 'base64')))
+  const caBundle = caBundleFor(stored.data, host, Date.now())
+  if (caBundle === undefined)
     throw new Error(`Secret ${namespace}/${name} has no valid certificate for ${host}; delete it to get a new one`)
-  return authority || served
-}
-
-function isValidFor(host: string, pem: Buffer): boolean {
-  try {
-    const certificate = new X509Certificate(pem)
-    const hasHost = certificate.checkHost(host, { subject: 'never' }) !== undefined
-    return hasHost && Date.parse(certificate.validTo) > Date.now()
-  } catch {
-    return false
-  }
+  return caBundle
 }
 
 async function trustCertificate(cluster: Cluster, name: string, caBundle: string): Promise<void> {

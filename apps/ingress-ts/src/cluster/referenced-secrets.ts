@@ -9,6 +9,7 @@ import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type
 import { type Observable, Subject } from 'rxjs'
 import { limitByNamespace } from './limit-parallel.ts'
 import { type SecretMetadata, watchSecretMetadata } from './secret-metadata.ts'
+import { countsAsMissing, type FailedReading } from './unreadable-secret.ts'
 
 /** What is watched, and where. */
 export interface ReferencedSecretsOptions {
@@ -209,19 +210,25 @@ class SecretReader {
       else if (!isMissing && !this.#isClosed) {
         onError(error as WatchError)
         this.#listed.delete(entry.namespace)
-        // A Secret that RBAC keeps hiding, or whose name is invalid, must not keep the controller from starting.
-        const isFinal = [400, 403, 422].includes((error as WatchError).status?.code ?? 0) && failures >= 2
-        const isAbsent =
-          !this.#isByName &&
-          this.#metadata.informer.hasSynced &&
-          !this.#metadata.informer.store.get(entry.name, entry.namespace)
-        if ((isAbsent || (isFinal && this.#isByName)) && this.unread.has(objectKey(entry.namespace, entry.name)))
+        const failed = {
+          status: (error as WatchError).status?.code,
+          earlierFailures: failures,
+          listing: this.#listingOf(entry),
+        }
+        if (countsAsMissing(failed) && this.unread.has(objectKey(entry.namespace, entry.name)))
           this.#accept(entry, undefined)
         this.#retry(entry, failures)
       }
     } finally {
       this.#readings--
     }
+  }
+
+  #listingOf({ name, namespace }: Entry): FailedReading['listing'] {
+    if (this.#isByName) return 'forbidden'
+    const { hasSynced, store } = this.#metadata.informer
+    if (!hasSynced) return 'pending'
+    return store.get(name, namespace) ? 'present' : 'absent'
   }
 
   /** The Secret of an entry; `undefined` when a list does not hold it, rejects with a 404 when it is got by its name. */

@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { StartError } from '../start-checks.ts'
 import { createNginxFiles } from './nginx-files.ts'
+import { userIds } from './user-ids.ts'
 
 it('names the flag where the run directory cannot be made, and closes the control folder to others', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-files-'))
@@ -17,4 +18,60 @@ it('names the flag where the run directory cannot be made, and closes the contro
   } finally {
     rmSync(dir, { recursive: true })
   }
+})
+
+function runDirectory() {
+  const dir = mkdtempSync(join(tmpdir(), 'kubewire-files-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  return dir
+}
+
+const passwords = { name: 'passwd', content: 'a:b', isSecret: true }
+
+it('keeps keys, passwords and the token from other users, also in directories that were left open', async () => {
+  const dir = runDirectory()
+  for (const name of ['control', 'files', 'temp', 'stream']) mkdirSync(join(dir, name), { mode: 0o777 })
+  const files = await createNginxFiles(dir, 'nobody')
+  await files.writeFiles([passwords, { name: 'ca', content: 'PEM', isSecret: false }])
+  await Promise.all([files.writeConfig(''), files.writeCandidate('')])
+  const modes = {
+    ...{ '.': 0o755, control: 0o700, files: 0o750, temp: 0o700, stream: 0o750, 'control/token': 0o600 },
+    ...{ 'files/passwd': 0o640, 'files/ca': 0o644, 'nginx.conf': 0o600, 'nginx.conf.candidate': 0o600 },
+  }
+  const statOf = (name) => statSync(join(dir, name))
+  expect(Object.fromEntries(Object.keys(modes).map((name) => [name, statOf(name).mode & 0o777]))).toEqual(modes)
+  const worker = userInfo().uid === 0 ? await userIds('nobody') : userInfo()
+  expect(statOf('temp').uid).toBe(worker.uid)
+  for (const name of ['files', 'files/passwd', 'stream'])
+    expect(statOf(name)).toMatchObject({ uid: userInfo().uid, gid: worker.gid })
+})
+
+it('the next controller keeps the token, drops what was handed to a reload, and replaces a damaged token', async () => {
+  const dir = runDirectory()
+  const first = await createNginxFiles(dir, 'nobody')
+  for (const file of [first.controlSocket, join(first.streamDir, 'a.sock')]) writeFileSync(file, '')
+  first.removeSockets()
+  for (const file of [first.seedFile, first.routesFile]) writeFileSync(file, 'old')
+  expect((await createNginxFiles(dir, 'nobody')).controlToken).toBe(first.controlToken)
+  expect([readdirSync(join(dir, 'control')), readdirSync(first.streamDir)]).toEqual([['token'], []])
+  for (const damaged of ['', 'a', `${first.controlToken}!`, `!${first.controlToken}`]) {
+    writeFileSync(join(dir, 'control/token'), damaged)
+    expect((await createNginxFiles(dir, 'nobody')).controlToken).toMatch(/^[0-9a-f]{64}$/)
+  }
+})
+
+it('removes the files that no configuration names', async () => {
+  const files = await createNginxFiles(runDirectory(), 'nobody')
+  await files.writeFiles([passwords, { ...passwords, name: 'old' }])
+  files.removeFilesExcept(new Set(['passwd']))
+  expect(readdirSync(files.filesDir)).toEqual(['passwd'])
+})
+
+it("buffers bodies in the run directory if the wanted one is another user's", async () => {
+  const [dir, wanted] = [runDirectory(), join(runDirectory(), 'nginx/bodies')]
+  expect((await createNginxFiles(dir, 'nobody', wanted)).tempDir).toBe(wanted)
+  if (userInfo().uid === 0) chownSync(wanted, 1, 1)
+  else chmodSync(wanted, 0o500)
+  for (const unusable of [wanted, '/dev/null/bodies'])
+    expect((await createNginxFiles(dir, 'nobody', unusable)).tempDir).toBe(join(dir, 'temp'))
 })

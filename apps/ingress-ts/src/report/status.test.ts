@@ -1,7 +1,7 @@
 import { createLog } from '@kubewire/daemon-kit'
 import { type Cluster, WatchError } from '@kubewire/informer'
 import type { Ingress } from '@kubewire/kube-model'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createStatusWriter, type StatusParts } from './status.ts'
 
 /** Answers of the API by path; what is missing is not there, an Error is thrown. */
@@ -101,4 +101,21 @@ it('writes a status once per interval, however often another controller overwrit
   }
   await writer.close()
   expect(writes).toBe(1)
+})
+
+it.each([
+  ['the last replica', ['controller-0'], { clearsOnShutdown: true }, true, true],
+  ['a rollout', ['controller-0', 'next'], { clearsOnShutdown: true }, false, false],
+  ['--update-status-on-shutdown=false', ['controller-0'], {}, false, true],
+  ['two addresses', ['controller-0'], { clearsOnShutdown: true, published: '192.0.2.1,192.0.2.2' }, false, true],
+])('the status and the finalizers at a shutdown with %s', async (_, names, parts, isCleared, isReleased) => {
+  const items = names.map((name) => ({ metadata: { name, labels: { app: 'edge' } }, status: { phase: 'Running' } }))
+  const answers = {
+    '/api/v1/namespaces/ingress/pods': { items },
+    '/api/v1/namespaces/ingress/pods/controller-0': items[0],
+  }
+  const onLastReplica = vi.fn()
+  const bodies = await written(answers, { published: '192.0.2.1', onLastReplica, ...parts })
+  expect(bodies.some(({ status }) => status.loadBalancer.ingress.length === 0)).toBe(isCleared)
+  expect(onLastReplica).toHaveBeenCalledTimes(Number(isReleased))
 })

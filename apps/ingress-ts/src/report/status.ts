@@ -15,6 +15,7 @@ import {
   type Service,
 } from '@kubewire/kube-model'
 import { statusAddresses } from '@kubewire/nginx-gen'
+import { isLastReplica, replicaSelector } from '@kubewire/nginx-gen/internal'
 import { limitParallel } from '../cluster/limit-parallel.ts'
 import { createWriteQueue, type Write } from './write-queue.ts'
 
@@ -163,18 +164,10 @@ async function currentAddresses(parts: StatusParts): Promise<readonly LoadBalanc
 async function controllerPods({ cluster, pod }: StatusParts): Promise<readonly Pod[]> {
   const own = await read<Pod>(cluster, resourcePath(Pods, pod))
   if (own === undefined) throw new Error(`the controller's Pod ${pod.namespace}/${pod.name} does not exist`)
-  const labels = Object.entries(own.metadata?.labels ?? {}).filter(([key]) => !hashLabels.has(key))
-  if (labels.length === 0) return [own]
-  const labelSelector = labels.map(([key, value]) => `${key}=${value}`).join(',')
+  const labelSelector = replicaSelector(own)
+  if (labelSelector === undefined) return [own]
   return listAll<Pod>(cluster, resourcePath(Pods, { namespace: pod.namespace }), { labelSelector })
 }
-
-// These differ between the pods of one controller during a rollout.
-const hashLabels: ReadonlySet<string> = new Set([
-  'pod-template-hash',
-  'controller-revision-hash',
-  'pod-template-generation',
-])
 
 function dueWrites(
   parts: StatusParts,
@@ -238,8 +231,7 @@ async function clearIfAlone(parts: StatusParts): Promise<void> {
 }
 
 async function isAlone(parts: StatusParts): Promise<boolean> {
-  const pods = await controllerPods(parts)
-  return pods.every(({ metadata, status }) => metadata?.name === parts.pod.name || status?.phase !== 'Running')
+  return isLastReplica(parts.pod.name, await controllerPods(parts))
 }
 
 async function read<T>(cluster: Cluster, path: string): Promise<T | undefined> {

@@ -1,12 +1,14 @@
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
+import { systemClock } from '@kubewire/daemon-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { withoutConfigId } from '../nginx/config-id.ts'
+import { PushError, takenOver } from '../nginx/data-push.ts'
 import { createNginxFiles } from '../nginx/nginx-files.ts'
-import { createHandover } from './handover.ts'
+import { createHandover, retryPush } from './handover.ts'
 
 const text = 'events {\n}\nhttp {\n    access_log off;\n}\n'
 
@@ -60,4 +62,105 @@ it('a reload fails if the master exits', async () => {
   const { nginx, done } = await reloading({})
   nginx.pid = undefined
   await expect(done).rejects.toThrow('nginx exited')
+})
+
+/** An nginx that loads what it is given, and a log of what happens to it. Sleeps take no time. */
+async function obedient() {
+  const runDir = mkdtempSync(join(tmpdir(), 'kw-'))
+  const files = await createNginxFiles(runDir, userInfo().username)
+  const world = { calls: [], isOwner: true, status: 'Active connections: 1', id: '' }
+  const workers = createServer((_, response) => response.end(`configuration-${world.id}`))
+  const note =
+    (name) =>
+    async (value = '') =>
+      void world.calls.push(`${name} ${typeof value === 'object' ? JSON.stringify(value) : value}`.trim())
+  const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation(note('sleep'))
+  onTestFinished(() => {
+    sleep.mockRestore()
+    workers.close()
+    rmSync(runDir, { recursive: true })
+  })
+  const reload = () => {
+    const handed = [files.routesFile, files.seedFile]
+      .filter(existsSync)
+      .map((file) => `${(statSync(file).mode & 0o777).toString(8)}:${readFileSync(file, 'utf8').trim()}`)
+    world.id = withoutConfigId(readFileSync(files.configFile, 'utf8')).id
+    world.calls.push(`load ${handed.join(' ')}`)
+  }
+  const start = async () => {
+    await once(workers.listen(join(runDir, 'control/id.sock')), 'listening')
+    nginx.pid = 1
+    reload()
+  }
+  const nginx = { pid: undefined, start, reload }
+  const push = {
+    ...{ takeOver: note('take over'), pushChange: note('push'), drain: note('drain') },
+    ...{ isOwner: async () => world.isOwner, generation: async () => 3, status: async () => world.status },
+  }
+  const parts = {
+    files,
+    nginx,
+    push,
+    flags: { 'reload-drain': 200, 'dynamic-configuration-retries': 2 },
+    log: { warn: () => {} },
+  }
+  const handover = createHandover(parts)
+  const apply = (change = {}) =>
+    handover
+      .reload({ text, files: [], data: { routes: {}, certificates: 'keys' }, isForeign: false, ...change })
+      .then(() => world.calls.splice(0))
+  writeFileSync(join(runDir, 'control/id.sock'), '')
+  expect(await apply()).toEqual(['load 600:', 'take over'])
+  return { world, parts, apply, handover }
+}
+
+it('a controller that was followed reloads nothing, until it takes over again', async () => {
+  const { world, parts, apply, handover } = await obedient()
+  world.isOwner = false
+  await expect(apply()).rejects.toMatchObject({ status: takenOver })
+  expect(await apply({ isForeign: true, text: `${text}lua_shared_dict a 1m;` })).toEqual([
+    'push {"certificates":"keys","routes":{}}',
+    'load 600: 600:{"certificates":"keys","generation":3}',
+    'sleep 500',
+    'take over',
+  ])
+  handover.amendReload({ late: '1' }, [])
+  expect([parts.files.seedFile, parts.files.routesFile].filter(existsSync)).toEqual([])
+})
+
+it('clients are asked to reconnect before a reload, which also happens if that fails', async () => {
+  const { world, parts, apply } = await obedient()
+  world.status = 'Active connections: 12'
+  expect(await apply()).toEqual(['drain 1200', 'sleep 200', 'load 600:'])
+  parts.flags['reload-drain'] = 0
+  expect(await apply()).toEqual(['load 600:'])
+  parts.flags['reload-drain'] = 200
+  parts.push.drain = () => Promise.reject(new Error('no answer'))
+  expect(await apply()).toEqual(['load 600:'])
+})
+
+it('a password file outlives its configuration by one reload', async () => {
+  const { parts, apply } = await obedient()
+  const present = []
+  for (const files of [[{ name: 'passwd-1', content: 'a:b', isSecret: true }], [], []]) {
+    await apply({ files })
+    present.push(existsSync(join(parts.files.filesDir, 'passwd-1')))
+  }
+  expect(present).toEqual([true, true, false])
+})
+
+it.each([
+  ['once', [500], 1, ['sleep 1000', 'done']],
+  ['always', [500, 500, 500], 1, ['sleep 1000', 'sleep 1300', 'failed']],
+  ['because of another controller', [takenOver], 1, ['failed']],
+  ['because nginx has exited', [500], undefined, ['failed']],
+])('a push that fails %s', async (_, statuses, pid, calls) => {
+  const { world, parts } = await obedient()
+  const attempt = vi.fn()
+  for (const status of statuses) attempt.mockRejectedValueOnce(new PushError('no', status))
+  const result = await retryPush({ ...parts, nginx: { pid } }, attempt).then(
+    () => 'done',
+    () => 'failed',
+  )
+  expect([...world.calls, result]).toEqual(calls)
 })

@@ -4,6 +4,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import type { DataChange, IngressFlags } from '@kubewire/nginx-gen'
 import type { ReloadRequest, SyncPort } from '@kubewire/nginx-gen/internal'
+import { type HandoverStep, handoverSteps } from '@kubewire/nginx-gen/internal'
 import { waitForConfig, withConfigId } from '../nginx/config-id.ts'
 import { type DataPush, PushError, takenOver } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
@@ -38,25 +39,34 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
     handed: Handed,
   ): Promise<void> => {
-    const isStart = nginx.pid === undefined
-    if (!isStart && !isForeign && !(await push.isOwner()))
-      throw new PushError('another controller has taken over', takenOver)
-    const isResized = !isStart && dictionariesOf(readFileSync(files.configFile, 'utf8')) !== dictionariesOf(text)
-    if (isStart) files.removeSockets()
-    else if (isForeign) await push.pushChange({ ...data, routes: {} })
-    await files.writeFiles(request.files)
-    writeFileSync(files.routesFile, (handed.lines ?? []).join(''), { mode: 0o600 })
-    handed.lines = undefined
-    if (isResized)
-      writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), { mode: 0o600 })
-    const config = withConfigId(text, files.runDir)
-    await files.writeConfig(config.text)
-    if (isStart) await nginx.start(files.configFile)
-    else await drainConnections(parts).then(nginx.reload)
-    await waitForConfig(nginx, files.runDir, config.id, loadLimitMs)
-    // An old worker would put a push into its old dictionaries, or handle it with the code of another release.
-    if (isResized || isForeign) await systemClock.sleep(oldWorkersMs)
-    if (isStart || isResized || isForeign) await push.takeOver()
+    const loadBy = async (act: () => Promise<void>): Promise<void> => {
+      const config = withConfigId(text, files.runDir)
+      await files.writeConfig(config.text)
+      await act()
+      await waitForConfig(nginx, files.runDir, config.id, loadLimitMs)
+    }
+    const steps: Record<HandoverStep, () => unknown> = {
+      'remove-sockets': () => files.removeSockets(),
+      'check-owner': async () => {
+        if (!(await push.isOwner())) throw new PushError('another controller has taken over', takenOver)
+      },
+      'push-data': () => push.pushChange({ ...data, routes: {} }),
+      'write-files': async () => {
+        await files.writeFiles(request.files)
+        writeFileSync(files.routesFile, (handed.lines ?? []).join(''), { mode: 0o600 })
+        handed.lines = undefined
+      },
+      seed: async () =>
+        writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
+          mode: 0o600,
+        }),
+      start: () => loadBy(() => nginx.start(files.configFile)),
+      reload: () => loadBy(() => drainConnections(parts).then(nginx.reload)),
+      'await-old-workers': () => systemClock.sleep(oldWorkersMs),
+      'take-over': () => push.takeOver(),
+    }
+    const running = nginx.pid === undefined ? undefined : { text: readFileSync(files.configFile, 'utf8'), isForeign }
+    for (const step of handoverSteps(text, running)) await steps[step]()
   }
   return {
     reload: async (request) => {
@@ -83,10 +93,6 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
 
 function linesOf(routes: DataChange['routes']): string[] {
   return Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
-}
-
-function dictionariesOf(text: string): string | undefined {
-  return text.match(/^ *lua_shared_dict .*/gm)?.join()
 }
 
 /** A reload closes idle connections, and loses a request that is on its way. So responses first ask clients to reconnect. */

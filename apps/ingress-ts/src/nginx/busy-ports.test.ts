@@ -1,0 +1,32 @@
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { expect, it, vi } from 'vitest'
+import { createBusyPorts, listensOf } from './busy-ports.ts'
+
+it('reads the ports of a configuration', () => {
+  const text =
+    '  listen 80;\nlisten [::]:53 udp reuseport;\nlisten "192.0.2.1:443" ssl;\nlisten unix:/a:1;\n# listen 81;'
+  expect(listensOf(text).map(({ host, port }) => `${host} ${port}`)).toEqual([
+    '0.0.0.0 TCP 80',
+    ':: UDP 53',
+    '192.0.2.1 TCP 443',
+  ])
+})
+
+it.each([
+  ['TCP', '', () => createServer().listen(0, '127.0.0.1')],
+  ['UDP', ' udp', () => createSocket('udp4').bind(0, '127.0.0.1')],
+])('a %s port is busy while another program has it', async (protocol, option, open) => {
+  const other = open()
+  await once(other, 'listening')
+  const [port, text] = [`${protocol} ${other.address().port}`, `listen 127.0.0.1:${other.address().port}${option};`]
+  const changes = []
+  const ports = createBusyPorts(() => changes.push(ports.has(port)), 5)
+  await ports.find(text, text)
+  expect(changes).toEqual([])
+  await ports.find(`listen 127.0.0.1:0;\n${text}`, '')
+  other.close()
+  await vi.waitUntil(() => !ports.has(port), 60_000)
+  expect(changes).toEqual([true, false])
+})

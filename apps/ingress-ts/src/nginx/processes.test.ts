@@ -1,0 +1,105 @@
+// The adapters for nginx's processes, on a shell script that has nginx's titles.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { withConfigId } from './config-id.ts'
+import { createNginxProcess } from './nginx-process.ts'
+import { createOldWorkerCheck } from './old-workers.ts'
+import { endOf, findRunningNginx, killGroup, workersOf } from './running-nginx.ts'
+
+const [current, old] = ['nginx: worker process', 'nginx: worker process is shutting down']
+
+function create(script) {
+  const runDir = mkdtempSync(join(tmpdir(), 'kubewire-processes-'))
+  const [binary, file] = [join(runDir, 'nginx'), join(runDir, 'nginx.conf')]
+  const onExit = vi.fn()
+  writeFileSync(binary, `#!/bin/bash\n${script}`, { mode: 0o755 })
+  onTestFinished(() => rmSync(runDir, { recursive: true }))
+  return { runDir, file, onExit, nginx: createNginxProcess({ binary, runDir, onExit }) }
+}
+
+/** A master that never finishes its sessions, with workers of these titles. */
+async function start(...titles) {
+  const children = titles.map((title) => `(exec -a '${title}' sleep 300) &`).join('\n')
+  const made = create(
+    `trap '' QUIT\necho $$ > "$2/nginx.pid"\n${children}\nexec -a "nginx: master process $2" sleep 300`,
+  )
+  await made.nginx.start(made.file)
+  const { pid } = made.nginx
+  onTestFinished(() => killGroup(pid))
+  await vi.waitUntil(
+    () => workersOf(pid).length === titles.length && readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('nginx'),
+    { timeout: 60_000, interval: 5 },
+  )
+  return { ...made, pid, workers: workersOf(pid).map((one) => one.pid) }
+}
+
+it('the test of a file gives the reason and the line, and one that was killed decides nothing', async () => {
+  const test = (script, { nginx, file } = create(script)) => nginx.test(file)
+  expect(await test('[ "$1" = -t ]')).toBeUndefined()
+  expect(await test('echo "nginx: [emerg] 12#12: unknown directive in $6:42" >&2; exit 1')).toEqual({
+    message: 'unknown directive in nginx.conf:42',
+    line: 42,
+  })
+  expect(await test('echo crashed >&2; exit 2')).toEqual({ message: 'crashed', line: undefined })
+  for (const signal of ['KILL', 'TERM']) await expect(test(`kill -${signal} $$`)).rejects.toThrow(signal)
+})
+
+it('a master that crashes is reported, and its workers do not go on serving', async () => {
+  const { nginx, pid, workers, onExit } = await start(current)
+  expect(nginx.hasOldWorkers()).toBe(false)
+  process.kill(pid, 'SIGKILL')
+  await endOf(workers[0])
+  expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, [['SIGKILL']]])
+})
+
+it('a shutdown ends at its limit although sessions remain, and restarts nothing', async () => {
+  const { nginx, workers, onExit } = await start(old, current)
+  expect(nginx.hasOldWorkers()).toBe(true)
+  await nginx.quit(10)
+  await Promise.all(workers.map(endOf))
+  expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, []])
+})
+
+it.each([
+  [[old, current], false],
+  [[old], true],
+  [[], false],
+])('an nginx with the workers %j is found, and is quitting: %s', async (titles, isQuitting) => {
+  const { runDir, file, pid } = await start(...titles)
+  writeFileSync(file, withConfigId('http {\n}\n', runDir).text)
+  // No worker confirms the file, so it may never have been loaded.
+  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting, config: undefined })
+})
+
+it('no other process is taken over', async () => {
+  const [{ runDir }, other] = [create(''), await start(current)]
+  for (const pid of ['', 'x', process.pid, other.pid]) {
+    writeFileSync(join(runDir, 'nginx.pid'), String(pid))
+    expect(await findRunningNginx(runDir)).toBeUndefined()
+  }
+})
+
+it('old workers stay until the memory limit has no room for them, and then go with a log line and a metric', async () => {
+  const { pid, workers } = await start(old, old, current)
+  const [warn, oldWorkers] = [vi.fn(), vi.fn()]
+  const check = createOldWorkerCheck({ log: { warn }, controllerMetrics: { oldWorkers } })
+  const limit = vi.spyOn(process, 'constrainedMemory')
+  onTestFinished(() => limit.mockRestore())
+  for (const bytes of [0, 2 ** 64, 2 ** 20]) {
+    limit.mockReturnValue(bytes)
+    check([pid], '0')
+  }
+  await endOf(workers[0])
+  check([], '0')
+  expect(workersOf(pid).map((one) => one.pid)).toEqual(workers.slice(1))
+  expect(warn.mock.calls).toMatchObject([[expect.any(String), { pid: workers[0], budgetBytes: 0 }]])
+  expect(oldWorkers.mock.calls).toEqual([
+    [2, 0],
+    [2, 0],
+    [1, 1],
+    [0, 0],
+  ])
+})

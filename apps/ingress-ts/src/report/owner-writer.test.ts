@@ -1,0 +1,24 @@
+import { expect, it, vi } from 'vitest'
+import { createOwnerWriter } from './owner-writer.ts'
+
+it('only the leader records the owners, and it tries again after a failure', async () => {
+  const object = { kind: 'ConfigMap', metadata: { namespace: 'edge', name: 'owners', resourceVersion: '7' } }
+  const [request, warn] = [vi.fn().mockRejectedValueOnce(new Error('forbidden')), vi.fn()]
+  const writer = createOwnerWriter(
+    { request },
+    { outputs: { ownerRecord: { values: () => [{ verb: 'update', object }] } } },
+    { warn },
+  )
+  writer.note()
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(request).not.toHaveBeenCalled()
+  writer.onLeader(true)
+  await vi.waitUntil(() => request.mock.calls.length === 2, 60_000)
+  await writer.close()
+  expect(request).toHaveBeenLastCalledWith({
+    method: 'PUT',
+    path: '/api/v1/namespaces/edge/configmaps/owners',
+    body: object,
+  })
+  expect(warn).toHaveBeenCalledOnce()
+})

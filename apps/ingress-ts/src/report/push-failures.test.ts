@@ -1,0 +1,23 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { trackPushFailures } from './push-failures.ts'
+
+it('rejected data is reported, and pushed again until nginx accepts it', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const [retry, tell, pushed] = [vi.fn(), vi.fn(), vi.fn()]
+  const onResult = trackPushFailures(
+    { log: { error: () => {} }, events: { tell }, controllerMetrics: { pushed }, pod: {} },
+    retry,
+  )
+  const retries = [new Error('full'), new Error('full'), undefined].map((error) => {
+    for (const kind of ['servers', 'routes']) onResult(kind, error)
+    vi.advanceTimersByTime(5000)
+    return [retry.mock.calls.length, pushed.mock.lastCall[1]]
+  })
+  expect(retries).toEqual([
+    [1, false],
+    [2, false],
+    [2, true],
+  ])
+  expect(tell.mock.calls.map(([{ type, reason }]) => `${type} ${reason}`)).toEqual(Array(4).fill('Warning PushFailed'))
+})

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import { handoverSteps } from './handover-steps.ts'
+
+const withTable = (size) => `http {\n    lua_shared_dict route_table ${size};\n}`
+
+it.each([
+  ['a start', undefined, 'remove-sockets write-files start take-over'],
+  [
+    'a reload',
+    { text: `# lua_shared_dict old 1m;\n${withTable('40m')}`, isForeign: false },
+    'check-owner write-files reload',
+  ],
+  [
+    'a larger dictionary',
+    { text: withTable('32m'), isForeign: false },
+    'check-owner write-files seed reload await-old-workers take-over',
+  ],
+  [
+    "another controller's nginx",
+    { text: withTable('40m'), isForeign: true },
+    'push-data write-files reload await-old-workers take-over',
+  ],
+  ['one without Lua', { text: '', isForeign: true }, 'push-data write-files seed reload await-old-workers take-over'],
+])('the steps for %s', (_, running, steps) => {
+  expect(handoverSteps(withTable('40m'), running).join(' ')).toBe(steps)
+})
