@@ -45,7 +45,10 @@ describe.skipIf(missing !== undefined)('hosts as data and hosts as servers on a 
 
   it.each(seeds)('answer the same in world %i', async (seed) => {
     const random = createRandom(seed)
-    const { value: model } = translateIngresses(snapshotOf(randomObjects(random)), { watchWithoutClass: true })
+    const { value: model } = translateIngresses(snapshotOf(randomObjects(random)), {
+      routeData: true,
+      watchWithoutClass: true,
+    })
     const requests = randomRequests(random, 80)
     const [servers, data] = worlds as [NginxWorld, NginxWorld]
     const routed = renderRouted(model, data.paths)

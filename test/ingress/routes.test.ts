@@ -24,7 +24,7 @@ it('the router answers what servers answer, for random clusters and requests', (
   for (const seed of seeds) {
     const random = createRandom(seed)
     const objects = randomObjects(random)
-    const { value: model } = translateIngresses(snapshotOf(objects), { watchWithoutClass: true })
+    const { value: model } = translateIngresses(snapshotOf(objects), { routeData: true, watchWithoutClass: true })
     const routed = renderRouted(model)
     routedHosts += routed.hosts.filter(({ kind }) => kind === 'routed').length
     const asServers = createAsker(sourceTree(renderConfig(model)), model, undefined)

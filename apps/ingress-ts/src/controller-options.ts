@@ -37,6 +37,7 @@ export function controllerOptions(
     ...toControllerOptions(flags),
     hasIngressClasses,
     zone,
+    routeData: true,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
     // Not `availableParallelism`, which from Node 22 on has already rounded the quota down.
     cpus: grantedCpus(readCpuQuota(), allowedCpus(readText('/proc/self/status')) ?? cpus().length),

@@ -72,7 +72,7 @@ export function runIngressCase(
 
 function askedOf({ tree, model }: Rendered, routes: 'static' | 'data'): Pick<SimulatedWorld, 'tree' | 'lua'> {
   if (routes === 'static') return { tree: sourceTree(tree) }
-  const routed = renderRouted(model)
+  const routed = renderRouted({ ...model, options: { ...model.options, routeData: true } })
   return { tree: sourceTree(routed.tree), lua: routedLua(model, lookupIn(routed.table)) }
 }
 

@@ -18,6 +18,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
   watchWithoutClass: true,
   configMap: 'shop/settings',
   hostOwnersConfigMap: 'shop/host-owners',
+  routeData: true,
   sslPassthrough: true,
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
 }

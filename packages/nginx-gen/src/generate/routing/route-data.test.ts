@@ -8,7 +8,12 @@ import { translateIngresses } from '../translate-ingresses.ts'
 import { renderRouted } from './render-routed.ts'
 import { lookupIn } from './table.ts'
 
-const options = { watchWithoutClass: true, configMap: 'shop/settings', host: { addresses: [], hasResolver: true } }
+const options = {
+  routeData: true,
+  watchWithoutClass: true,
+  configMap: 'shop/settings',
+  host: { addresses: [], hasResolver: true },
+}
 const modelOf = (...objects) => translateIngresses(snapshotOf(objects), options).value
 const textOf = (...objects) => printConfig(renderRouted(modelOf(...objects)).tree)
 const office = { 'allowlist-source-range': '10.1.0.0/16' }
@@ -105,3 +110,8 @@ it.each([{}, { 'custom-http-errors': '503' }])(
     expect(new Set(classes).size).toBe(1)
   },
 )
+
+it('without the option, the table of Ingresses has only hosts', () => {
+  const { value } = translateIngresses(snapshotOf([application(1)]), { watchWithoutClass: true })
+  expect(Object.keys(renderRouted(value).table).sort()).toEqual(['_', 'app1.example.org'])
+})

@@ -35,7 +35,11 @@ export function routingOf(model: Model, paths: ConfigPaths, before: Routing | un
   const render = renderModelOf(model, paths, before?.render, false)
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
   // The directives of an extension may build on those that route data replaces.
-  const ofClasses = { ...render, rendered, hasRouteData: model.options.extraFamilies.length === 0 }
+  const ofClasses = {
+    ...render,
+    rendered,
+    hasRouteData: model.options.routeData === true && model.options.extraFamilies.length === 0,
+  }
   const lookAt = oncePerObject((server: Server) => {
     const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
     return { settings, reason: whyStatic(server, model, settings) }

@@ -51,7 +51,13 @@ function serve({ policy, extension, settings = {}, rule, more = [], listeners, r
   const gatewayOptions = listeners
     ? { controllerName: 'x', assumedClasses: [] }
     : { controllerName: 'x', shared: ['shop/edge'] }
-  const options = { configMap: 'ingress/main', watchWithoutClass: true, gateway: gatewayOptions, modules }
+  const options = {
+    configMap: 'ingress/main',
+    routeData: true,
+    watchWithoutClass: true,
+    gateway: gatewayOptions,
+    modules,
+  }
   const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
   const branch = simulateGateway(model, { host: 'a.test', path: '/', clientAddress: '192.0.2.1', ...request })
     ?.branches[0]

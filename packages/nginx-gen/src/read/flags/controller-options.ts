@@ -64,6 +64,11 @@ export interface ControllerOptions {
   readonly hostOwnership?: boolean | undefined
   /** `namespace/name` of the ConfigMap that records those namespaces. */
   readonly hostOwnersConfigMap?: string | undefined
+  /**
+   * Whether timeouts, source ranges, CORS, auth URLs and the identity of a rate limit are in the routing table, as in
+   * ingress-ts, and not in settings classes. Keys of the table that start with a capital letter are then not hosts.
+   */
+  readonly routeData?: boolean | undefined
   /** Hosts of one namespace that may have a server block. Default: 1,000. */
   readonly maxServerBlocks?: number | undefined
   /** The highest bcrypt cost of a basic authentication password. Default: 12. */
