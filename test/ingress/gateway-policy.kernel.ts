@@ -296,7 +296,7 @@ describe.skipIf(missing !== undefined)('access rules of routes and Gateways', ()
 
   it('stops serving a Gateway whose password Secret is gone, until it is back', async () => {
     await world.api('DELETE', passwords)
-    await world.until('404', 'staff.test', '/', ...from('10.20.3.4'))
+    await world.until('503', 'staff.test', '/', ...from('10.20.3.4'))
     await poll(() => statusOf(gateway('shop/staff'))).toMatch(/InvalidParameters/)
     await put(passwords)
     await world.until('200 page', 'staff.test', '/', ...from('10.20.3.4'))

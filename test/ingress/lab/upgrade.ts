@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { exchange, open, startBackends, streamService, tcp, udp } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { ask, get, type Lab, until } from './lab.ts'
-import { addresses, configMap } from './objects.ts'
+import { addresses, configMap, ingress } from './objects.ts'
 
 export async function upgrade(lab: Lab, { file, hasGateways }) {
   await lab.controller.stop()
@@ -14,23 +14,26 @@ export async function upgrade(lab: Lab, { file, hasGateways }) {
   startBackends()
   const ports = ['tcp', 'udp'].map((name) => configMap('ingress', name, { 9000: 'victim/db:80' }))
   lab.apply(...streamService('db', [addresses.victim]), ...ports)
+  lab.apply(ingress('victim', 'office', { 'allowlist-source-range': '10.0.0.0/8', 'limit-rps': '100000' }))
   const released = lab.start(file, (flag) => hasGateways || !/^--[\w-]*gateway/.test(flag))
   const hosts = ['shop.victim.test', ...(hasGateways ? ['menu.victim.test'] : [])]
   for (const host of hosts) await until(() => get(host), '200 victim', 90_000)
+  await until(() => tcp(9000), 'victim')
+  await until(() => get('office.victim.test'), '403')
   const session = open(9000)
   assert.equal(await exchange(session), 'victim')
   process.kill(released.pid, 'SIGKILL')
   const answers = new Set()
   let isOver = false
-  const asking = hosts.map(async (host) => {
-    while (!isOver) answers.add(await get(host))
+  const asking = [...hosts, 'office.victim.test'].map(async (host) => {
+    while (!isOver) answers.add(`${host} ${await get(host)}`)
   })
   lab.controller = lab.start()
   await settle(lab).finally(() => {
     isOver = true
   })
   await Promise.all(asking)
-  assert.deepEqual([...answers], ['200 victim'])
+  assert.deepEqual(answers, new Set([...hosts.map((host) => `${host} 200 victim`), 'office.victim.test 403']))
   assert.equal(await get('menu.victim.test'), '200 victim')
   // The streams have moved to an nginx of their own.
   assert.deepEqual([await exchange(session), await tcp(9000), await udp(9000)], ['victim', 'victim', 'victim'])
