@@ -16,6 +16,7 @@ import type { Admission, ControllerOptions } from '@kubewire/nginx-gen'
 import { admitAmong, admitRoute, type Claimant } from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
 import { checkPair } from './certificates/trust.ts'
+import type { AdmissionCost } from './metrics/metrics.ts'
 
 /** What the webhook works with. */
 export interface AdmissionParts {
@@ -32,15 +33,6 @@ export interface AdmissionParts {
   readonly options: Partial<ControllerOptions>
   readonly onAnswer: (outcome: 'success' | 'error', namespace: string, name: string, cost: AdmissionCost) => void
   readonly log: Log
-}
-
-/** What an answer took. */
-export interface AdmissionCost {
-  /** Ingresses that were looked at together with the new one. */
-  readonly ingresses: number
-  readonly checkSeconds: number
-  readonly totalSeconds: number
-  readonly configBytes: number
 }
 
 // CVE-2026-24514: larger reviews are refused before they are parsed.

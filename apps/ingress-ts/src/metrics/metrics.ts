@@ -4,7 +4,6 @@
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { ReloadCause } from '@kubewire/nginx-gen/internal'
-import type { AdmissionCost } from '../admission.ts'
 
 type Gauge = ReturnType<Metrics['gauge']>
 type Counter = ReturnType<Metrics['counter']>
@@ -36,6 +35,15 @@ export interface ControllerMetrics {
   orphans(list: () => readonly Orphan[]): void
   certificates(list: readonly CertificateFact[]): void
   quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
+}
+
+/** What an answer of the webhook took. */
+export interface AdmissionCost {
+  /** Ingresses that were looked at together with the new one. */
+  readonly ingresses: number
+  readonly checkSeconds: number
+  readonly totalSeconds: number
+  readonly configBytes: number
 }
 
 /** A path of an Ingress whose Service or endpoints are missing. */

@@ -1,16 +1,21 @@
 // Measures the workers that reloads have replaced, and stops those that nginx-gen's budget has no room for.
 
 import { totalmem } from 'node:os'
+import type { Log } from '@kubewire/daemon-kit'
 import { type MemoryUse, type OldWorker, oldWorkerBudget, workersToStop } from '@kubewire/nginx-gen/internal'
-import type { Base } from '../base.ts'
 import { readText } from '../read-text.ts'
 import { workersOf } from './running-nginx.ts'
+
+interface Reporting {
+  readonly log: Log
+  readonly controllerMetrics: { oldWorkers(running: number, stopped: number): void }
+}
 
 /** Creates the check, which is to run after each reload and every few seconds. `timeout` is `worker-shutdown-timeout`. */
 export function createOldWorkerCheck({
   log,
   controllerMetrics,
-}: Pick<Base, 'log' | 'controllerMetrics'>): (masters: readonly number[], timeout: string) => void {
+}: Reporting): (masters: readonly number[], timeout: string) => void {
   let replacedMs = new Map<number, number>()
   return (masters, timeout) => {
     const nowMs = performance.now()

@@ -1,4 +1,5 @@
--- Routes take request headers that nginx would drop or reject. generate/routing/gateway-headers.ts says where nginx admits them.
+-- Routes take request headers that nginx would drop or reject. generate/routing/gateway-headers.ts says where nginx
+-- admits them.
 
 local find = string.find
 
