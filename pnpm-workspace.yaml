@@ -24,7 +24,6 @@ catalog:
   "@arethetypeswrong/core": 0.18.5
   "@microsoft/api-extractor": 7.60.1
   typedoc: 0.28.20
-  "@changesets/cli": 2.31.1
   esbuild: 0.28.2
   tsx: 4.23.15
   "@kubernetes/client-node": 1.4.0

@@ -15,7 +15,7 @@ const tarballs = sharedTarballs()
 // Executables have no entries.
 const libraries = tarballs.filter((path) => !executables.test(basename(path)))
 const faults = (
-  await Promise.all([...tarballs.map(lintTarball), ...libraries.map(resolveEntries), tarballs.flatMap(contentFaults)])
+  await Promise.all([...tarballs.map(lintTarball), ...libraries.map(resolveEntries), tarballs.flatMap(contentFaults), tarballs.flatMap(versionFaults)])
 ).flat()
 for (const fault of faults) console.log(fault)
 console.log(`${tarballs.length} tarballs, ${faults.length} faults`)
@@ -31,11 +31,19 @@ function contentFaults(path) {
     ...(executables.test(basename(path)) ? ['dist/third-party.txt'] : []),
   ]
   const missing = wanted.filter((file) => !files.includes(`package/${file}`)).map((file) => `${file} is missing`)
-  const known = /^package\/(?:(?:dist|src|daemons)\/|(?:README|CHANGELOG)\.md$|LICENSE$|package\.json$)/
+  const known = /^package\/(?:(?:dist|src|daemons)\/|README\.md$|LICENSE$|package\.json$)/
   const unwanted = files.filter((file) => !known.test(file) || /\.test(-d)?\.ts$|\.tsbuildinfo$/.test(file))
   return [...missing, ...unwanted.map((file) => `${file} should not be there`)].map(
     (text) => `${basename(path)}: ${text}`,
   )
+}
+
+/** Our packages ask for each other in their own version. */
+function versionFaults(path) {
+  const { version, peerDependencies = {} } = JSON.parse(execFileSync('tar', ['-xOzf', path, 'package/package.json']))
+  return Object.entries(peerDependencies)
+    .filter(([name, range]) => name.startsWith('@kubewire/') && range !== `^${version}`)
+    .map(([name, range]) => `${basename(path)}: asks for ${name} ${range}`)
 }
 
 async function lintTarball(path) {

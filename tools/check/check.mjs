@@ -23,11 +23,6 @@ const checks = [
   ['bundles', 'the executables bundle', [process.execPath, 'tools/bundle.mjs']],
   ['licences', 'what the bundles hold may be shipped', [process.execPath, 'tools/release/sbom.mjs', '--check']],
   ['audit', 'no known advisory is severe for what is shipped', [process.execPath, 'tools/check/audit.mjs']],
-  [
-    'version',
-    'a release changes versions and change logs alone',
-    [process.execPath, 'tools/release/version-dry-run.mjs'],
-  ],
   ['api', 'the reports of what packages offer are current', tool('docs/write-api-reports.ts', '--check')],
   ['released', 'every released export, flag, JSON field and chart value exists', tool('check/released-surface.ts')],
   ['packages', 'packed, every entry resolves for users', [process.execPath, 'tools/check/check-packages.mjs']],
@@ -49,7 +44,7 @@ const after = {
 const first = ['types', 'examples', 'bundles', 'api', 'released', 'licences', 'reference', 'exports', 'packages']
 const rank = ([name]) => (first.includes(name) ? first.indexOf(name) : first.length)
 
-const usingRegistry = ['audit', 'version', 'packages']
+const usingRegistry = ['audit', 'packages']
 
 const wanted = process.argv.slice(2)
 const unknown = wanted.find((name) => !checks.some(([known]) => known === name))

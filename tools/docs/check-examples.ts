@@ -134,7 +134,7 @@ function markdownFiles(): readonly string[] {
     readdirSync(join(root, dir), { withFileTypes: true }).flatMap((entry) => {
       const path = dir === '.' ? entry.name : `${dir}/${entry.name}`
       if (entry.isDirectory())
-        return /^(node_modules|dist|bundle|cases|\.git|\.changeset)$/.test(entry.name) ? [] : below(path)
+        return /^(node_modules|dist|bundle|cases|\.git)$/.test(entry.name) ? [] : below(path)
       return /(?<!\.api)\.md$/.test(entry.name) ? [path] : []
     })
   return below('.').sort()

@@ -11,16 +11,16 @@ const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
  * Packs every library, the daemons and the command line into a folder.
  *
  * @param {string} outDir - emptied first
- * @param {{ workspace?: string, filters?: readonly string[] }} [which] - another clone, fewer packages
+ * @param {{ filters?: readonly string[] }} [which] - fewer packages
  * @returns {readonly string[]} paths of the tarballs
  */
-export function packPackages(outDir, { workspace = root, filters = ['./packages/*', './apps/*'] } = {}) {
+export function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } = {}) {
   rmSync(outDir, { recursive: true, force: true })
   mkdirSync(outDir, { recursive: true })
   const filtered = filters.flatMap((filter) => ['--filter', filter])
   const words = ['-r', ...filtered, 'pack', '--pack-destination', outDir]
   const { program, args } = pnpmCommand(words)
-  const run = spawnSync(program, args, { cwd: workspace, encoding: 'utf8' })
+  const run = spawnSync(program, args, { cwd: root, encoding: 'utf8' })
   if (run.status !== 0) throw new Error(`pnpm pack ended with ${run.status}\n${run.stdout}${run.stderr}`)
   const tarballs = readdirSync(outDir)
     .filter((name) => name.endsWith('.tgz'))

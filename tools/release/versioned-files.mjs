@@ -1,0 +1,33 @@
+// The places that name the version. Plain Node without dependencies.
+
+import { neededPackages } from './needed-packages.mjs'
+
+const daemons = ['coredns-ts', 'kube-proxy-ts', 'ingress-ts']
+const guides = ['installation', 'migrate-coredns', 'migrate-from-ipvs', 'migrate-ingress-nginx', 'migrate-kube-proxy']
+
+/** File → where the version is in it. Images are tagged without the patch number. */
+export const versionPlaces = new Map([
+  ...neededPackages([]).map((directory) => [`${directory}/package.json`, /(?<=^ {2}"version": ")[\d.]+/gm]),
+  ...['kubewire', ...daemons].map((name) => [`apps/${name}/src/version.ts`, /(?<=version = '|coredns-ts )\d[\d.]+/g]),
+  ...daemons.map((name) => [`deploy/${name}/chart/Chart.yaml`, /(?<=^(?:version|appVersion): "?)[\d.]+/gm]),
+  ...daemons.map((name) => [`deploy/${name}/kustomization.yaml`, /(?<=newTag: ")[\d.]+/g]),
+  ...guides.map((name) => [`docs/${name}.md`, /(?<= TAG=)[\d.]+/g]),
+])
+
+/**
+ * @param {string} version
+ * @param {string} date
+ * @param {(path: string) => string} read
+ * @returns {Map<string, string>} the new text of each file
+ */
+export function withVersion(version, date, read) {
+  const current = JSON.parse(read('apps/kubewire/package.json')).version
+  if (!/^\d+\.\d+\.\d+$/.test(version) || version.localeCompare(current, 'en', { numeric: true }) <= 0)
+    throw new Error(`expected a version after ${current}, got "${version}"`)
+  const [changelog, unreleased] = [read('CHANGELOG.md'), /^## Unreleased$/m]
+  if (!unreleased.test(changelog)) throw new Error('expected a section "## Unreleased" in CHANGELOG.md')
+  /** @type {(old: string) => string} */
+  const asLongAs = (old) => version.split('.').slice(0, old.split('.').length).join('.')
+  const texts = new Map([...versionPlaces].map(([path, place]) => [path, read(path).replaceAll(place, asLongAs)]))
+  return texts.set('CHANGELOG.md', changelog.replace(unreleased, `## ${version} (${date})`))
+}
