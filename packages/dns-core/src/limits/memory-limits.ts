@@ -45,7 +45,7 @@ export class ByteBudget {
   /**
    * Opens a share. Half of the budget is guaranteed to the shares by weight; the first to need the other half gets it.
    *
-   * @deprecated Use `holder`: an idle share keeps memory that a busy one needs.
+   * @deprecated Since 0.2.0. Use `holder`: an idle share keeps memory that a busy one needs.
    */
   share(weight: number): BudgetShare {
     const own = { weight, used: 0 }

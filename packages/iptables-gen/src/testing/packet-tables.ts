@@ -60,7 +60,7 @@ const empty = [
 /**
  * All tables.
  *
- * @deprecated Fixtures of this project; write your own tables with `createDescribePackets`.
+ * @deprecated Since 0.2.0. Use `createDescribePackets` with tables of your own.
  */
 export const packetTables: readonly PacketTable[] = [
   {

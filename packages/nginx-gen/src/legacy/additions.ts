@@ -44,8 +44,7 @@ function serviceNames({ spec }: Ingress): readonly string[] {
  *
  * @returns `undefined` where only a full rendering can tell, or a reload is needed
  *
- * @deprecated `Pipeline` of `@kubewire/nginx-gen/internal` recomputes only what a change affects.
- * For one snapshot, use `translateIngresses` and `renderRouted`.
+ * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function planAddition(running: Reported, added: Reported): DataChange | undefined {
   const { model, data } = added

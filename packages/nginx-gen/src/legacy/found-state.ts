@@ -8,7 +8,7 @@ import type { NginxState } from '../generate/shared-memory/changes.ts'
  *
  * @param text - the configuration that its workers have read
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` plans and applies updates.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function foundState<S extends NginxState>(text: string, wanted: S): S {
   const { frame, classes } = readFrame(text) ?? { frame: text, classes: [] }

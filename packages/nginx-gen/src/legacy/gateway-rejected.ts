@@ -15,8 +15,7 @@ type Rejected = NonNullable<GatewayOptions['rejected']>
  *
  * @param test - runs nginx on a configuration without Ingresses, in which these objects count as invalid
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` quarantines what nginx rejects.
- * For a search of your own, use `findGuilty`.
+ * @deprecated Since 0.2.0. Use `findGuilty`.
  */
 export async function findRejectedObjects(
   { loaded }: GatewayModel,
@@ -34,7 +33,7 @@ export async function findRejectedObjects(
 /**
  * Creates a check of the regexes of routes with nginx's own library. One that fails there would fail its whole host.
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` has nginx compile each new regex.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function createRegexAudit(compiler: PatternCompiler): (model: GatewayModel) => Promise<Rejected> {
   const accepted = new WeakSet<ResolvedRoute['rules']>()

@@ -19,7 +19,7 @@ export type PatternAudit = (wanted: Pick<WantedState, 'model' | 'data'>) => Prom
 /**
  * Creates an audit that asks about each expression once while something uses it.
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` has nginx compile each new regex.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function createPatternAudit(push: PatternCompiler): PatternAudit {
   let good: ReadonlySet<string> = new Set()

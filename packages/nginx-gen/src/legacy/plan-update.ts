@@ -28,7 +28,7 @@ export type UpdatePlan =
  *
  * @param running - what nginx accepted last; `undefined` before the first start
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` plans and applies updates.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function planUpdate(running: NginxState | undefined, wanted: NginxState): UpdatePlan {
   if (running === undefined) return { kind: 'reload', reasons: ['start'], early: noChange }
@@ -53,7 +53,7 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
 /**
  * What runs once nginx has taken the data of `wanted`, its text being what it was.
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` plans and applies updates.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function withDataOf<S extends NginxState>(running: S, wanted: S): S {
   return { ...wanted, text: running.text, frame: running.frame, rendered: running.rendered }
@@ -62,7 +62,7 @@ export function withDataOf<S extends NginxState>(running: S, wanted: S): S {
 /**
  * What runs once nginx has taken an early change.
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` plans and applies updates.
+ * @deprecated Since 0.2.0. There is no public successor.
  */
 export function withChange<S extends NginxState>(running: S, change: DataChange): S {
   const { backends, servers, certificates, routes } = running.data

@@ -38,8 +38,7 @@ export interface RecoveryParts<R extends Rejection> {
  * @returns a state that nginx accepts
  * @throws Error when no Ingress and no setting is the cause
  *
- * @deprecated `Synchronizer` of `@kubewire/nginx-gen/internal` quarantines what nginx rejects.
- * For a search of your own, use `findGuilty`.
+ * @deprecated Since 0.2.0. Use `findGuilty`.
  */
 export async function recoverState<R extends Rejection>(
   parts: RecoveryParts<R>,

@@ -16,8 +16,7 @@ import { indexSlices } from '../read/translate/endpoints.ts'
  * @param services - `namespace/name`
  * @returns `undefined` where the change may reach the text: stream services, passthrough, default backends
  *
- * @deprecated `Pipeline` of `@kubewire/nginx-gen/internal` recomputes only what a change affects.
- * For one snapshot, use `translateIngresses` and `renderRouted`.
+ * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function refreshEndpoints(
   model: Model,

@@ -84,8 +84,7 @@ const noClasses: HeldClasses = { all: [], entered: [] }
 /**
  * Creates a renderer.
  *
- * @deprecated `Pipeline` of `@kubewire/nginx-gen/internal` recomputes only what a change affects.
- * For one snapshot, use `translateIngresses` and `renderRouted`.
+ * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function createStateRenderer(parts: StateRendererOptions): StateRenderer {
   const { resolve } = parts

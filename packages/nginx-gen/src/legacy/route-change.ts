@@ -25,8 +25,7 @@ export interface RouteIndex {
 /**
  * The snapshot with only the routes of these hostnames and their backends, and without Ingresses.
  *
- * @deprecated `Pipeline` of `@kubewire/nginx-gen/internal` recomputes only what a change affects.
- * For one snapshot, use `translateIngresses` and `renderRouted`.
+ * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function snapshotOfHostnames(
   snapshot: GatewaySnapshot,
@@ -60,8 +59,7 @@ export function snapshotOfHostnames(
  *
  * @returns `undefined` where a reload or a full rendering is needed
  *
- * @deprecated `Pipeline` of `@kubewire/nginx-gen/internal` recomputes only what a change affects.
- * For one snapshot, use `translateIngresses` and `renderRouted`.
+ * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
 export function planRouteChange(
   running: WantedState,

@@ -16,7 +16,7 @@ const answering = (name: string, names: string, more = ''): string =>
 /**
  * Request tables for upstream names and a file `users` (user `x`, password `y`) that the caller provides.
  *
- * @deprecated Fixtures of the tests of kubewire itself. Write your own tables for `describeRequests`.
+ * @deprecated Since 0.2.0. Use `describeRequests` with tables of your own.
  */
 export const requestTables: readonly RequestTable[] = [
   {
