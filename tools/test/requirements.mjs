@@ -1,5 +1,6 @@
 // What test files need from the machine. Plain Node without dependencies.
 
+import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findKubeTools } from '../setup/kube-tools.mjs'
@@ -35,7 +36,12 @@ export function packagesFor(files, { withChecks = false } = {}) {
 const requirements = [
   { name: 'Linux', guard: /process\.platform/, isMet: () => process.platform === 'linux' },
   { name: 'root on Linux, with network namespaces', guard: /whyNoNetns/, isMet: canHaveOwnNetwork },
-  { name: 'helm and kubectl', guard: /hasHelm|hasRenderers|kubectl|'helm'/, isMet: () => findKubeTools().length === 2 },
+  {
+    name: 'helm and kubectl',
+    guard: /hasHelm|hasRenderers|isInstalled|kubectl ===/,
+    isMet: () => findKubeTools().length === 2,
+  },
+  { name: 'git', guard: /hasGit/, isMet: () => spawnSync('git', ['--version']).error === undefined },
   { name: 'the Git history', guard: /hasHistory/, isMet: () => existsSync(join(root, '.git')) },
   {
     name: 'the upstream programs (`pnpm originals`)',

@@ -41,6 +41,7 @@ const chart = (path) => ({
 })
 const variable = ['$', '{APP}'].join('')
 const hasRenderers = ['helm', 'kubectl'].every((program) => spawnSync(program, ['help']).error === undefined)
+const hasGit = spawnSync('git', ['--version']).error === undefined
 
 describe.runIf(hasRenderers)('-R', () => {
   it('reports a finding once, in the file that defines the object', async () => {
@@ -176,7 +177,7 @@ describe.runIf(hasRenderers)('-R', () => {
   })
 })
 
-it('diff compares git revisions and leaves the work tree alone', async () => {
+it.runIf(hasGit)('diff compares git revisions and leaves the work tree alone', async () => {
   const dir = repository({ 'k8s/a.yaml': service('tea') })
   const git = (line) =>
     execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.org', ...line.split(' ')], {
@@ -214,7 +215,7 @@ it.each([
   expect(await run(`test ${dir}`)).toMatchObject({ code })
 })
 
-describe('a revision', () => {
+describe.runIf(hasGit)('a revision', () => {
   const git = (cwd, line) =>
     execFileSync(
       'git',

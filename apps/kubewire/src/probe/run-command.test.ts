@@ -15,14 +15,14 @@ import { scripts } from './scripts.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
 const path = process.env.PATH.split(':')
+const locate = (name) => path.map((one) => join(one, name)).find(existsSync)
 afterAll(() => rmSync(scratch, { recursive: true }))
 afterEach(() => vi.unstubAllEnvs())
 
 /** Leaves only these programs on PATH. */
 function install(kubectl, ...programs) {
   const dir = mkdtempSync(join(scratch, 'bin-'))
-  for (const name of ['sh', 'head', 'sleep', 'cat', ...programs])
-    symlinkSync(path.map((one) => join(one, name)).find(existsSync), join(dir, name))
+  for (const name of ['sh', 'head', 'sleep', 'cat', ...programs]) symlinkSync(locate(name), join(dir, name))
   if (kubectl) writeFileSync(join(dir, 'kubectl'), `#!/bin/sh\n${kubectl}\n`, { mode: 0o755 })
   vi.stubEnv('PATH', dir)
   return dir
@@ -42,11 +42,12 @@ async function probeHere(question, run = commandRunner()) {
   return probe(await planProbe(input, question, { scripts }), await explain(input, question), run)
 }
 
-it.each([
+it.for([
   ['curl', 'pod/client', ['curl']],
   ['bash', 'pod/client', ['bash']],
   ['this machine', '', []],
-])('sends one request as it was given, with %s', async (_, from, programs) => {
+])('sends one request as it was given, with %s', async ([_, from, programs], { skip }) => {
+  skip(!programs.every(locate))
   const dir = install(runsHere, ...programs)
   vi.stubEnv('http_proxy', 'http://127.0.0.1:1')
   const requests = []
@@ -69,27 +70,31 @@ it.each([
   expect(existsSync(join(dir, 'run'))).toBe(false)
 })
 
-it.each([
+it.for([
   ['curl', 'pod/client', ['curl']],
   ['openssl', 'pod/client', ['openssl']],
   ['this machine', '', []],
-])('takes the server name from the URL and not from the Host header, with %s', async (_, from, programs) => {
-  install(runsHere, ...programs)
-  const hellos = []
-  const server = createTcpServer((socket) =>
-    socket.once('data', (hello) => {
-      hellos.push(hello.includes('shop.test'))
-      socket.destroy()
-    }),
-  ).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address()
-  const run = commandRunner()
-  await probeHere({ from, to: `https://127.0.0.1:${port}/`, headers: ['Host: shop.test'] }, run)
-  await probeHere({ from, to: `https://shop.test:${port}/`, resolve: `shop.test:${port}:127.0.0.1` }, run)
-  server.close()
-  expect(hellos).toEqual([false, true])
-})
+])(
+  'takes the server name from the URL and not from the Host header, with %s',
+  async ([_, from, programs], { skip }) => {
+    skip(!programs.every(locate))
+    install(runsHere, ...programs)
+    const hellos = []
+    const server = createTcpServer((socket) =>
+      socket.once('data', (hello) => {
+        hellos.push(hello.includes('shop.test'))
+        socket.destroy()
+      }),
+    ).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const { port } = server.address()
+    const run = commandRunner()
+    await probeHere({ from, to: `https://127.0.0.1:${port}/`, headers: ['Host: shop.test'] }, run)
+    await probeHere({ from, to: `https://shop.test:${port}/`, resolve: `shop.test:${port}:127.0.0.1` }, run)
+    server.close()
+    expect(hellos).toEqual([false, true])
+  },
+)
 
 it.each([
   [10_000, 19_000],
