@@ -15,7 +15,12 @@ const tarballs = sharedTarballs()
 // Executables have no entries.
 const libraries = tarballs.filter((path) => !executables.test(basename(path)))
 const faults = (
-  await Promise.all([...tarballs.map(lintTarball), ...libraries.map(resolveEntries), tarballs.flatMap(contentFaults), tarballs.flatMap(versionFaults)])
+  await Promise.all([
+    ...tarballs.map(lintTarball),
+    ...libraries.map(resolveEntries),
+    tarballs.flatMap(contentFaults),
+    tarballs.flatMap(versionFaults),
+  ])
 ).flat()
 for (const fault of faults) console.log(fault)
 console.log(`${tarballs.length} tarballs, ${faults.length} faults`)

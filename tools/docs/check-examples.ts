@@ -133,8 +133,7 @@ function markdownFiles(): readonly string[] {
   const below = (dir: string): string[] =>
     readdirSync(join(root, dir), { withFileTypes: true }).flatMap((entry) => {
       const path = dir === '.' ? entry.name : `${dir}/${entry.name}`
-      if (entry.isDirectory())
-        return /^(node_modules|dist|bundle|cases|\.git)$/.test(entry.name) ? [] : below(path)
+      if (entry.isDirectory()) return /^(node_modules|dist|bundle|cases|\.git)$/.test(entry.name) ? [] : below(path)
       return /(?<!\.api)\.md$/.test(entry.name) ? [path] : []
     })
   return below('.').sort()

@@ -9,7 +9,7 @@ export interface Credentials {
   /** A list is sent as so many headers. */
   readonly headers: { readonly [name: string]: string | readonly string[] }
   readonly tls: TlsMaterial
-  /** @deprecated Since 0.2.0. It is never set. There is no public successor. */
+  /** @deprecated Since 0.2.0. There is no public successor; it is never set. */
   readonly agent?: HttpAgent | HttpsAgent
 }
 
