@@ -20,3 +20,15 @@ jobs:
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       # Each row of a table is a property, and the longest file has about 140.
       - run: node tools/properties.mjs --seconds 45
+
+  heap:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+        with: { fetch-depth: 0 }
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with: { node-version: 24 }
+      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
+      # Fails if an object takes more than 110% of the heap that it took in the last release.
+      - run: npm run bench:heap

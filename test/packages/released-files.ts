@@ -22,9 +22,9 @@ interface Program {
   readonly output: string | undefined
 }
 
-/** The git names of the releases. */
+/** The git names of the releases, oldest first. */
 export function releases(): readonly string[] {
-  return [...untagged, ...gitLines('tag', '--list', 'v[0-9]*', '--merged')]
+  return [...untagged, ...gitLines('tag', '--list', 'v[0-9]*', '--sort=version:refname', '--merged')]
 }
 
 /** False in a source archive and in a shallow clone. */
