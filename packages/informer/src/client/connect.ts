@@ -21,8 +21,13 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
  * or if the kubeconfig is not valid.
  *
  * @example
- * const cluster = await connectCluster({ context: 'staging' })
- * const same = await connectCluster(kubeConfig)
+ * ```ts
+ * import { connectCluster } from '@kubewire/informer/connect'
+ *
+ * const cluster = await connectCluster({ context: 'staging', userAgent: 'my-tool/1.0' })
+ * console.log(await cluster.request({ method: 'GET', path: '/version' }))
+ * await cluster.close()
+ * ```
  */
 export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
   if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
