@@ -7,6 +7,7 @@ import { pluginRegistry } from '@kubewire/dns-core'
 import { createDaemonLog, type DaemonLog } from './daemon-log.ts'
 import { loadExtension } from './extension-file.ts'
 import { type CorednsFlags, flagTable, readFlags } from './flags.ts'
+import { handleSignals, type Running } from './handle-signals.ts'
 import { limitHeapGrowth } from './process-memory.ts'
 import { type Serving, serve } from './serve.ts'
 import { versionText } from './version.ts'
@@ -37,7 +38,7 @@ async function main(argv: readonly string[]): Promise<void> {
   const number = Number(process.env[workerNumberVariable] ?? 0)
   if (number > 0) await workAsOne(number, flags, log)
   else {
-    const onRunning = handleSignals(log, () => {
+    const onRunning = handleSignals(process, log, () => {
       if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
     })
     const running = flags.workers === 1 ? await serveAlone(flags, log) : await startWorkers(flags.workers, log)
@@ -46,14 +47,6 @@ async function main(argv: readonly string[]): Promise<void> {
     // Last, because a supervisor may send a signal as soon as it reads this.
     log.announce(running.startText)
   }
-}
-
-/** What signals are handed to. */
-interface Running {
-  readonly startText: string
-  reload(): Promise<unknown>
-  /** The exit code. */
-  shutDown(): Promise<number>
 }
 
 async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): Promise<Running> {
@@ -127,38 +120,4 @@ async function pluginNames(file: string): Promise<string> {
 function fail(message: string): never {
   process.stderr.write(`${message}\n`)
   process.exit(1)
-}
-
-/**
- * What each signal does (reference: caddy sigtrap_posix.go, as CoreDNS uses it). Call the result once the server runs:
- * until then there is nothing to drain, and a reload waits.
- */
-function handleSignals(log: DaemonLog, finish: () => void): (started: Running) => void {
-  let running: Running | undefined
-  let isReloadDue = false
-  let isEnding = false
-  const end = (signal: string) => async (): Promise<void> => {
-    if (isEnding) {
-      if (signal === 'SIGINT') process.exit(2)
-      return
-    }
-    isEnding = true
-    log.info(`${signal}: Shutting down servers then terminating`)
-    const exitCode = (await running?.shutDown()) ?? 0
-    if (running !== undefined) finish()
-    log.flush()
-    process.exit(exitCode)
-  }
-  process.on('SIGTERM', () => void end('SIGTERM')())
-  process.on('SIGINT', () => void end('SIGINT')())
-  process.on('SIGQUIT', () => process.exit(0))
-  process.on('SIGUSR1', () => {
-    log.info('SIGUSR1: Reloading')
-    isReloadDue = running === undefined
-    void running?.reload()
-  })
-  return (started) => {
-    running = started
-    if (isReloadDue) void started.reload()
-  }
 }

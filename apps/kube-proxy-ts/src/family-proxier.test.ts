@@ -6,7 +6,7 @@ import { expect, it, vi } from 'vitest'
 import { createFamilyProxier } from './family-proxier.ts'
 import { createProxyMetrics } from './metrics.ts'
 
-function proxierWith(list, apply = async () => undefined) {
+function proxierWith(list, apply = async () => undefined, more = {}) {
   const facts = { nodeName: 'a', nodeIps: detectNodeIps([], '0.0.0.0'), interfaceAddresses: [] }
   const proxier = createFamilyProxier({
     family: 4,
@@ -19,6 +19,7 @@ function proxierWith(list, apply = async () => undefined) {
     snapshot: () => snapshotOf([service('a/dns', { clusterIP: '10.96.0.10', ports: [{ port: 53, protocol: 'UDP' }] })]),
     options: () => familyOptions(withDefaults(new Map()), facts, 4),
     onSuccess() {},
+    ...more,
   })
   const metadata = { name: 'dns-1', namespace: 'a', labels: { 'kubernetes.io/service-name': 'dns' } }
   proxier.sliceChanged(
@@ -65,4 +66,25 @@ it('cleans up after the sync that follows a failed one', async () => {
   expect([await proxier.sync(), await proxier.sync()]).toEqual([false, true])
   await proxier.cleaner.idle()
   expect(list).toHaveBeenCalledOnce()
+})
+
+it('syncs in full once an hour, and after a failure', async () => {
+  const apply = vi.fn(async () => undefined)
+  let minutes = 0
+  const proxier = proxierWith(async () => [], apply, { clock: { ...systemClock, nowMs: () => minutes * 60_000 } })
+  for (minutes of [10, 69, 70, 71, 72]) {
+    if (minutes === 71) apply.mockRejectedValueOnce(new Error('flushed'))
+    await proxier.sync()
+  }
+  expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, false, true, false, true])
+})
+
+it('tells health checks only of rules that the kernel has accepted', async () => {
+  const [setServices, setCounts, onSuccess] = [vi.fn(), vi.fn(), vi.fn()]
+  const apply = vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined)
+  const proxier = proxierWith(async () => [], apply, { healthPorts: { setServices, setCounts }, onSuccess })
+  for (const calls of [0, 1]) {
+    await proxier.sync()
+    for (const told of [setServices, setCounts, onSuccess]) expect(told).toHaveBeenCalledTimes(calls)
+  }
 })

@@ -15,7 +15,8 @@ import { printProblem } from '@kubewire/kube-model'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
-import { routeLocalnet, writeSysctls } from './kernel/platform.ts'
+import { writeSysctls } from './kernel/platform.ts'
+import { needsRouteLocalnet, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
 import { serve } from './serve.ts'
 import { whyUnsupported } from './start-checks.ts'
@@ -62,7 +63,7 @@ async function main(argv: readonly string[]): Promise<number> {
   if (flags.initOnly) {
     await writeSysctls(configuration, log)
     // Whether node ports answer on loopback does not depend on the node's addresses.
-    if (configuration.mode === 'iptables') await routeLocalnet(configuration, detectNodeIps([], ''))
+    if (needsRouteLocalnet(configuration, detectNodeIps([], ''), [4])) await writeSysctl(routeLocalnet, 1)
     return 0
   }
   if (configuration.isModeDefaulted)

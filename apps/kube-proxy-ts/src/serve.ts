@@ -18,29 +18,19 @@ import {
 import { recordEvent } from './events.ts'
 import { initialHealth, isNodeEligible } from './health/proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics } from './health/servers.ts'
-import { cleanUpNftables } from './kernel/cleanup.ts'
-import { cleanUpIpvs, hasIpvsInterface } from './kernel/ipvs-cleanup.ts'
-import { createNfacct } from './kernel/nfacct.ts'
-import {
-  familyName,
-  routeLocalnet,
-  setOomScore,
-  type UsableFamily,
-  usableFamilies,
-  writeSysctls,
-} from './kernel/platform.ts'
-import { readSysctl } from './kernel/sysctls.ts'
-import { createLeftoverRemoval } from './leftover-removal.ts'
-import { collectCounters, createProxyMetrics } from './metrics.ts'
-import { awaitNode, type NodeBasis, nodeBasis, nodeFault, nodeFaultMessages, watchNode, zoneOf } from './node.ts'
+import { hasIpvsInterface } from './kernel/ipvs-cleanup.ts'
+import { familyName, setOomScore, usableFamilies, writeSysctls } from './kernel/platform.ts'
+import { needsRouteLocalnet, readSysctl, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
+import { createProxyMetrics } from './metrics.ts'
+import { awaitNode, type NodeBasis, nodeBasis, nodeFault, nodeFaultMessages, watchNode } from './node.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 import { serviceSource } from './service-source.ts'
 import { clusterOptions, type ServeOptions, type Shared } from './shared.ts'
 import { checkStart } from './start-checks.ts'
-import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
+import type { WatchedObjects } from './start-family.ts'
+import { startProxying } from './start-proxying.ts'
 import { version } from './version.ts'
 import { watchConfig } from './watch-config.ts'
-import { watchKernel } from './watch-kernel.ts'
 
 /** Starts everything; returns when the first sync is on its way. Rejects when the node cannot be served. */
 export async function serve(options: ServeOptions): Promise<void> {
@@ -76,8 +66,7 @@ export async function serve(options: ServeOptions): Promise<void> {
     for (const { field, change, action } of ipvsChanges(configuration))
       log.warn(`Leaving IPVS mode: ${change} ${action}`, { field })
   if (fatal.length > 0) throw new Error(fatal.join('; '))
-  if (configuration.mode === 'iptables' && families.some((one) => one.family === 4))
-    await routeLocalnet(configuration, nodeIps)
+  if (needsRouteLocalnet(configuration, nodeIps, facts.families)) await writeSysctl(routeLocalnet, 1)
   const metrics = createProxyMetrics(
     families.map((one) => familyName(one.family)),
     configuration.mode,
@@ -161,75 +150,6 @@ function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ServeO
   return { services, slices, serviceCidrs }
 }
 
-async function startProxying(
-  shared: Shared,
-  families: readonly UsableFamily[],
-  { services, slices, serviceCidrs }: WatchedObjects,
-  isTcpLiberal: boolean,
-): Promise<void> {
-  const { options, cluster } = shared
-  const { configuration, shutdown } = options
-  const nfacct = createNfacct()
-  const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
-  if (hasNfacct) collectCounters(shared.metrics, nfacct)
-  const running = families.map((family) =>
-    startFamily(shared, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
-  )
-  let hasStarted = false
-  // With what was listed meanwhile.
-  services.events$.subscribe((event) => {
-    for (const { proxier, request } of running)
-      if (proxier.serviceChanged(event.object, event.type === 'deleted') && hasStarted) request()
-  })
-  slices.events$.subscribe((event) => {
-    for (const { proxier, request } of running)
-      if (proxier.sliceChanged(event.object, event.type === 'deleted') && hasStarted) request()
-  })
-  serviceCidrs?.changes$.subscribe(() => {
-    if (hasStarted) for (const { request } of running) request()
-  })
-  await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
-  hasStarted = true
-  void Promise.all(running.map(({ firstSuccess }) => firstSuccess)).then(() => {
-    shared.state.hasSynced = true
-  })
-  // IPVS serves both families, and their iptables rules hold its ipsets.
-  const removeRest = async (): Promise<readonly string[]> => [
-    ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
-    ...(await cleanUpIpvs(configuration)),
-  ]
-  void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(
-    createLeftoverRemoval(removeRest, shared).start,
-  )
-  await Promise.all(running.map(({ syncNow }) => syncNow()))
-  watchKernel(shared, families, running)
-  listenToZone(shared, running)
-  if (configuration.isModeDefaulted)
-    void recordEvent(cluster, shared.nodeName, defaultModeEvent(shared.nodeName), Date.now(), options.log)
-  void recordEvent(cluster, shared.nodeName, startingEvent(shared.nodeName), Date.now(), options.log)
-}
-
-// Since 1.37: the default becomes nftables in 1.40.
-function defaultModeEvent(nodeName: string) {
-  return {
-    type: 'Warning',
-    reason: 'KubeProxyDefaultMode',
-    action: 'StartKubeProxy',
-    note: 'The default proxy mode will become nftables in 1.40; set the mode explicitly',
-    regarding: { kind: 'Node', name: nodeName },
-  } as const
-}
-
-function startingEvent(nodeName: string) {
-  return {
-    type: 'Normal',
-    reason: 'Starting',
-    action: 'StartKubeProxy',
-    note: '',
-    regarding: { kind: 'Node', name: nodeName },
-  } as const
-}
-
 function serverEvent(nodeName: string, server: 'healthz' | 'metrics', note: string) {
   return {
     type: 'Warning',
@@ -238,14 +158,6 @@ function serverEvent(nodeName: string, server: 'healthz' | 'metrics', note: stri
     note,
     regarding: { kind: 'Node', name: nodeName },
   } as const
-}
-
-function listenToZone(shared: Shared, running: readonly RunningFamily[]): void {
-  shared.nodeInformer.changes$.subscribe((event) => {
-    const before = event.type === 'updated' ? event.previous : undefined
-    if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
-    for (const { request } of running) request()
-  })
 }
 
 function watchNodeFaults({ options, nodeInformer, nodeName }: Shared, basis: NodeBasis, usesPodCidrs: boolean): void {

@@ -10,12 +10,24 @@ export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): Tl
   return {
     cert: readFileSync(tls.cert),
     key: readFileSync(tls.key),
-    ...(tls.ca === undefined ? {} : { ca: readFileSync(tls.ca) }),
-    allowPartialTrustChain: true,
+    ...(tls.ca === undefined ? {} : { ca: asClientAnchors(readFileSync(tls.ca, 'latin1')) }),
     handshakeTimeout: handshakeTimeoutMs,
     requestCert: tls.clientAuth !== undefined,
     rejectUnauthorized: tls.clientAuth === 'require_and_verify',
   }
+}
+
+/** What `openssl x509 -addtrust clientAuth` appends to a certificate. */
+const clientAuthTrust = Buffer.from('300c300a06082b06010505070302', 'hex')
+
+// In Go every listed certificate is a trust anchor, also an intermediate CA. Node's servers ignore `allowPartialTrustChain`.
+function asClientAnchors(pem: string): Buffer {
+  const trusted = (_block: string, base64: string): string => {
+    const bytes = Buffer.concat([Buffer.from(base64, 'base64'), clientAuthTrust])
+    const lines = bytes.toString('base64').replace(/.{1,64}/g, '$&\n')
+    return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
+  }
+  return Buffer.from(pem.replace(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g, trusted), 'latin1')
 }
 
 /** Appends the secrets of a server's sessions to the file of `keylog`. Throws when it cannot be written. */

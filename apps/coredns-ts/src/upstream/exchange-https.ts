@@ -3,6 +3,7 @@
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
 import {
   type ExchangeOptions,
@@ -195,7 +196,10 @@ async function readBody(body: AsyncIterable<Buffer>, status: number | undefined)
   let message = Buffer.alloc(0)
   for await (const chunk of body) {
     message = Buffer.concat([message, chunk])
-    if (message.length > 65_535) throw new Error('response is larger than a DNS message')
+    if (message.length <= 65_535) continue
+    // Leaving the loop resets the stream, which is a use after free in Node while nghttp2 is still parsing its data.
+    await nextTurn()
+    throw new Error('response is larger than a DNS message')
   }
   if (status !== 200) throw new Error(`http status ${status}`)
   return message

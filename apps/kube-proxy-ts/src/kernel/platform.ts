@@ -5,12 +5,12 @@ import { availableParallelism, release } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { NodeIps, ProxyConfiguration } from '@kubewire/iptables-gen/config'
-import { familyOptions } from '@kubewire/iptables-gen/config'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type Iptables } from './iptables.ts'
 import { hintedVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
-import { conntrackSettings, countCpus, readSysctl, wantedHashSize, writeSysctl } from './sysctls.ts'
+import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
+import { conntrackSettings, countCpus, planSysctls, readSysctl, wantedHashSize, writeSysctl } from './sysctls.ts'
 
 /** A family whose rules can be written, and by what. */
 export type UsableFamily =
@@ -37,16 +37,12 @@ export function familyName(family: IpFamily): 'IPv4' | 'IPv6' {
 
 /** Writes the settings of connection tracking; rejects when the kernel refuses one. */
 export async function writeSysctls(configuration: ProxyConfiguration, log: Log): Promise<void> {
-  for (const [name, value] of Object.entries(conntrackSettings(configuration.conntrack, await cpuCount()))) {
-    const entry = `net/netfilter/${name}`
-    // The table may be larger already, by the wish of somebody else; it is never made smaller.
-    const isLimit = name === 'nf_conntrack_max'
-    if (!(isLimit && ((await readSysctl(entry)) ?? 0) >= value)) {
-      log.info('Set sysctl', { entry, value })
-      await writeSysctl(entry, value)
-    }
-    if (isLimit) await raiseHashSize(value)
+  const settings = conntrackSettings(configuration.conntrack, await cpuCount())
+  for (const [entry, value] of planSysctls(settings, await readSysctl('net/netfilter/nf_conntrack_max'))) {
+    log.info('Set sysctl', { entry, value })
+    await writeSysctl(entry, value)
   }
+  if (settings['nf_conntrack_max'] !== undefined) await raiseHashSize(settings['nf_conntrack_max'])
 }
 
 // Of the machine, whose table it is: a process may be confined to fewer.
@@ -93,10 +89,9 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
     const iptables = createIptables(family, hinted)
     try {
       const { version, backend } = await iptables.version()
-      if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
+      const { keepsProgram } = iptablesSupport({ version, backend })
       await iptables.assertUsable()
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
-      const keepsProgram = backend === 'nft' && !isOlder(version, oldestKept)
       found.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
     } catch (error) {
       reasons.push(messageOf(error))
@@ -107,31 +102,12 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
   return found
 }
 
-// The first that waits for the lock in iptables-restore.
-const oldestVersion = '1.6.2'
-
-// Those before were not tried: what they keep of the tables between two COMMITs is not known.
-const oldestKept = '1.8.9'
-
-function isOlder(version: string, other: string): boolean {
-  const [a, b] = [version, other].map((text) => text.split(/[.-]/).map(Number))
-  for (let i = 0; i < 3; i++) {
-    const difference = (a?.[i] ?? 0) - (b?.[i] ?? 0)
-    if (difference !== 0) return difference < 0
-  }
-  return false
-}
-
 async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
   const nft = createNft(log, { hasSession: layout === 'flat' })
   const version = (await nft.version()).join('.')
-  const needed = layout === 'flat' ? '1.0.6' : '1.0.1'
-  if (isOlder(version, needed)) throw new Error(`nft version must be ${needed} or later, found ${version}`)
-  const kernel = release()
-  const isUnchecked = (process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'] ?? '') !== ''
-  if (isOlder(kernel, '5.13') && !isUnchecked) throw new Error(`kernel version must be 5.13 or later, found ${kernel}`)
+  const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
+  const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
   log.info('Using nftables', { version, layout })
-  const deletesChainsAtOnce = !isOlder(kernel, '6.2')
   const found: UsableFamily[] = []
   for (const family of await kernelFamilies()) {
     const takesRulesInChains = await nft.takesRulesInChains(family)
@@ -150,20 +126,6 @@ async function hasIpv6(): Promise<boolean> {
     () => false,
   )
   return isListed && (await readSysctl('net/ipv6/conf/all/disable_ipv6')) !== 1
-}
-
-/** Lets the kernel route 127.0.0.0/8 if node ports are to answer there. */
-export async function routeLocalnet(configuration: ProxyConfiguration, nodeIps: NodeIps): Promise<void> {
-  const facts = {
-    nodeName: '',
-    node: undefined,
-    nodeIps,
-    interfaceAddresses: [],
-    isTcpLiberal: false,
-    hasNfacct: false,
-  }
-  if (familyOptions(configuration, facts, 4).localhostNodePorts)
-    await writeSysctl('net/ipv4/conf/all/route_localnet', 1)
 }
 
 function messageOf(error: unknown): string {

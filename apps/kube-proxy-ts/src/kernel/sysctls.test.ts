@@ -1,7 +1,7 @@
 import type { FieldValue } from '@kubewire/iptables-gen/config'
-import { withDefaults } from '@kubewire/iptables-gen/config'
+import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
-import { conntrackSettings, countCpus, wantedHashSize } from './sysctls.ts'
+import { conntrackSettings, countCpus, needsRouteLocalnet, planSysctls, wantedHashSize } from './sysctls.ts'
 
 const settings = (values: Readonly<Record<string, FieldValue>>, cpus: number) =>
   conntrackSettings(withDefaults(new Map(Object.entries(values))).conntrack, cpus)
@@ -45,4 +45,28 @@ describe('the list of online CPUs', () => {
     ['', undefined],
     ['none', undefined],
   ])('%j', (list, wanted) => expect(countCpus(list)).toBe(wanted))
+})
+
+it.each([
+  [undefined, true],
+  [999, true],
+  [1000, false],
+  [2000, false],
+])('with a table of %s entries, raises it to 1,000: %s', (present, isRaised) => {
+  expect(planSysctls({ nf_conntrack_max: 1000, nf_conntrack_udp_timeout: 30 }, present)).toEqual([
+    ...(isRaised ? [['net/netfilter/nf_conntrack_max', 1000]] : []),
+    ['net/netfilter/nf_conntrack_udp_timeout', 30],
+  ])
+})
+
+it.each([
+  [{}, [4, 6], true],
+  [{}, [6], false],
+  [{ mode: 'nftables', nodePortAddresses: ['0.0.0.0/0'] }, [4], false],
+  [{ 'iptables.localhostNodePorts': false }, [4], false],
+  [{ nodePortAddresses: ['192.0.2.0/24'] }, [4], false],
+])('with %j and the families %j, routes 127.0.0.0/8: %s', (values, families, expected) => {
+  expect(
+    needsRouteLocalnet(withDefaults(new Map(Object.entries(values))), detectNodeIps([], '0.0.0.0'), families),
+  ).toBe(expected)
 })

@@ -1,8 +1,15 @@
 // Kernel settings at start: which ones (pure), and writing them.
 
 import { readFile, writeFile } from 'node:fs/promises'
-import type { ConntrackConfiguration } from '@kubewire/iptables-gen/config'
+import {
+  type ConntrackConfiguration,
+  familyOptions,
+  type NodeIps,
+  type ProxyConfiguration,
+} from '@kubewire/iptables-gen/config'
+import type { IpFamily } from '@kubewire/kube-model'
 
+export const routeLocalnet = 'net/ipv4/conf/all/route_localnet'
 const maxEntries = 1_048_576
 
 /** Settings below `net/netfilter/`, in the order in which they are written. */
@@ -26,6 +33,34 @@ export function conntrackSettings(
   if (configuration.udpStreamTimeoutMs > 0)
     settings['nf_conntrack_udp_timeout_stream'] = Math.floor(configuration.udpStreamTimeoutMs / 1000)
   return settings
+}
+
+/** The paths and values to write. A table that an administrator has made larger is never made smaller. */
+export function planSysctls(
+  settings: Readonly<Record<string, number>>,
+  presentMax = 0,
+): readonly (readonly [string, number])[] {
+  return Object.entries(settings)
+    .filter(([name, value]) => name !== 'nf_conntrack_max' || value > presentMax)
+    .map(([name, value]) => [`net/netfilter/${name}`, value])
+}
+
+/** Whether NodePorts are to answer on 127.0.0.0/8. Only the rules of iptables mode then keep other hosts away from it. */
+export function needsRouteLocalnet(
+  configuration: ProxyConfiguration,
+  nodeIps: NodeIps,
+  families: readonly IpFamily[],
+): boolean {
+  if (configuration.mode !== 'iptables' || !families.includes(4)) return false
+  const facts = {
+    nodeName: '',
+    node: undefined,
+    nodeIps,
+    interfaceAddresses: [],
+    isTcpLiberal: false,
+    hasNfacct: false,
+  }
+  return familyOptions(configuration, facts, 4).localhostNodePorts
 }
 
 /** Number of CPUs in a list of the kernel such as `0-3,5`; `undefined` when it is none. */

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { httpSitesOf } from './http-sites.ts'
+
+it.each([
+  [['health :80', 'errors', 'ready 0.0.0.0:80', 'prometheus [::]:80'], ':80 health ready prometheus'],
+  [['health :80', 'prometheus 127.0.0.1:81'], ':80 health; 127.0.0.1:81 prometheus@127.0.0.1'],
+  [['prometheus [::ffff:127.0.0.1]:80', 'health :80'], ':80 prometheus@127.0.0.1 health'],
+  [['ready [2001:DB8:0::1]:80'], '[2001:db8::1]:80 ready@2001:db8::1'],
+  [['prometheus :80 web.yml', 'prometheus :80'], ':80 web.yml prometheus'],
+  [['health :80', 'prometheus :80 web.yml'], 'plugin/prometheus: :80 is already in use with other TLS settings'],
+])('%j gives %s', async (lines, expected) => {
+  const plugins = lines
+    .map((line) => line.split(' '))
+    .map(([name, address, tlsConfig]) => ({ definition: { name }, config: { address, tlsConfig } }))
+  const printRoute = ({ plugin, address }) => (address ? `${plugin}@${address}` : plugin)
+  const print = ([key, { tlsConfig = [], routes }]) => [key, tlsConfig, routes.map(printRoute)].flat().join(' ')
+  expect(
+    await httpSitesOf({ blocks: [{ plan: { plugins } }] }).then(
+      (sites) => [...sites].map(print).join('; '),
+      ({ message }) => message,
+    ),
+  ).toBe(expected)
+})

@@ -1,0 +1,64 @@
+import { expect, it } from 'vitest'
+import { DescriptorSocket } from './descriptor-socket.ts'
+import { linux } from './libc.ts'
+
+/** A socket over a kernel that has room for `room` bytes, and then fails with `errno`. */
+function start() {
+  const kernel = { room: 0, errno: linux.EAGAIN, received: [], watched: 0, log: [] }
+  const libc = {
+    errno: () => kernel.errno,
+    shutdown: () => kernel.log.push('FIN'),
+    read: (_fd, into) => (kernel.received.length === 0 ? -1 : Buffer.from(kernel.received.shift()).copy(into)),
+    write(_fd, bytes) {
+      const taken = bytes.subarray(0, kernel.room)
+      kernel.room -= taken.length
+      return taken.length === 0 ? -1 : kernel.log.push(`sent ${taken}`) && taken.length
+    },
+  }
+  const polls = {
+    watch: (_fd, watched, wake) => Object.assign(kernel, { watched, wake }),
+    close: () => kernel.log.push('closed'),
+  }
+  const socket = new DescriptorSocket(libc, polls, 7, {}, {})
+  for (const event of ['data', 'drain', 'end']) socket.on(event, (chunk) => kernel.log.push(`${event} ${chunk}`.trim()))
+  socket.resume()
+  return { kernel, socket }
+}
+
+it('keeps what does not fit, sends it in order, and only then ends', () => {
+  const { kernel, socket } = start()
+  kernel.room = 2
+  for (const text of ['abc', 'de']) socket.write(Buffer.from(text))
+  socket.end()
+  socket.write(Buffer.from('late'))
+  expect([socket.writableLength, kernel.watched]).toEqual([3, linux.EPOLLIN | linux.EPOLLOUT])
+  kernel.room = 99
+  kernel.wake(linux.EPOLLOUT)
+  expect(kernel.watched).toBe(linux.EPOLLIN)
+  kernel.received.push('')
+  kernel.wake(linux.EPOLLIN)
+  expect(kernel.log).toEqual(['sent ab', 'sent c', 'sent de', 'FIN', 'drain', 'end', 'closed'])
+})
+
+it('still answers a client that has closed its sending side', () => {
+  const { kernel, socket } = start()
+  Object.assign(kernel, { room: 99, received: ['query', ''] })
+  for (let turn = 0; turn < 2; turn++) kernel.wake(linux.EPOLLIN)
+  expect(kernel.watched).toBe(0)
+  socket.write(Buffer.from('reply'))
+  socket.end()
+  expect(kernel.log).toEqual(['data query', 'end', 'sent reply', 'closed'])
+})
+
+it.each([
+  ['a read', ({ kernel }) => kernel.wake(linux.EPOLLIN)],
+  ['a write', ({ socket }) => socket.write(Buffer.from('a'))],
+  ['a pause', ({ kernel, socket }) => [socket.pause(), kernel.received.push('unread'), kernel.wake(linux.EPOLLHUP)]],
+])('closes its descriptor once after a reset during %s', (_name, act) => {
+  const { kernel, socket } = start()
+  kernel.errno = linux.ECONNABORTED
+  act({ kernel, socket })
+  expect(socket.destroyed).toBe(true)
+  socket.destroy()
+  expect(kernel.log).toEqual(['closed'])
+})

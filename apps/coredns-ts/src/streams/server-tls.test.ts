@@ -1,0 +1,59 @@
+import { EventEmitter } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { admissionOf, admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
+
+function scratchFile() {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-tls-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  return join(directory, 'file')
+}
+
+it.each([
+  [undefined, 'none foreign valid'],
+  ['request', 'none foreign valid'],
+  ['require', 'foreign valid'],
+  ['verify_if_given', 'none valid'],
+  ['require_and_verify', 'valid'],
+])('client_auth %s admits these certificates: %s', (clientAuth, expected) => {
+  const client = (kind) => ({
+    authorized: kind === 'valid',
+    getPeerCertificate: () => (kind === 'none' ? {} : { subject: kind }),
+  })
+  expect(['none', 'foreign', 'valid'].filter((kind) => admitsClient({ clientAuth }, client(kind))).join(' ')).toBe(
+    expected,
+  )
+  const file = scratchFile()
+  writeFileSync(file, 'PEM')
+  expect(serverTlsOptions({ cert: file, key: file, ca: file, clientAuth }, 5)).toMatchObject({
+    ca: Buffer.from('PEM'),
+    handshakeTimeout: 5,
+    requestCert: clientAuth !== undefined,
+    rejectUnauthorized: expected === 'valid',
+  })
+})
+
+it("closes connections for another mode or another CA in the same file, but not for the server's renewed certificate", () => {
+  const ca = scratchFile()
+  const withCa = (text, more) => writeFileSync(ca, text) ?? admissionOf({ ca, ...more })
+  const all = [
+    admissionOf(undefined),
+    admissionOf({}),
+    withCa('a'),
+    withCa('b'),
+    withCa('a', { clientAuth: 'require' }),
+  ]
+  expect(new Set(all).size).toBe(all.length)
+  expect(withCa('a', { cert: 'renewed' })).toBe(withCa('a'))
+})
+
+it('logs session keys only where asked, for the owner alone', () => {
+  const [keyLog, server] = [scratchFile(), new EventEmitter()]
+  logKeys({}, server)
+  logKeys({ keyLog }, server)
+  server.emit('keylog', 'secret\n')
+  expect([readFileSync(keyLog, 'utf8'), statSync(keyLog).mode & 0o777]).toEqual(['secret\n', 0o600])
+  expect(() => logKeys({ keyLog: join(keyLog, 'below') }, server)).toThrow('unable to write')
+})

@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest'
+import { chooseUdpBackend } from './choose-udp-backend.ts'
+import { listenUdp } from './listen-udp.ts'
+
+function listen(addresses, { knowsLocalAddress, taken }) {
+  const open = new Set()
+  const backend = {
+    knowsLocalAddress,
+    async open({ address }) {
+      if (address === taken) throw new Error('EADDRINUSE')
+      open.add(address)
+      return { close: async () => open.delete(address) }
+    },
+  }
+  const sites = new Map(addresses.map((address) => [address, {}]))
+  return { open, opened: listenUdp({ backend }, { address: addresses[0], port: 53, sites }) }
+}
+
+it.each([
+  ['only the address of bind', ['192.0.2.1'], {}, ['192.0.2.1']],
+  [
+    'the wildcards, if replies can name their source',
+    ['', '192.0.2.1'],
+    { knowsLocalAddress: true },
+    ['0.0.0.0', '::'],
+  ],
+  ["each of the machine's addresses otherwise", [''], {}, expect.arrayContaining(['0.0.0.0', '127.0.0.1'])],
+  ['the rest if one of those is taken', [''], { taken: '127.0.0.1' }, expect.arrayContaining(['0.0.0.0'])],
+])('opens %s, and closes them', async (_name, addresses, kernel, expected) => {
+  const { open, opened } = listen(addresses, kernel)
+  const endpoint = await opened
+  expect([...open]).toEqual(expected)
+  await endpoint.close()
+  expect(open.size).toBe(0)
+})
+
+it('leaves nothing open if an address of the Corefile is taken', async () => {
+  const { open, opened } = listen(['', '192.0.2.1'], { taken: '192.0.2.1' })
+  await expect(opened).rejects.toThrow('EADDRINUSE')
+  expect(open.size).toBe(0)
+})
+
+it('takes the backend that is named, and no unknown one', () => {
+  expect(chooseUdpBackend('dgram').name).toBe('dgram')
+  expect(() => chooseUdpBackend('fast')).toThrow('expected auto, dgram or batched')
+})

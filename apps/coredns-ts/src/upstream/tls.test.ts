@@ -1,0 +1,135 @@
+// Whom the server trusts over TLS, on real sockets: its upstream is a second server.
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { divideMemory, queryOf, rrType } from '@kubewire/dns-core'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { startDnsServer } from '../index.ts'
+import { followWebConfig, readWebConfig } from '../metrics/web-config.ts'
+import { checkName } from './check-name.ts'
+import { createUpstreamClient } from './upstream.ts'
+
+// Below the ephemeral range.
+const port = 14_000 + (process.pid % 500)
+let directory = ''
+const at = (name) => join(directory, name)
+beforeAll(() => {
+  directory = mkdtempSync(join(tmpdir(), 'kwtest-upstream-'))
+  const names = 'subjectAltName=DNS:dns.test,DNS:*.wild.test,DNS:a*.part.test,IP:127.0.0.1'
+  for (const [name, issuer] of [['root'], ['ca', 'root'], ['other', 'root'], ['leaf', 'ca']]) {
+    const signed = issuer ? ` -CA ${issuer} -CAkey ${issuer}.key -addext ${names}` : ''
+    const line = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name}.test -out ${name} -keyout ${name}.key${signed}`
+    execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' })
+  }
+  mkdirSync(at('certs'))
+  writeFileSync(at('certs/ca'), readFileSync(at('ca')))
+})
+afterAll(() => rmSync(directory, { recursive: true }))
+afterEach(() => void vi.unstubAllEnvs())
+
+const paths = (files) => Object.fromEntries(Object.entries(files).map(([name, file]) => [name, at(file)]))
+
+function schedule(delayMs, callback) {
+  const timer = setTimeout(callback, delayMs)
+  return () => clearTimeout(timer)
+}
+
+function createClient(env = {}) {
+  const all = { SSL_CERT_FILE: 'none', SSL_CERT_DIR: 'none', NODE_EXTRA_CA_CERTS: 'none', ...env }
+  for (const [name, path] of Object.entries(paths(all))) vi.stubEnv(name, path)
+  const boundary = { guard: (_where, call) => call }
+  const client = createUpstreamClient({ boundary, limits: divideMemory(), schedule })
+  onTestFinished(client.close)
+  return client
+}
+
+describe.each(['tls', 'https'])('an upstream over %s', (transport) => {
+  async function startUpstream(clientAuth = 'nocert') {
+    const tls = `tls ${at('leaf')} ${at('leaf.key')} ${at('ca')} {\nclient_auth ${clientAuth}\n}`
+    const corefile = `${transport}://.:${port} {\nbind 127.0.0.1\n${tls}\nwhoami\n}`
+    const server = await startDnsServer({ corefile, log() {} })
+    onTestFinished(server.close)
+    return async (client, files, serverName) => {
+      const options = { tls: paths(files), timeoutMs: 60_000, expireMs: 60_000, maxIdle: 1 }
+      return (
+        await client.exchange({ ...server.addresses[0], transport, serverName }, queryOf('a.test.', rrType.A), options)
+      ).kind
+    }
+  }
+
+  it('is verified by the CA and name of each directive alone', async () => {
+    const [ask, client] = [await startUpstream(), createClient({ SSL_CERT_FILE: 'ca' })]
+    expect([await ask(client, { ca: 'ca' }), await ask(client, { ca: 'ca' }, 'dns.test')]).toEqual(['reply', 'reply'])
+    expect([await ask(client, { ca: 'other' }), await ask(client, { ca: 'ca' }, 'ab.part.test')]).toEqual([
+      'error',
+      'error',
+    ])
+  })
+
+  it.each([
+    [{}, 'error'],
+    [{ SSL_CERT_FILE: 'ca' }, 'reply'],
+    [{ SSL_CERT_DIR: 'certs' }, 'reply'],
+    [{ NODE_EXTRA_CA_CERTS: 'ca' }, 'reply'],
+  ])('without a CA and with %j gives: %s', async (env, expected) => {
+    expect(await (await startUpstream())(createClient(env), {})).toBe(expected)
+  })
+
+  it.each([
+    ['require_and_verify', { cert: 'leaf', key: 'leaf.key' }, 'reply'],
+    ['require', {}, 'error'],
+    ['verify_if_given', { cert: 'other', key: 'other.key' }, 'error'],
+  ])('with client_auth %s and %j gives: %s', async (clientAuth, pair, expected) => {
+    expect(await (await startUpstream(clientAuth))(createClient(), { ca: 'ca', ...pair })).toBe(expected)
+  })
+})
+
+it.each([
+  [{ ca: 'none' }, /error reading .* no such file/],
+  [{ ca: 'ca.key' }, /no certificate in/],
+  [{ cert: 'leaf', key: 'ca.key' }, /could not load TLS cert/],
+])('does not start with %j', (files, message) => {
+  expect(() => createClient().loadTls({ tls: paths(files), to: [] })).toThrow(message)
+})
+
+it.each([
+  ...['dns.test', 'DNS.test.', 'abc.wild.test', '127.0.0.1'].map((name) => ['leaf', name, true]),
+  ...['wild.test', 'a.b.wild.test', 'ab.part.test', '.test', '127.0.0.2'].map((name) => ['leaf', name, false]),
+  ['root', 'root.test', false],
+])('the certificate %s is valid for %s: %s', (file, name, isValid) => {
+  expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
+})
+
+describe('the certificate of the metrics', () => {
+  const write = (fields) => writeFileSync(at('web.yml'), `tls_server_config: {${fields}}`) ?? at('web.yml')
+
+  it.each([
+    ['cert_file: leaf', 'missing cert_file or key_file'],
+    ['key_file: leaf.key', 'missing cert_file or key_file'],
+    ['cert_file: leaf, key_file: none', 'no such file'],
+    ['cert_file: leaf, key_file: ca.key', 'mismatch'],
+    ['cert_file: leaf, key_file: leaf.key, client_auth_type: RequireAndVerifyClientCert', 'not supported'],
+  ])('is rejected with %s', (fields, message) => expect(() => readWebConfig(write(fields))).toThrow(message))
+
+  it('stays through half a renewal, which is logged once', () => {
+    const [use, warn] = [vi.fn(), vi.fn()]
+    const { refresh, stop } = followWebConfig(at('web.yml'), use, { warn })
+    for (const [cert, key] of [
+      ['leaf', 'leaf'],
+      ['leaf', 'leaf'],
+      ['ca', 'leaf'],
+      ['ca', 'leaf'],
+      ['ca', 'ca'],
+    ]) {
+      write(`cert_file: ${at(cert)}, key_file: ${key}.key, client_auth_type: NoClientCert`)
+      refresh()
+    }
+    stop()
+    expect(use.mock.calls.map(([{ cert }]) => cert)).toEqual(
+      ['leaf', 'ca'].map((name) => readFileSync(at(name), 'utf8')),
+    )
+    expect(warn).toHaveBeenCalledOnce()
+  })
+})

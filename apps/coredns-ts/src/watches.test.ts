@@ -1,0 +1,96 @@
+// The watches that feed the zone index and the plugins.
+
+import { scriptedSource } from '@kubewire/informer/testing'
+import { service } from '@kubewire/kube-model/testing'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { watchCluster } from './watch-cluster.ts'
+import { watchObjects } from './watch-objects.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const log = { warn() {} }
+const resource = { kind: 'Service', versions: ['v1'], namespace: '', labelSelector: '' }
+
+function recorder() {
+  const seen = { names: new Set(), state: 'waiting' }
+  const apply = (key, object) => seen.names[object ? 'add' : 'delete'](key.replace('shop/', ''))
+  const mark = (state) => () => Object.assign(seen, { state })
+  const after = async (ms) => {
+    await vi.advanceTimersByTimeAsync(ms)
+    return [seen.state, ...seen.names].join(' ')
+  }
+  return { apply, markSynced: mark('synced'), markFailed: mark('failed'), after }
+}
+
+function forIndex(source, sink, kinds = { Service: {} }) {
+  const index = { ...sink, hasSynced: () => false, apply: ({ name, object }) => sink.apply(name, object) }
+  const watch = watchCluster({ source }, { kinds }, index, { log, boundary: { report() {} } })
+  onTestFinished(watch.close)
+  return watch
+}
+
+function forPlugin(source, sink, more = {}) {
+  const watch = watchObjects({ source }, { ...resource, ...more }, log)
+  onTestFinished(watch.close)
+  return { ...watch, unsubscribe: watch.subscribe(sink) }
+}
+
+describe.each([
+  ['the index', forIndex],
+  ['a plugin', forPlugin],
+])('the watch for %s', (_name, start) => {
+  it('follows changes, keeps its objects through an outage, and then drops what was deleted', async () => {
+    const [source, sink] = [scriptedSource(['a', 'b', 'c'].map((name) => service(`shop/${name}`))), recorder()]
+    const watch = start(() => source, sink)
+    expect(await sink.after(0)).toBe('synced a b c')
+    source.delete(service('shop/a'))
+    source.add(service('shop/d'))
+    expect(await sink.after(0)).toBe('synced b c d')
+    source.silently(() => source.delete(service('shop/b')))
+    source.frame({ type: 'ERROR', status: { code: 410 } })
+    expect(await sink.after(0)).toMatch(/ b c d$/)
+    expect(await sink.after(20_000)).toBe('synced c d')
+    watch.close()
+    source.add(service('shop/e'))
+    expect(await sink.after(0)).toBe('synced c d')
+  })
+})
+
+it('marks the index as synced only with every kind, each in its own scope', async () => {
+  const sources = { Service: scriptedSource([service('shop/a')]), Pod: scriptedSource() }
+  const [sink, source] = [recorder(), vi.fn(({ kind }) => sources[kind])]
+  const kinds = { Service: { labelSelector: 'a=b' }, Pod: { fieldSelector: 'c=d' } }
+  sources.Pod.refuse('list', { code: 403 })
+  forIndex(source, sink, kinds)
+  expect([await sink.after(0), await sink.after(5000)]).toEqual(['waiting a', 'synced a'])
+  expect(source.mock.calls.map(([, scope]) => scope)).toEqual(Object.values(kinds))
+})
+
+it.each([
+  [[403, undefined], 'failed'],
+  [[404, 404], 'synced'],
+  [[404, undefined], 'synced a'],
+])('with the versions of a kind answered %j, a plugin and its successor see: %s', async (codes, expected) => {
+  const source = ({ version }) => {
+    const scripted = scriptedSource([service('shop/a')])
+    for (const verb of codes[version] ? ['list', 'watch'] : []) scripted.refuse(verb, { code: codes[version] })
+    return scripted
+  }
+  const [sink, successor] = [recorder(), recorder()]
+  const watch = forPlugin(source, sink, { versions: [0, 1] })
+  expect(await sink.after(0)).toBe(expected)
+  watch.subscribe(successor)
+  watch.unsubscribe()
+  expect([await successor.after(0), watch.sinks.size]).toEqual([expected, 1])
+})
+
+it('asks for no more than a plugin selects', () => {
+  const [source, trim, scope] = [
+    vi.fn(() => scriptedSource()),
+    { apply() {} },
+    { namespace: 'shop', labelSelector: 'a=b' },
+  ]
+  forPlugin(source, recorder(), { ...scope, trim })
+  expect(source).toHaveBeenCalledWith(expect.objectContaining({ isNamespaced: true, transform: trim.apply }), scope)
+})

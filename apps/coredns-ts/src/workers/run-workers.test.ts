@@ -1,0 +1,60 @@
+import cluster from 'node:cluster'
+import { EventEmitter } from 'node:events'
+import { afterEach, expect, it, vi } from 'vitest'
+import { runWorkers, workerNumberVariable } from './run-workers.ts'
+
+afterEach(() => void vi.restoreAllMocks())
+
+/** Three scripted workers. Each ends with its number as exit code. */
+async function start({ failsToStart, failsToReload } = {}) {
+  const [log, workers, lost] = [[], [], vi.fn()]
+  vi.spyOn(cluster, 'fork').mockImplementation((env) => {
+    const number = Number(env[workerNumberVariable])
+    const later = (...event) => setImmediate(() => worker.emit(...event))
+    const send = ({ kind, id, values }) => {
+      log.push(`${kind} ${values ?? number}`)
+      if (kind === 'end') later('exit', number)
+      else later('message', { kind: 'told', id, value: kind === 'reload' ? number !== failsToReload : number })
+    }
+    const worker = Object.assign(new EventEmitter(), { isConnected: () => true, send })
+    workers.push(worker)
+    if (number === failsToStart) later('exit', 9)
+    else later('message', { kind: 'serving', startText: '' })
+    return worker
+  })
+  return { group: await runWorkers(3, lost), log, workers, lost }
+}
+
+it.each([
+  [1, 1, []],
+  [2, 3, ['end 1', 'end 3']],
+])('ends if worker %i cannot start', async (failsToStart, forked, ended) => {
+  const { group, log, workers, lost } = await start({ failsToStart })
+  expect([group, workers.length, log, lost.mock.calls]).toEqual([9, forked, ended, []])
+})
+
+it.each([
+  [undefined, ['reload 1', 'reload 2', 'reload 3']],
+  [1, ['reload 1']],
+])('with a Corefile that fails in worker %s, asks for %j', async (failsToReload, expected) => {
+  const { group, log } = await start({ failsToReload })
+  await group.reload()
+  expect(log).toEqual(expected)
+})
+
+it.each([
+  [{ kind: 'gather', fact: 'waiting' }, 'gathered 1,2,3'],
+  [{ kind: 'changed' }, 'reload 3'],
+])("passes a worker's %j to all", async (message, expected) => {
+  const { log, workers } = await start()
+  workers[1].emit('message', message)
+  for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
+  expect(log.at(-1)).toBe(expected)
+})
+
+it('reports a worker that was killed, but none that it has ended', async () => {
+  const { group, workers, lost } = await start()
+  workers[1].emit('exit', null)
+  await new Promise(setImmediate)
+  expect([await group.shutDown(), lost.mock.calls]).toEqual([3, [[2, 1]]])
+})

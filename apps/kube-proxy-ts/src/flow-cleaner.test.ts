@@ -1,0 +1,31 @@
+import { fakeClock } from '@kubewire/informer/testing'
+import { expect, it, vi } from 'vitest'
+import { createFlowCleaner } from './flow-cleaner.ts'
+import { createProxyMetrics } from './metrics.ts'
+
+it('spares a flow whose endpoint came back during the listing, and goes on until the others are deleted', async () => {
+  const table = new Set(['live', 'back', 'gone', 'also gone'].map((name) => ({ name, count: 2 })))
+  let live = ['live']
+  const conntrack = {
+    async list(_family, isStale) {
+      const listed = [...table].filter(isStale)
+      live = ['live', 'back']
+      return listed
+    },
+    remove: async (_family, stale) => stale.slice(0, 1).filter((flow) => table.delete(flow)),
+  }
+  const finish = vi.fn(() => [...table].map(({ name }) => name))
+  const finderFor = (names) => (flow) => (names.includes(flow.name) ? undefined : 'shop/dns')
+  const [clock, metrics] = [fakeClock(), createProxyMetrics(['IPv4'])]
+  const tracker = { beginCleanUp: () => finish, staleFinder: () => finderFor(live) }
+  const cleaner = createFlowCleaner(
+    { family: 4, conntrack, metrics, clock, log: { info() {} } },
+    tracker,
+    async () => {},
+  )
+  cleaner.markDirty()
+  await clock.advance(10_000)
+  await cleaner.close()
+  expect(finish.mock.results).toMatchObject([{ value: ['live', 'back'] }])
+  expect(await metrics.registry.text()).toContain('deleted_entries_total{ip_family="IPv4"} 4')
+})

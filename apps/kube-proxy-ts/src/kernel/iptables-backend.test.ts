@@ -1,0 +1,109 @@
+import { buildRuleset, proxyOptions } from '@kubewire/iptables-gen'
+import { snapshotOf } from '@kubewire/kube-model'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { expect, it, vi } from 'vitest'
+import { unprintable } from './iptables.ts'
+import { createIptablesBackend } from './iptables-backend.ts'
+
+const stale = '*nat\n:KUBE-SVC-STALE - [0:0]\nCOMMIT\n'
+
+function start(more = {}) {
+  let written = ''
+  const restore = async (pieces) => {
+    written += [pieces].flat().join('')
+  }
+  const iptables = {
+    save: vi.fn(async () => stale),
+    restore: vi.fn(restore),
+    restoreNext: vi.fn(restore),
+    hasRule: vi.fn(async () => true),
+    listChain: vi.fn(),
+  }
+  const onFirstListing = vi.fn()
+  const backend = createIptablesBackend({
+    family: 4,
+    iptables,
+    variant: 'nft',
+    log: { warn() {}, error() {} },
+    onFirstListing,
+    ...more,
+  })
+  /** Resolves to the text that the kernel got. */
+  const sync = async (endpoints, isFull = false) => {
+    const addresses = Array.from({ length: endpoints }, (_, at) => `10.244.${1 + (at >> 8)}.${at & 255}`)
+    const objects = [service('shop/tea', { clusterIP: '10.96.4.4' }), endpointSlice('shop/tea', addresses)]
+    written = ''
+    backend.prepare(isFull)
+    await backend.apply(
+      buildRuleset(snapshotOf(objects), proxyOptions({ family: 4, nodeName: 'edge' })),
+      undefined,
+      isFull,
+    )
+    return written
+  }
+  return { iptables, backend, sync, onFirstListing }
+}
+
+it('reads the kernel at first and for a full sync, and otherwise writes only the difference', async () => {
+  const { iptables, sync, onFirstListing } = start()
+  expect(await sync(1)).toContain('-X KUBE-SVC-STALE')
+  expect(await sync(1)).toBe('')
+  expect(await sync(1, true)).toContain('10.244.1.0')
+  expect([iptables.save.mock.calls.length, onFirstListing.mock.calls]).toEqual([2, [[stale]]])
+})
+
+it('assumes nothing after a failed restore', async () => {
+  const { iptables, backend, sync } = start()
+  await sync(1)
+  iptables.restore.mockRejectedValueOnce(new Error('line 3 failed'))
+  await expect(sync(2)).rejects.toThrow('line 3')
+  expect(await backend.audit()).toBeUndefined()
+  expect(await sync(1)).toContain('10.244.1.0')
+})
+
+it('writes no later step after one has failed', async () => {
+  const { iptables, sync } = start()
+  iptables.restore.mockRejectedValueOnce(new Error('line 3 failed'))
+  await expect(sync(800)).rejects.toThrow('line 3')
+  expect(iptables.restore).toHaveBeenCalledOnce()
+})
+
+it.each([
+  ['fails', () => Promise.reject(new Error('killed'))],
+  ...['nat', 'filter'].map((table) => [
+    `cannot print ${table}`,
+    async () => `# Table \`${table}' is incompatible, use 'nft' tool.\n`,
+  ]),
+])('adds only the jumps that are missing if iptables-save %s', async (_name, save) => {
+  const { iptables, sync } = start()
+  iptables.save.mockImplementation(save)
+  iptables.hasRule.mockImplementation(async (_table, chain) => chain !== 'PREROUTING')
+  expect((await sync(1)).match(/(?<=^-[AI] )(?!KUBE)\w+/gm)).toEqual(['PREROUTING'])
+})
+
+it.each([
+  [false, 1, 'restore'],
+  [true, 1, 'restoreNext'],
+  [true, 300, 'restore'],
+])('with keepsProgram %s, writes %i endpoints by %s', async (keepsProgram, endpoints, method) => {
+  const { iptables, sync } = start({ keepsProgram })
+  await sync(endpoints)
+  expect(iptables[method].mock.calls.join()).toContain('--to-destination 10.244.1.0')
+})
+
+it('finds a missing chain, but not by a listing that a sync has overtaken', async () => {
+  const { iptables, backend, sync } = start()
+  await sync(1)
+  expect(await backend.audit()).toMatch(/^(?:nat|filter) /)
+  iptables.listChain.mockImplementationOnce(async () => void (await sync(2)))
+  expect(await backend.audit()).toBeUndefined()
+})
+
+it('looks for single rules in a chain that cannot be printed', async () => {
+  const { iptables, backend, sync } = start()
+  await sync(1)
+  iptables.listChain.mockResolvedValue(unprintable)
+  expect(await backend.audit()).toBeUndefined()
+  iptables.hasRule.mockResolvedValue(false)
+  expect(await backend.audit()).toContain('a rule is missing')
+})

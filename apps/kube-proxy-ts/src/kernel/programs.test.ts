@@ -1,0 +1,195 @@
+// What the proxy makes of the exit status and output of iptables and nft. Only scripts are on PATH.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { restartObstacles } from '../restart-obstacles.ts'
+import { cleanUpEverything, cleanUpIptables, cleanUpNftables, cleanUpOtherModes } from './cleanup.ts'
+import { createIptables, unprintable } from './iptables.ts'
+import { hintedVariant } from './iptables-variant.ts'
+import { usableFamilies } from './platform.ts'
+
+/** Returns a function that gives the command lines so far, with the input of those that read one. */
+function install(scripts) {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-programs-'))
+  const calls = join(directory, 'calls')
+  writeFileSync(calls, '')
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(directory, name), `#!/bin/sh\ncalls=${calls}\necho ${name} "$@" >> $calls\n${script}`, {
+      mode: 0o755,
+    })
+  vi.stubEnv('PATH', directory)
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    rmSync(directory, { recursive: true })
+  })
+  return () => readFileSync(calls, 'utf8')
+}
+const failing = (status, text = 'no') => `echo "${text}" >&2; exit ${status}`
+const reading = 'while read -r line; do echo "$line" >> $calls; done'
+const saving = (...chains) => `echo '*nat\n${chains.map((name) => `:${name} - [0:0]\n`).join('')}COMMIT'`
+const working = { iptables: 'echo "iptables v1.8.9 (nf_tables)"' }
+const log = { info() {} }
+
+it.each([
+  ['hasChain', '', true],
+  ['hasChain', failing(1), false],
+  ['hasChain', failing(4), 'IPT_LOCK'],
+  ['ensureChain', '', true],
+  ['ensureChain', failing(1), false],
+  ['ensureChain', failing(3), 'IPT_COMMAND'],
+  ['listChain', 'echo rules', 'rules\n'],
+  ['listChain', failing(1), undefined],
+  ['listChain', failing(1, 'chain is incompatible'), unprintable],
+  ['listChain', failing(2), 'IPT_COMMAND'],
+  ['hasRule', '', true],
+  ['hasRule', failing(1), false],
+  ['hasRule', failing(2, 'Chain does not exist'), false],
+  ['hasRule', failing(2), 'IPT_COMMAND'],
+  ['hasRule', failing(3, 'Parsing nftables rule failed'), true],
+  ['deleteRule', failing(1), undefined],
+  ['deleteRule', failing(2), undefined],
+  ['deleteRule', failing(3), 'IPT_COMMAND'],
+  ['assertUsable', failing(3), 'IPT_COMMAND'],
+  ['assertUsable', failing(1, 'chain is incompatible'), undefined],
+  ['save', `echo half; ${failing(1)}`, 'IPT_SAVE'],
+])('%s after %j gives %s', async (method, script, expected) => {
+  install({ iptables: script, 'iptables-save': script, nft: 'echo " jump KUBE-SERVICES # handle 7"' })
+  expect(
+    await createIptables(4)
+      [method]('nat', 'OUTPUT', ['-j', 'KUBE-SERVICES'])
+      .catch(({ code }) => code),
+  ).toBe(expected)
+})
+
+it("deletes its own jump, and no other program's, from a chain with native rules", async () => {
+  const calls = install({
+    iptables: failing(3, 'Parsing nftables rule failed'),
+    nft: 'echo " jump OTHER # handle 3\n jump KUBE-SERVICES # handle 17"',
+  })
+  for (const target of ['KUBE-ABSENT', 'KUBE-SERVICES'])
+    await createIptables(4).deleteRule('nat', 'OUTPUT', ['-j', target])
+  expect(calls().match(/delete rule.*/g)).toEqual(['delete rule ip nat OUTPUT handle 17'])
+})
+
+describe.each(['restore', 'restoreNext'])('%s', (method) => {
+  const restoring = (onBad) => `while read -r line; do case $line in '#'*) echo "$line";; bad) ${onBad};; esac; done`
+
+  it.each([
+    [failing(1), 'IPT_RESTORE'],
+    [failing(4), 'IPT_LOCK'],
+    ['kill -9 $$', 'IPT_RESTORE'],
+  ])('fails at %j, and works again', async (onBad, code) => {
+    const calls = install({ 'ip6tables-nft-restore': restoring(onBad) })
+    const iptables = createIptables(6, 'nft')
+    for (let round = 0; round < 2; round++) {
+      await iptables[method]('good\n')
+      await expect(iptables[method]('bad\n')).rejects.toMatchObject({ code })
+    }
+    expect(calls()).toContain('-w 5 --noflush')
+  })
+})
+
+it.each([
+  ['KUBE-IPTABLES-HINT', 'nft'],
+  ['KUBE-KUBELET-CANARY', 'nft'],
+  ['KUBE-PROXY-CANARY', undefined],
+])('takes the chain %s in one family for the variant %s', async (chain, expected) => {
+  const calls = install({ 'ip6tables-nft-save': saving(chain) })
+  expect(await hintedVariant([4, 6])).toBe(expected)
+  expect(calls()).toContain('-t mangle')
+})
+
+it("writes with the kubelet's variant, and needs the node's primary family", async () => {
+  install({ 'iptables-nft-save': saving('KUBE-IPTABLES-HINT'), 'iptables-nft': working.iptables })
+  const families = (address) => usableFamilies('iptables', detectNodeIps([], address), log)
+  expect(await families('192.0.2.1')).toMatchObject([
+    { kind: 'iptables', family: 4, variant: 'nft', keepsProgram: true },
+  ])
+  await expect(families('2001:db8::1')).rejects.toThrow('no support for IPv6')
+})
+
+describe('a clean-up', () => {
+  const variant = (name, ...more) => ({
+    [name]: failing(1),
+    [`${name}-save`]: saving('KUBE-SERVICES', 'DOCKER', ...more),
+    [`${name}-restore`]: reading,
+  })
+  const cleaned = (calls) => calls().match(/^\S+(?=-restore)|delete table \w+/gm)
+
+  it.each([
+    ['iptables', 'nft', ['delete table ip']],
+    ['iptables', 'legacy', ['delete table ip', 'iptables-nft']],
+    ['nftables', undefined, ['iptables', 'iptables-nft']],
+  ])('in mode %s (%s) removes only what the others left', async (kind, used, expected) => {
+    const calls = install({ ...variant('iptables'), ...variant('iptables-nft'), nft: `echo table; ${reading}` })
+    const onListed = vi.fn()
+    expect(await cleanUpOtherModes({ kind, variant: used, family: 4, iptables: createIptables(4) }, onListed)).toEqual(
+      [],
+    )
+    expect(cleaned(calls)).toEqual(expected)
+    expect(onListed.mock.calls).toEqual(expected.map(() => [expect.stringMatching(/table|KUBE/)]))
+    expect(calls()).not.toMatch(/DOCKER|-j KUBE-FIREWALL/)
+  })
+
+  it('touches nothing on a node without such rules', async () => {
+    const calls = install({ ...variant('iptables'), 'iptables-save': saving('DOCKER'), nft: failing(1) })
+    expect([await cleanUpOtherModes({ kind: 'nftables', family: 4 }), await cleanUpNftables(4)]).toEqual([[], []])
+    expect(calls()).not.toMatch(/-D|delete/)
+  })
+
+  it('of IPVS mode keeps the chains that iptables mode shares', async () => {
+    const calls = install({ ...variant('iptables', 'KUBE-NODE-PORT'), iptables: '' })
+    await cleanUpOtherModes({ kind: 'iptables', variant: 'nft', family: 4, iptables: createIptables(4) })
+    expect(new Set(calls().match(/-X .*/g))).toEqual(new Set(['-X KUBE-NODE-PORT']))
+  })
+
+  it('of everything covers both families', async () => {
+    const calls = install({
+      ...variant('iptables'),
+      ...variant('ip6tables'),
+      ...variant('ip6tables-nft'),
+      nft: reading,
+    })
+    expect(await cleanUpEverything()).toEqual([])
+    expect(cleaned(calls)).toEqual(['iptables', 'delete table ip', 'ip6tables', 'ip6tables-nft', 'delete table ip6'])
+  })
+
+  it('goes on after an error, and reports it', async () => {
+    const calls = install({
+      ...variant('iptables'),
+      iptables: failing(4, 'busy'),
+      nft: `case "$*" in *list*) ;; *) ${failing(1, 'busy')};; esac`,
+    })
+    const iptables = createIptables(4)
+    const busy = expect.stringContaining('busy')
+    expect(await cleanUpIptables(iptables)).toContainEqual(busy)
+    expect(calls()).toContain('-X KUBE-SERVICES')
+    expect(await cleanUpOtherModes({ kind: 'iptables', variant: 'nft', family: 4, iptables })).toEqual([busy, busy])
+  })
+})
+
+it.each([
+  [{ healthzBindAddress: '127.0.0.1:1' }, {}, /^$/],
+  [
+    { bindAddressHardFail: true, healthzBindAddress: '127.0.0.1:1', metricsBindAddress: '127.0.0.1:2' },
+    {},
+    /HardFail.*healthz.*metrics/,
+  ],
+  [{ 'conntrack.min': 7 }, {}, /new conntrack/],
+  [{ mode: 'ipvs' }, {}, /ipvs/i],
+  [{ mode: 'nftables' }, {}, /nft/],
+  [{ 'clientConnection.kubeconfig': '/does/not/exist' }, {}, /no kubeconfig/],
+  [{ detectLocalMode: 'NodeCIDR' }, undefined, /no Pod CIDR/],
+  [{ detectLocalMode: 'NodeCIDR' }, { spec: { podCIDRs: ['10.244.1.0/24'] } }, /^$/],
+  [{ detectLocalMode: 'NodeCIDR' }, { spec: { podCIDRs: ['2001:db8::/64'] } }, /IPv[46]/],
+  [undefined, {}, /not YAML/],
+])('the obstacles to a restart with %j on the Node %j match %s', async (values, node, expected) => {
+  install(working)
+  const problems = [{ severity: 'error', object: { kind: 'File', name: 'config' }, path: '', message: 'not YAML' }]
+  const loadText = async () => ({ configuration: values && withDefaults(new Map(Object.entries(values))), problems })
+  const running = { configuration: withDefaults(new Map()), loadText, master: 'http://api.invalid' }
+  expect(String(await restartObstacles('', running, node).catch((error) => error))).toMatch(expected)
+})

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
+
+it.each([
+  ['1.6.2', 'legacy', false],
+  ['1.8.9', 'legacy', false],
+  ['1.8.8', 'nft', false],
+  ['1.8.9', 'nft', true],
+  ['1.8.11', 'nft', true],
+])('keeps iptables-restore %s (%s) running: %s', (version, backend, keepsProgram) => {
+  expect(iptablesSupport({ version, backend })).toEqual({ keepsProgram })
+})
+
+it('rejects an iptables-restore that does not wait for the lock', () => {
+  expect(() => iptablesSupport({ version: '1.6.1' })).toThrow('too old')
+})
+
+it.each([
+  [{}, true],
+  [{ kernel: '6.1.0-18-amd64' }, false],
+  [{ kernel: '5.13.0' }, false],
+  [{ kernel: '5.4.0' }, /5.13 or later/],
+  [{ kernel: '5.4.0', skipsKernelCheck: true }, false],
+  [{ version: '1.0.0' }, /1.0.1 or later/],
+  [{ version: '1.0.5', layout: 'flat' }, /1.0.6 or later/],
+  [{ version: '1.0.6', layout: 'flat' }, true],
+])('nftables with %j deletes chains at once: %s', (facts, expected) => {
+  const decide = () => nftablesSupport({ version: '1.0.1', kernel: '6.2.0', ...facts }).deletesChainsAtOnce
+  if (expected instanceof RegExp) expect(decide).toThrow(expected)
+  else expect(decide()).toBe(expected)
+})

@@ -1,0 +1,40 @@
+// Which versions of iptables, nft and the kernel are used, and what each may be asked to do.
+
+import type { NftLayout } from '@kubewire/iptables-gen'
+import type { IptablesVersion } from './iptables.ts'
+
+// The first that waits for the lock in iptables-restore.
+const oldestVersion = '1.6.2'
+
+// Those before were not tried: what they keep of the tables between two COMMITs is not known.
+const oldestKept = '1.8.9'
+
+/** Throws if it is too old. */
+export function iptablesSupport({ version, backend }: IptablesVersion): { readonly keepsProgram: boolean } {
+  if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
+  return { keepsProgram: backend === 'nft' && !isOlder(version, oldestKept) }
+}
+
+/** Throws if nft or the kernel is too old. */
+export function nftablesSupport(facts: {
+  readonly version: string
+  readonly kernel: string
+  readonly layout: NftLayout
+  readonly skipsKernelCheck: boolean
+}): { readonly deletesChainsAtOnce: boolean } {
+  const { version, kernel, layout, skipsKernelCheck } = facts
+  const needed = layout === 'flat' ? '1.0.6' : '1.0.1'
+  if (isOlder(version, needed)) throw new Error(`nft version must be ${needed} or later, found ${version}`)
+  if (isOlder(kernel, '5.13') && !skipsKernelCheck)
+    throw new Error(`kernel version must be 5.13 or later, found ${kernel}`)
+  return { deletesChainsAtOnce: !isOlder(kernel, '6.2') }
+}
+
+function isOlder(version: string, other: string): boolean {
+  const [a, b] = [version, other].map((text) => text.split(/[.-]/).map(Number))
+  for (let i = 0; i < 3; i++) {
+    const difference = (a?.[i] ?? 0) - (b?.[i] ?? 0)
+    if (difference !== 0) return difference < 0
+  }
+  return false
+}

@@ -1,0 +1,179 @@
+// The running proxy in virtual time, with scripted informers and a kernel that can be broken and repaired.
+
+import { createInformer } from '@kubewire/informer'
+import { fakeClock, scriptedSource } from '@kubewire/informer/testing'
+import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
+import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { initialHealth, isHealthy } from './health/proxy-health.ts'
+import { IptablesError, unprintable } from './kernel/iptables.ts'
+import { createProxyMetrics } from './metrics.ts'
+import { startProxying } from './start-proxying.ts'
+
+const periodMs = 30_000
+const tea = service('shop/tea', { clusterIP: '10.96.4.4' })
+const teaAt = (address) => endpointSlice('shop/tea', [address])
+
+function fakeKernel(family) {
+  const kernel = { written: '', reads: 0, isBroken: false, hasCanary: false, hasRules: true }
+  const iptables = {
+    async save() {
+      kernel.reads++
+      return ''
+    },
+    async restore(pieces) {
+      if (kernel.isBroken) throw new IptablesError('IPT_RESTORE', 'line 3 failed')
+      Object.assign(kernel, { written: kernel.written + pieces.join(''), hasRules: true })
+    },
+    ensureChain: async () => Object.assign(kernel, { hasCanary: true }),
+    hasChain: async (_table, chain) => chain.endsWith('CANARY') && kernel.hasCanary,
+    listChain: async () => unprintable,
+    hasRule: async () => kernel.hasRules,
+  }
+  return Object.assign(kernel, { usable: { kind: 'iptables', family, iptables, variant: 'nft' } })
+}
+
+function start({ late, brokenFamily } = {}) {
+  // No program of this machine can run.
+  vi.stubEnv('PATH', '/does/not/exist')
+  const [clock, stop, closers] = [fakeClock(), new AbortController(), []]
+  const sources = {
+    services: scriptedSource([tea]),
+    slices: scriptedSource([teaAt('10.244.1.5')]),
+    nodes: scriptedSource([node('edge', ['192.0.2.1'])]),
+  }
+  const informers = Object.fromEntries(Object.entries(sources).map(([name, source]) => [name, createInformer(source)]))
+  for (const [name, informer] of Object.entries(informers)) if (name !== late) informer.start()
+  const kernels = [4, 6].map((family) => Object.assign(fakeKernel(family), { isBroken: family === brokenFamily }))
+  const log = { debug() {}, info() {}, warn() {}, error: vi.fn() }
+  const shutdown = { signal: stop.signal, defer: (_name, close) => closers.push(close) }
+  const state = { health: initialHealth, hasSynced: false }
+  const metrics = createProxyMetrics(['IPv4', 'IPv6'])
+  const events = []
+  const shared = {
+    ...{
+      clock,
+      state,
+      metrics,
+      nodeName: 'edge',
+      nodeIps: detectNodeIps([], '192.0.2.1'),
+      nodeInformer: informers.nodes,
+    },
+    options: { configuration: withDefaults(new Map()), log, shutdown },
+    cluster: { request: async ({ body }) => events.push(body.reason) },
+  }
+  const started = startProxying(
+    shared,
+    kernels.map(({ usable }) => usable),
+    informers,
+    false,
+  )
+  onTestFinished(async () => {
+    stop.abort()
+    await Promise.all([...closers.map((close) => close()), ...Object.values(informers).map((one) => one.close())])
+  })
+  const metric = async (name) => Number(new RegExp(`${name}{.*IPv4.*} (.*)`).exec(await metrics.registry.text())?.[1])
+  return {
+    ...sources,
+    informers,
+    kernels,
+    clock,
+    state,
+    started,
+    log,
+    events,
+    metric,
+    closers,
+    isHealthy: () => isHealthy(state.health, clock.nowMs(), periodMs),
+  }
+}
+
+async function running(options) {
+  const proxy = start(options)
+  await proxy.started
+  await proxy.clock.advance(0)
+  return proxy
+}
+
+it.each(['services', 'slices'])('leaves the rules alone, and is not ready, until the %s are listed', async (late) => {
+  const { informers, kernels, clock, state, started, events, closers } = start({ late })
+  await vi.waitUntil(() => closers.length > 0, { timeout: 60_000, interval: 2 })
+  await clock.advance(periodMs)
+  expect([kernels[0].written, state.hasSynced]).toEqual(['', false])
+  informers[late].start()
+  await started
+  expect([kernels[0].written, state.hasSynced]).toEqual([expect.stringContaining('10.244.1.5'), true])
+  expect(events).toEqual(['KubeProxyDefaultMode', 'Starting'])
+})
+
+it('is ready only when every family has its rules, and retries a first sync by itself', async () => {
+  const { kernels, clock, state, isHealthy } = await running({ brokenFamily: 6 })
+  await clock.advance(2 * periodMs)
+  expect([state.hasSynced, isHealthy()]).toEqual([false, false])
+  kernels[1].isBroken = false
+  await clock.advance(periodMs)
+  // It looks for the rules of other modes first.
+  await vi.waitUntil(() => state.hasSynced, { timeout: 60_000, interval: 2 })
+  expect(isHealthy()).toBe(true)
+})
+
+it('becomes unhealthy while a change cannot be applied, and applies it after the repair', async () => {
+  const {
+    slices,
+    kernels: [kernel],
+    clock,
+    isHealthy,
+    metric,
+    log,
+  } = await running()
+  kernel.isBroken = true
+  slices.modify(teaAt('10.244.1.6'))
+  await clock.advance(2 * periodMs - 1)
+  expect([
+    isHealthy(),
+    await metric('iptables_restore_failures_total'),
+    await metric('partial_restore_failures_total'),
+  ]).toEqual([true, 2, 1])
+  await clock.advance(1)
+  expect(isHealthy()).toBe(false)
+  expect(log.error).toHaveBeenCalledWith(expect.stringContaining('iptables'), { family: 'IPv4', err: 'line 3 failed' })
+  kernel.isBroken = false
+  await clock.advance(periodMs)
+  expect([isHealthy(), kernel.written]).toEqual([true, expect.stringContaining('10.244.1.6')])
+})
+
+it.each([
+  ['a changed slice', ({ slices }) => slices.modify(teaAt('10.244.1.6')), '10.244.1.6'],
+  ['a deleted slice', ({ slices }) => slices.delete(teaAt('10.244.1.5')), 'has no endpoints'],
+  ['a new Service', ({ services }) => services.add(service('shop/milk', { clusterIP: '10.96.4.5' })), '10.96.4.5'],
+  ['a deleted Service', ({ services }) => services.delete(tea), '-X KUBE-SVC-'],
+])('applies %s without reading the kernel', async (_name, change, text) => {
+  const proxy = await running()
+  change(proxy)
+  await proxy.clock.advance(1000)
+  expect(proxy.kernels[0]).toMatchObject({ written: expect.stringContaining(text), reads: 1 })
+})
+
+it.each([
+  ['topology.kubernetes.io/zone', 2],
+  ['other', 1],
+])("has synced after a change of the Node's label %s: %i times", async (label, syncs) => {
+  const { nodes, clock, metric } = await running()
+  nodes.modify({ metadata: { name: 'edge', labels: { [label]: 'b' } } })
+  await clock.advance(1000)
+  expect(await metric('sync_proxy_rules_duration_seconds_count')).toBe(syncs)
+})
+
+it.each([
+  ['nothing', {}, 3 * periodMs, 1],
+  ['a flush', { hasCanary: false }, periodMs, 2],
+  ["another program's change", { hasRules: false }, 3 * periodMs, 2],
+])('reads the kernel again after %s, or not', async (_name, damage, afterMs, reads) => {
+  const {
+    kernels: [kernel],
+    clock,
+  } = await running()
+  Object.assign(kernel, damage)
+  await clock.advance(afterMs)
+  expect(kernel).toMatchObject({ reads, hasRules: true, hasCanary: true })
+})

@@ -1,0 +1,91 @@
+// From the first lists on: the first sync, readiness, and what asks for further syncs.
+
+import { recordEvent } from './events.ts'
+import { cleanUpNftables } from './kernel/cleanup.ts'
+import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
+import { createNfacct } from './kernel/nfacct.ts'
+import type { UsableFamily } from './kernel/platform.ts'
+import { createLeftoverRemoval } from './leftover-removal.ts'
+import { collectCounters } from './metrics.ts'
+import { zoneOf } from './node.ts'
+import type { Shared } from './shared.ts'
+import { type RunningFamily, startFamily, type WatchedObjects } from './start-family.ts'
+import { watchKernel } from './watch-kernel.ts'
+
+/** Writes no rule before Services and EndpointSlices are both complete. Resolves after the first attempt to sync. */
+export async function startProxying(
+  shared: Shared,
+  families: readonly UsableFamily[],
+  { services, slices, serviceCidrs }: WatchedObjects,
+  isTcpLiberal: boolean,
+): Promise<void> {
+  const { options, cluster } = shared
+  const { configuration, shutdown } = options
+  const nfacct = createNfacct()
+  const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
+  if (hasNfacct) collectCounters(shared.metrics, nfacct)
+  const running = families.map((family) =>
+    startFamily(shared, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
+  )
+  let hasStarted = false
+  // With what was listed meanwhile.
+  services.events$.subscribe((event) => {
+    for (const { proxier, request } of running)
+      if (proxier.serviceChanged(event.object, event.type === 'deleted') && hasStarted) request()
+  })
+  slices.events$.subscribe((event) => {
+    for (const { proxier, request } of running)
+      if (proxier.sliceChanged(event.object, event.type === 'deleted') && hasStarted) request()
+  })
+  serviceCidrs?.changes$.subscribe(() => {
+    if (hasStarted) for (const { request } of running) request()
+  })
+  await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
+  hasStarted = true
+  void Promise.all(running.map(({ firstSuccess }) => firstSuccess)).then(() => {
+    shared.state.hasSynced = true
+  })
+  // IPVS serves both families, and their iptables rules hold its ipsets.
+  const removeRest = async (): Promise<readonly string[]> => [
+    ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
+    ...(await cleanUpIpvs(configuration)),
+  ]
+  void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(
+    createLeftoverRemoval(removeRest, shared).start,
+  )
+  await Promise.all(running.map(({ syncNow }) => syncNow()))
+  watchKernel(shared, families, running)
+  listenToZone(shared, running)
+  if (configuration.isModeDefaulted)
+    void recordEvent(cluster, shared.nodeName, defaultModeEvent(shared.nodeName), Date.now(), options.log)
+  void recordEvent(cluster, shared.nodeName, startingEvent(shared.nodeName), Date.now(), options.log)
+}
+
+// Since 1.37: the default becomes nftables in 1.40.
+function defaultModeEvent(nodeName: string) {
+  return {
+    type: 'Warning',
+    reason: 'KubeProxyDefaultMode',
+    action: 'StartKubeProxy',
+    note: 'The default proxy mode will become nftables in 1.40; set the mode explicitly',
+    regarding: { kind: 'Node', name: nodeName },
+  } as const
+}
+
+function startingEvent(nodeName: string) {
+  return {
+    type: 'Normal',
+    reason: 'Starting',
+    action: 'StartKubeProxy',
+    note: '',
+    regarding: { kind: 'Node', name: nodeName },
+  } as const
+}
+
+function listenToZone(shared: Shared, running: readonly RunningFamily[]): void {
+  shared.nodeInformer.changes$.subscribe((event) => {
+    const before = event.type === 'updated' ? event.previous : undefined
+    if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
+    for (const { request } of running) request()
+  })
+}
