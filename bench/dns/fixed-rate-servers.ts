@@ -50,6 +50,9 @@ export interface RateResult {
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
+const dockerfile = readFileSync(fileOf('../../deploy/coredns-ts/Dockerfile'), 'utf8')
+const v8Flags = dockerfile.match(/(?<=KUBEWIRE_V8_FLAGS=)\S+/) ?? []
+
 /** Compiles the C programs into a directory. */
 export async function compilePrograms(dir: string): Promise<void> {
   for (const name of ['pod-load', 'echo', 'echo-tcp']) {
@@ -71,7 +74,7 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, await bundleDaemon('coredns-ts')]
+  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await bundleDaemon('coredns-ts')]
   const env = { NODE_OPTIONS: await imageOptions(node) }
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]
@@ -95,7 +98,6 @@ export async function startServer(
 
 /** NODE_OPTIONS of the image, without those that an older Node.js lacks. */
 async function imageOptions(node: string): Promise<string> {
-  const dockerfile = readFileSync(fileOf('../../deploy/coredns-ts/Dockerfile'), 'utf8')
   const options = /NODE_OPTIONS="(.*?)"/.exec(dockerfile)?.[1] ?? ''
   const allowed = 'process.argv[1].split(" ").filter((one) => process.allowedNodeEnvironmentFlags.has(one)).join(" ")'
   return (await mustRun({ program: node, args: ['-p', allowed, '--', options] })).trim()

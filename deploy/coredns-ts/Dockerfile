@@ -33,7 +33,9 @@ RUN ln -s /opt/coredns-ts/launch coredns && ln -s /opt/coredns-ts/launch usr/bin
 FROM scratch
 COPY --from=runtime /rootfs/ /
 COPY --from=build /out/ /opt/coredns-ts/
-ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
+ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4"
+# Eight seconds after the start, V8 would compact the heap: under a limit of 100m, most of a second without answers.
+ENV KUBEWIRE_V8_FLAGS=--no-memory-reducer-for-small-heaps
 USER 65534:65534
 EXPOSE 53/udp 53/tcp
 ENTRYPOINT ["/coredns"]

@@ -6,7 +6,7 @@ import { run } from '../../tools/image/run.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 
 const main = `require('node:net').createServer().listen(53)
-  .on('listening', () => { console.log('listening', process.argv[2]); process.exit() })
+  .on('listening', () => { console.log('listening', ...process.execArgv, process.argv[2]); process.exit() })
   .on('error', (error) => console.log(error.code))`
 
 // The image's files, in a mount namespace of the test's own. Like a container runtime, the last setpriv still has the
@@ -17,6 +17,7 @@ const container = `
   cp /bin/sh /usr/bin/setpriv libexec
   setcap cap_net_bind_service=+p libexec/sh cap_net_bind_service=+p libexec/setpriv
   mount --bind /opt /usr/local
+  export KUBEWIRE_V8_FLAGS=--no-memory-reducer-for-small-heaps
   exec /usr/bin/setpriv --reuid 65534 --no-new-privs --inh-caps -all --bounding-set "$3" /opt/launch 'one argument'`
 
 const launch = (capabilities: string) =>
@@ -38,7 +39,7 @@ const launch = (capabilities: string) =>
 
 describe.skipIf(whyNoNetns() !== undefined)('the launcher of the images', () => {
   it('passes NET_BIND_SERVICE on to Node', async () => {
-    expect(await launch('-all,+net_bind_service')).toBe('listening one argument\n')
+    expect(await launch('-all,+net_bind_service')).toBe('listening --no-memory-reducer-for-small-heaps one argument\n')
   })
 
   it('still starts Node when every capability is dropped', async () => {

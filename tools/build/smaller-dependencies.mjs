@@ -33,3 +33,18 @@ export const withoutApiClients = {
     }))
   },
 }
+
+/**
+ * Importing `node:http` as an ES module reads all its exports. From Node 22 on, those for WebSockets load the whole of
+ * `fetch`, which was a seventh of the DNS server's start. `require` reads only the exports that are used.
+ */
+export const httpWithoutFetch = {
+  name: 'http-without-fetch',
+  setup({ onResolve, onLoad }) {
+    const namespace = httpWithoutFetch.name
+    onResolve({ filter: /^node:http$/ }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace, sideEffects: false } : undefined,
+    )
+    onLoad({ filter: /./, namespace }, () => ({ contents: "module.exports = require('node:http')" }))
+  },
+}

@@ -10,6 +10,8 @@ import { backlog, type StreamListener, type StreamListenerEvents } from './strea
 
 /** After a failure such as EMFILE the socket stays readable, so it is left alone for this long. */
 const pauseMs = 100
+/** Connections that queued up during a pause are taken together, but UDP gets its turn in between. */
+const acceptsPerTurn = 32
 
 /** See `ListenStreams`. */
 export async function listenDescriptor(
@@ -32,6 +34,9 @@ export async function listenDescriptor(
     return decodeSocketAddress(name, 0)
   }
   const accept = (): void => {
+    for (let count = 0; count < acceptsPerTurn; count++) if (!acceptOne()) return
+  }
+  const acceptOne = (): boolean => {
     nameLength[0] = name.length
     const socket = libc.accept(fd, name, nameLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
     if (socket >= 0) {
@@ -46,6 +51,7 @@ export async function listenDescriptor(
       stop = () => clearTimeout(timer)
       events.onError(error)
     }
+    return socket >= 0
   }
   let stop = libc.onReadable(fd, accept)
   return {

@@ -8,8 +8,8 @@ import { parseRetryAfter } from './retry-after.ts'
 
 /** Most of an error body worth reading. */
 const errorBodyBytes = 64 * 1024
-/** Each chunk is a round trip to the thread pool. */
-const gunzipChunkBytes = 128 * 1024
+/** Each chunk is a round trip to the thread pool, and memory that only a garbage collection frees. */
+const gunzipChunkBytes = 32 * 1024
 
 /** The chunks of the body. Throws what `asError` returns if the body is cut off. */
 export async function* readBody(response: WireResponse, asError: (thrown: unknown) => unknown): AsyncGenerator<Buffer> {
