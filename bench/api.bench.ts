@@ -26,10 +26,11 @@ const controlPlane = await createNetns('api')
 const server = await startRealApiServer(controlPlane, servingFlags(directory))
 writeFileSync(join(directory, 'token'), await fillCluster(server, services))
 writeFileSync(join(directory, 'ca.crt'), keyPair('ca').cert + keyPair('root').cert)
+const image = [process.execPath, '--max-semi-space-size=4']
 const commands = {
   'kube-proxy': [originalBinary('kube-proxy')],
-  'kube-proxy-ts': [process.execPath, await bundleDaemon('kube-proxy-ts')],
-  ...(values.also ? { also: [process.execPath, values.also] } : {}),
+  'kube-proxy-ts': [...image, await bundleDaemon('kube-proxy-ts')],
+  ...(values.also ? { also: [...image, values.also] } : {}),
 }
 const nodes: ProxyNode[] = []
 for (const [name, command] of Object.entries(commands))
