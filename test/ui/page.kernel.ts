@@ -79,9 +79,19 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
     await other.getByRole('heading', { name: 'Answers 10.96.10.1' }).waitFor()
   })
 
+  test('the picture folds a namespace, and a click on a name explains the connection with its DNS query', async () => {
+    await page.goto(url)
+    await page.locator('.of-services .map-caption', { hasText: 'shop' }).first().click()
+    const coffee = page.locator('a.map-name text', { hasText: /^coffee$/ })
+    expect(await coffee.count()).toBe(0)
+    await page.locator('.of-folded').click()
+    await coffee.click()
+    await page.locator('.card', { hasText: 'coffee.shop.svc.cluster.local resolves' }).waitFor()
+  })
+
   test.each([
     ['a way from outside', '.ways .is-reaches', 'a client outside → https://'],
-    ['a caller', '.callers a', ' → svc/shop/coffee:80'],
+    ['a caller', '.callers a', ' → coffee.shop.svc:80'],
   ])('a click on %s explains that connection, with names whole', async (_, link, question) => {
     await page.goto(url)
     const row = page.locator('.row', {

@@ -13,6 +13,8 @@ export interface Callers {
   /** `any Pod`, `no Pod`, `namespace shop`, or one workload. */
   readonly name: string
   readonly access: Access
+  /** Set if they are the namespace of `example`, or that workload alone. */
+  readonly scope?: 'namespace' | 'workload'
   /** One of them, if the input has any. */
   readonly example: ObjectRef | undefined
 }
@@ -89,8 +91,13 @@ function callersOf(scene: Scene, clients: readonly KnownPod[], callee: Callee): 
   const groups = [...groupBy(decided, ({ pod }) => pod.namespace)].flatMap(([namespace, own]): readonly Callers[] => {
     const [first] = own
     if (first !== undefined && own.length > 1 && own.every(({ access }) => access === first.access))
-      return [{ name: `namespace ${namespace}`, access: first.access, example: first.pod.ref }]
-    return own.map(({ pod, access }) => ({ name: `${namespace}/${pod.ref.name}`, access, example: pod.ref }))
+      return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
+    return own.map(({ pod, access }) => ({
+      name: `${namespace}/${pod.ref.name}`,
+      access,
+      scope: 'workload',
+      example: pod.ref,
+    }))
   })
   return [...groups, { name: 'other Pods', access: strangers, example: undefined }].filter(
     ({ access }) => access !== 'denied',

@@ -50,3 +50,8 @@ export type QuestionKind = Question['kind']
 export function clientName({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase().replace(/^deployment$/, 'deploy')}/${namespace}/${name}`
 }
+
+/** A Service port such as `53/UDP` as a client names it, so that explaining it includes DNS. */
+export function serviceAddress({ namespace, name }: ObjectRef, port = ''): string {
+  return `${name}.${namespace}.svc:${port.replace('/TCP', '').toLowerCase()}`
+}

@@ -2,7 +2,7 @@
 
 import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { clientName } from '../engine/question.ts'
+import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapService, MapWay } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import { printAddress } from '../view/address.ts'
@@ -17,7 +17,8 @@ export interface MapRow {
 
 type Open = (ref: ObjectRef) => void
 
-const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?' } as const
+/** A sign for each verdict. */
+export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?' } as const
 const shownAtFirst = 5
 
 /** Makes a row. */
@@ -84,7 +85,7 @@ function drawWay({ host, path, url, isCanary }: MapWay, survey: ServiceSurvey | 
 }
 
 function drawCalled(service: ObjectRef, { ports, callers }: CalledPorts, namesPorts: boolean): HTMLElement {
-  const to = `svc/${service.namespace}/${service.name}:${ports[0]?.replace('/TCP', '').toLowerCase()}`
+  const to = serviceAddress(service, ports[0])
   const drawCallers = ({ name, access, example }: Callers): HTMLElement =>
     h(
       example === undefined ? 'span' : 'a',
@@ -115,7 +116,8 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
   )
 }
 
-function explainLink(from: string, to: string): string {
+/** The address of a connection's explanation. */
+export function explainLink(from: string, to: string): string {
   return printAddress({ view: 'path', card: '', question: { kind: 'explain', from, to } })
 }
 

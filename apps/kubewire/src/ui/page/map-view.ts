@@ -1,4 +1,4 @@
-// The cluster at a glance: a row for each Service, grouped by namespace.
+// The cluster at a glance: a picture, and a row for each Service, grouped by namespace.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
@@ -6,6 +6,7 @@ import { findingRows, rowsByObject } from '../view/finding-rows.ts'
 import { type MapGroup, type MapRows, mapRows } from '../view/map-rows.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
 import { h } from './element.ts'
+import { createMapPicture } from './map-picture.ts'
 import { createMapRow, type MapRow, plural } from './map-row.ts'
 
 /** The view; `show` draws what has changed. */
@@ -28,7 +29,9 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const count = h('p', { class: 'quiet', role: 'status' })
   const body = h('div', { class: 'map-body' })
   const head = h('div', { class: 'map-head' }, h('h1', {}, 'Who may call whom'), count, filter)
-  const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, body)
+  const picture = createMapPicture()
+  let pictured: readonly MapService[] = []
+  const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, picture.element, body)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
   let drawn: readonly unknown[] = []
@@ -54,6 +57,11 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       if (filter.value !== state.filter) filter.value = state.filter
       const next = [state.summary, state.filter, state.shown, state.findings]
       if (next.some((value, at) => value !== drawn[at])) body.replaceChildren(...draw(state))
+      if (state.summary && (state.summary !== drawn[0] || state.filter !== drawn[1]))
+        pictured = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY).groups.flatMap(
+          ({ services }) => services,
+        )
+      picture.show(pictured, state.surveys)
       drawn = next
       for (const [key, row] of rows) row.show(state.surveys[key])
     },

@@ -113,8 +113,9 @@ function drawSample({ text, question }: SampleQuestion): HTMLElement {
 function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
     h('p', { class: 'eyebrow' }, card.place ?? card.label),
-    h('h2', { class: 'mono' }, card.title),
-    ...(card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
+    // A hop is titled by its object, which has a chip, and its own card shows the whole note.
+    ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),
+    ...(card.isHop || card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
     ...objectChips(card.objects, openObject),
     ...(card.lines.length === 0 ? [] : [h('ol', { class: 'lines' }, ...card.lines.map(drawLine))]),
   ]

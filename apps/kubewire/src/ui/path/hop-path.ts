@@ -37,6 +37,7 @@ export function hopPath(
     return {
       ...plainCard,
       id: `hop-${at}`,
+      isHop: true,
       kind: isPassed ? kind : 'outcome',
       label: isPassed ? label : `${label}: ${words[hop.verdict].toLowerCase()}`,
       title: object === undefined ? '' : printRef(object),

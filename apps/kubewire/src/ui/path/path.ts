@@ -19,6 +19,8 @@ export interface CardLine {
 
 /** One card. */
 export interface Card {
+  /** A hop of `explain`. */
+  readonly isHop?: boolean
   readonly id: string
   readonly kind: CardKind
   /** Small word above the title: `nat`. */

@@ -1,0 +1,149 @@
+// The map as a picture. Screen readers and the keyboard use the table below it, which has every connection.
+import { groupBy, printRef } from '@kubewire/kube-model'
+import type { MapService } from '../engine/summarize-cluster.ts'
+import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
+import { buildMapGraph, type Connection, type Surveyed } from '../view/map-graph.ts'
+import type { PageState } from '../view/page-state.ts'
+import { h, s, styled } from './element.ts'
+import { explainLink, marks } from './map-row.ts'
+
+/** The picture; it is drawn once every Service has its survey. */
+export interface MapPicture {
+  readonly element: HTMLElement
+  show(services: readonly MapService[], surveys: PageState['surveys']): void
+}
+
+/** With more lines than this, namespaces start folded. */
+const mostUnfolded = 60
+/** More than this can be neither laid out quickly nor read. */
+const mostParts = 700
+
+/** Makes the picture. */
+export function createMapPicture(): MapPicture {
+  const element = h('div', { class: 'map-picture' })
+  const folded = new Map<string, boolean>()
+  let drawn: readonly MapService[] | undefined
+  const draw = (services: readonly Surveyed[]): void => {
+    const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
+    const lines = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
+    const isFolded = (namespace: string): boolean =>
+      folded.get(namespace) ?? (namespaces.length > 1 && lines > mostUnfolded)
+    const toggle = (namespace: string): void => {
+      const { scrollLeft = 0, scrollTop = 0 } = element.firstElementChild ?? {}
+      folded.set(namespace, !isFolded(namespace))
+      draw(services)
+      element.firstElementChild?.scrollTo(scrollLeft, scrollTop)
+    }
+    const graph = buildMapGraph(services, isFolded)
+    if (graph.boxes.length + graph.arrows.length > mostParts) {
+      folded.clear()
+      element.replaceChildren(h('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
+      return
+    }
+    const legend =
+      'Solid: allowed. Dashed: in part, or not known. Red: fails. Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
+    element.replaceChildren(
+      h('div', { class: 'map-canvas' }, drawLayout(layoutMap(graph), toggle)),
+      h('p', { class: 'quiet' }, legend),
+    )
+  }
+  return {
+    element,
+    show: (services, surveys) => {
+      element.hidden = services.length === 0
+      if (services === drawn || element.hidden) return
+      const surveyOf = ({ ref }: MapService): PageState['surveys'][string] | undefined => surveys[printRef(ref)]
+      // Surveys arrive in order, so the last Service is the quickest to find without one.
+      if (services.findLast((one) => surveyOf(one) === undefined)) {
+        element.replaceChildren(h('p', { class: 'waiting' }, 'Following the connections …'))
+        return
+      }
+      drawn = services
+      draw(
+        services.flatMap((one) => {
+          const survey = surveyOf(one)
+          return survey ? { ...one, ...survey } : []
+        }),
+      )
+    },
+  }
+}
+
+function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namespace: string) => void): SVGElement {
+  const head = s(
+    'marker',
+    {
+      id: 'map-head',
+      viewBox: '0 0 8 8',
+      refX: 8,
+      refY: 4,
+      markerWidth: 8,
+      markerHeight: 8,
+      markerUnits: 'userSpaceOnUse',
+      orient: 'auto',
+    },
+    s('path', { d: 'M0,0 L8,4 L0,8 z' }),
+  )
+  const picture = s(
+    'svg',
+    {
+      viewBox: `0 0 ${width} ${height}`,
+      role: 'img',
+      'aria-label': 'Who may call whom; the table below lists the same',
+    },
+    head,
+    ...arrows.map(({ from, path, verdict, connection }) =>
+      linked(
+        connection,
+        `map-arrow to-${verdict}${from === 'outside' ? ' from-outside' : ''}`,
+        s('path', { class: 'map-grip', d: path }),
+        s('path', { class: 'map-line', d: path, 'marker-end': 'url(#map-head)' }),
+      ),
+    ),
+    ...boxes.map((box) => drawBox(box, toggle)),
+  )
+  // It shrinks a little to fit, and then scrolls.
+  return styled(picture, { 'max-width': `${width}px`, 'min-width': `${0.8 * width}px` })
+}
+
+function drawBox(
+  { kind, namespace, lines, x, y, width, height }: PlacedBox,
+  toggle: (namespace: string) => void,
+): SVGElement {
+  const { line, padding, caption } = boxSizes
+  const fold = (): void => toggle(namespace ?? '')
+  const sign = { folded: '▸ ', services: '▾ ', clients: '', outside: '' }[kind]
+  return s(
+    'g',
+    { class: `map-box of-${kind}`, transform: `translate(${x} ${y})`, onclick: kind === 'folded' && fold },
+    s('rect', { width, height, rx: 8 }),
+    namespace !== undefined &&
+      s(
+        'text',
+        { class: 'map-caption', x: padding, y: caption + 2, onclick: kind === 'services' && fold },
+        sign + namespace,
+      ),
+    ...lines.map(({ text, verdict, connection }, at) =>
+      linked(
+        connection,
+        verdict ? `map-way to-${verdict}` : 'map-name',
+        s(
+          'text',
+          { x: padding, y: (at + 1) * line + (namespace ? caption : 0) },
+          verdict ? `${marks[verdict]} ${text}` : text,
+        ),
+      ),
+    ),
+  )
+}
+
+function linked(connection: Connection | undefined, classes: string, ...children: readonly SVGElement[]): SVGElement {
+  if (connection === undefined) return s('g', { class: classes }, ...children)
+  const { from, to } = connection
+  return s(
+    'a',
+    { class: classes, href: explainLink(from, to), tabindex: -1 },
+    s('title', {}, `Explain ${from || 'outside'} → ${to}`),
+    ...children,
+  )
+}

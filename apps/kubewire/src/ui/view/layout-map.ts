@@ -1,0 +1,93 @@
+// Where the boxes and arrows of the map go, from left to right. Text is monospaced, so its length gives its width.
+import { Graph, layout } from '@dagrejs/dagre'
+import type { Arrow, Box, MapGraph } from './map-graph.ts'
+
+/** Sizes in pixels. */
+export const boxSizes = { character: 7.9, line: 20, padding: 10, caption: 14 } as const
+
+interface Point {
+  readonly x: number
+  readonly y: number
+}
+
+/** A box with its top left corner and size. */
+export type PlacedBox = Box & Point & { readonly width: number; readonly height: number }
+
+/** A graph with coordinates. */
+export interface MapLayout {
+  readonly width: number
+  readonly height: number
+  readonly boxes: readonly PlacedBox[]
+  /** Each with the `d` of an SVG path. */
+  readonly arrows: readonly (Arrow & { readonly path: string })[]
+}
+
+/** Lays the graph out with dagre. */
+export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
+  const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep: 64, marginx: 16, marginy: 16 })
+  for (const box of boxes) graph.setNode(box.id, sizeOf(box))
+  for (const { from, to } of arrows) graph.setEdge(from, to, {})
+  layout(graph)
+  const { width = 0, height = 0 } = graph.graph()
+  // The boxes of a column are equally wide, so that arrows bend only between columns.
+  const columns = new Map<number, number>()
+  for (const box of boxes) {
+    const { x = 0 } = graph.node(box.id)
+    columns.set(x, Math.max(columns.get(x) ?? 0, sizeOf(box).width))
+  }
+  const placed = new Map(
+    boxes.map((box): [string, PlacedBox] => {
+      const { x = 0, y = 0 } = graph.node(box.id)
+      const size = { ...sizeOf(box), width: columns.get(x) ?? 0 }
+      return [box.id, { ...box, ...size, x: x - size.width / 2, y: y - size.height / 2 }]
+    }),
+  )
+  const pathOf = ({ from, to }: Arrow): string => {
+    const [start, end] = [graph.node(from), graph.node(to)]
+    const points: readonly Point[] = graph.edge(from, to).points.slice(1, -1)
+    const bends = points.flatMap(({ x, y }) => {
+      const half = (Math.sign(end.x - start.x) * (columns.get(x) ?? 0)) / 2
+      return half === 0
+        ? []
+        : [
+            { x: x - half, y },
+            { x: x + half, y },
+          ]
+    })
+    return curveThrough(
+      [sideFacing(placed.get(from), bends[0] ?? end), bends, sideFacing(placed.get(to), bends.at(-1) ?? start)].flat(),
+    )
+  }
+  return {
+    width,
+    height,
+    boxes: [...placed.values()],
+    arrows: arrows.map((arrow) => ({ ...arrow, path: pathOf(arrow) })),
+  }
+}
+
+function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
+  const { character, line, padding, caption } = boxSizes
+  const longest = Math.max(
+    2 + (namespace?.length ?? 0),
+    ...lines.map(({ text, verdict }) => text.length + (verdict ? 2 : 0)),
+  )
+  return { width: longest * character + 2 * padding, height: lines.length * line + padding + (namespace ? caption : 0) }
+}
+
+/** dagre aims at the centre of a box, and so crosses its neighbours. Arrows use the left and right sides instead. */
+function sideFacing(box: PlacedBox | undefined, bend: Point | undefined): readonly Point[] {
+  if (box === undefined || bend === undefined) return []
+  const y = Math.min(Math.max(bend.y, box.y + boxSizes.padding), box.y + box.height - boxSizes.padding)
+  return [{ x: bend.x < box.x ? box.x : box.x + box.width, y }]
+}
+
+/** Level at each point. */
+function curveThrough(points: readonly Point[]): string {
+  return points
+    .map(({ x, y }, at) => {
+      const last = points[at - 1]
+      return last === undefined ? `M${x},${y}` : `C${(last.x + x) / 2},${last.y} ${(last.x + x) / 2},${y} ${x},${y}`
+    })
+    .join(' ')
+}

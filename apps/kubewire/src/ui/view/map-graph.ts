@@ -1,0 +1,163 @@
+// The map as boxes and arrows. An arrow means that NetworkPolicy allows a call, or that there is a way from outside.
+import type { Verdict } from '@kubewire/analysis'
+import { groupBy, printRef } from '@kubewire/kube-model'
+import { clientName, serviceAddress } from '../engine/question.ts'
+import type { MapService } from '../engine/summarize-cluster.ts'
+import type { ServiceSurvey } from '../engine/survey-service.ts'
+
+/** A connection to explain. */
+export interface Connection {
+  readonly from: string
+  readonly to: string
+}
+
+/** A Service, or below it one of its ways from outside. */
+export interface BoxLine {
+  readonly text: string
+  readonly connection?: Connection | undefined
+  /** Set for a way from outside. */
+  readonly verdict?: Verdict
+}
+
+/** Clients, Services that are alike, or a folded namespace. */
+export interface Box {
+  readonly id: string
+  readonly kind: 'outside' | 'clients' | 'services' | 'folded'
+  readonly namespace?: string | undefined
+  readonly lines: readonly BoxLine[]
+}
+
+/** All connections between two boxes, and one of them to explain. */
+export interface Arrow {
+  readonly from: string
+  readonly to: string
+  /** That of the most open one. */
+  readonly verdict: Verdict
+  readonly connection: Connection | undefined
+}
+
+/** What is drawn. */
+export interface MapGraph {
+  readonly boxes: readonly Box[]
+  readonly arrows: readonly Arrow[]
+}
+
+/** A Service with its survey. */
+export type Surveyed = MapService & ServiceSurvey
+
+interface Call {
+  readonly service: Surveyed
+  readonly client: Box
+  /** The `printRef` of the client, if it is one workload. */
+  readonly workload?: string | undefined
+  readonly verdict: Verdict
+  readonly connection: Connection | undefined
+}
+
+const mostLines = 10
+const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
+const mostOpenFirst: readonly Verdict[] = ['reaches', 'partly', 'unknown', 'fails']
+
+/** Services of a namespace share a box if they have the same callers, and their Pods may call the same Services. */
+export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
+  const callsTo = new Map(services.map((service) => [service, callsOf(service)]))
+  const calls = [...callsTo.values()].flat()
+  const callsFrom = groupBy(calls, ({ workload }) => workload)
+  const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
+  // A workload has one box, however many Services it has.
+  const podsOf = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
+  const siblings = groupBy(services, podsOf)
+  const likeness = (service: Surveyed): string => {
+    const { namespace = '' } = service.ref
+    if (isFolded(namespace)) return namespace
+    const callers = (siblings.get(podsOf(service)) ?? [])
+      .flatMap((one) => callsTo.get(one) ?? [])
+      .map(({ client, verdict }) => `${client.id} ${verdict}`)
+    const callees = service.workloads
+      .flatMap((ref) => callsFrom.get(printRef(ref)) ?? [])
+      .map((call) => printRef(call.service.ref))
+    return JSON.stringify([namespace, distinct(callers), distinct(callees)])
+  }
+  const boxes = new Map<string, Box>()
+  const homes = new Map<string | undefined, Box>()
+  for (const alike of groupBy(services, likeness).values()) {
+    const namespace = alike[0]?.ref.namespace ?? ''
+    const box = isFolded(namespace)
+      ? foldedBox(namespace, alike)
+      : servicesBox(`services ${boxes.size}`, namespace, alike)
+    boxes.set(box.id, box)
+    for (const ref of alike.flatMap((one) => [one.ref, ...one.workloads])) homes.set(printRef(ref), box)
+  }
+  const arrows = new Map<string, Arrow>()
+  for (const { service, client, workload, verdict, connection } of calls.toSorted(
+    (a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict),
+  )) {
+    const from = homes.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
+    const to = homes.get(printRef(service.ref))?.id ?? ''
+    boxes.set(from.id, from)
+    if (from.id !== to && !arrows.has(`${from.id} ${to}`))
+      arrows.set(`${from.id} ${to}`, { from: from.id, to, verdict, connection })
+  }
+  return { boxes: [...boxes.values()], arrows: [...arrows.values()] }
+}
+
+function callsOf(service: Surveyed): readonly Call[] {
+  const outside: Box = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
+  return [
+    ...service.ways.map(
+      ({ url }): Call => ({
+        service,
+        client: outside,
+        verdict: service.verdicts[url]?.verdict ?? 'unknown',
+        connection: { from: '', to: url },
+      }),
+    ),
+    ...service.called.flatMap(({ ports, callers }) =>
+      callers.flatMap(({ name, scope, access, example }): readonly Call[] => {
+        if (access === 'denied') return []
+        const text = scope === 'workload' ? (example?.name ?? name) : scope === 'namespace' ? 'all its Pods' : name
+        return [
+          {
+            service,
+            client: {
+              id: `clients ${name}`,
+              kind: 'clients',
+              namespace: scope && example?.namespace,
+              lines: [{ text }],
+            },
+            workload: scope === 'workload' ? example && printRef(example) : undefined,
+            verdict: verdictOfAccess[access],
+            connection: example && { from: clientName(example), to: serviceAddress(service.ref, ports[0]) },
+          },
+        ]
+      }),
+    ),
+  ]
+}
+
+function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
+  const published = services.filter(({ ways }) => ways.length > 0).length
+  const text = `${services.length} ${services.length === 1 ? 'Service' : 'Services'}${published > 0 ? `, ${published} published` : ''}`
+  return { id: `folded ${namespace}`, kind: 'folded', namespace, lines: [{ text }] }
+}
+
+function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {
+  const lines = services.flatMap(({ ref, ways, verdicts, called: [called] }): readonly BoxLine[] => {
+    const client = called?.callers.find(({ example }) => example)?.example
+    return [
+      { text: ref.name, connection: client && { from: clientName(client), to: serviceAddress(ref, called?.ports[0]) } },
+      ...ways.map(
+        ({ host, path, url }): BoxLine => ({
+          text: `${host || 'any host'}${path}`,
+          verdict: verdicts[url]?.verdict ?? 'unknown',
+          connection: { from: '', to: url },
+        }),
+      ),
+    ]
+  })
+  const shown =
+    lines.length > mostLines + 1
+      ? [...lines.slice(0, mostLines), { text: `… ${lines.length - mostLines} more in the table` }]
+      : lines
+  return { id, kind: 'services', namespace, lines: shown }
+}
