@@ -1,5 +1,6 @@
 // `pnpm bench:cli [REGEX]`: CPU time and peak memory of each command at 20,000 objects against 2,000, and of a 100 MB
 // JSON dump against JSON.parse; and the wall time of `lint -R` on 150 kustomizations against kubectl alone.
+// `environments` is a change to one of 50 environments against the same change alone.
 // REGEX selects rows: '^diff' is `kubewire diff` alone.
 
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -107,7 +108,42 @@ if (isWanted('kustomizations')) {
     `kustomizations     wall s kubectl ${alone.toFixed(1)} → lint -R ${linting.toFixed(1)} (×${(linting / alone).toFixed(2)})`,
   )
 }
+if (isWanted('environments')) {
+  const [alone, among] = [changeOneOf(1), changeOneOf(50)]
+  console.log(
+    `environments       CPU s 1 of 1 ${alone.toFixed(2)} → 1 of 50 ${among.toFixed(2)} (×${(among / alone).toFixed(2)})`,
+  )
+}
 rmSync(dir, { recursive: true })
+
+/** The CPU seconds of `kubewire diff`, with git and kubectl, when one overlay changes: the least of three runs. */
+function changeOneOf(count: number): number {
+  const cwd = join(dir, `environments${count}`)
+  const names = Array.from({ length: count }, (_, i) => `env${i}`)
+  for (const [i, name] of ['base', ...names].entries()) {
+    mkdirSync(join(cwd, name), { recursive: true })
+    writeFileSync(
+      join(cwd, name, 'all.yaml'),
+      Array.from({ length: 5 }, (_, at) => application(5 * i + at, 2)).join(''),
+    )
+    writeFileSync(join(cwd, name, 'kustomization.yaml'), `resources: [all.yaml${i === 0 ? '' : ', ../base'}]`)
+  }
+  const environments = Object.fromEntries(names.map((name) => [name, { sources: [{ kustomization: name }] }]))
+  writeFileSync(join(cwd, 'kubewire.yaml'), printYaml({ environments }))
+  for (const words of ['init -q', 'add .', '-c user.name=a -c user.email=a@example.org commit -qm a'])
+    execFileSync('git', words.split(' '), { cwd })
+  writeFileSync(join(cwd, 'env0/all.yaml'), application(999, 2), { flag: 'a' })
+  const runs = [1, 2, 3].map(() => {
+    const script = 'TIMEFORMAT="%U %S"; time "$@" >/dev/null 2>&1'
+    const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', process.execPath, main, 'diff', 'HEAD', '.'], {
+      cwd,
+      encoding: 'utf8',
+    })
+    if (status !== 1) throw new Error(`diff ended with ${status}`)
+    return stderr.split(' ').reduce((sum, text) => sum + Number(text), 0)
+  })
+  return Math.min(...runs)
+}
 
 function measure(args: readonly string[]): Cost {
   const { status, stderr } = spawnSync(process.execPath, ['-r', './usage.cjs', ...args], {

@@ -11,6 +11,10 @@ it('web reaches the API, and the internet reaches it through the Ingress', async
   await expect(cluster).toReach('', 'https://shop.example.org/api/cups')
 })
 
+it('the internet has no way to web', () => {
+  expect(cluster).toIsolate('', 'deploy/shop/web')
+})
+
 it('the API has a name', async () => {
   await expect(cluster).toAnswer('api.shop.svc.cluster.local. A', 'svc/shop/api')
   await expect(cluster).toAnswer('api.default.svc.cluster.local. A', 'NXDOMAIN')

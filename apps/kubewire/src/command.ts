@@ -18,6 +18,8 @@ export interface Command {
   readonly usage: string
   /** Whether words beside the flags mean something; otherwise they are refused. */
   readonly takesWords?: boolean
+  /** It chooses among the environments of kubewire.yaml itself. Any other command with `--env` is given one. */
+  readonly choosesEnvironments?: boolean
   readonly flags: FlagTable
   readonly run: (invocation: Invocation<never>) => Promise<ExitCode>
 }
@@ -26,6 +28,7 @@ export interface Command {
 export function defineCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesWords?: boolean
+  readonly choosesEnvironments?: boolean
   readonly flags: T
   readonly run: (invocation: Invocation<T>) => Promise<ExitCode>
 }): Command {

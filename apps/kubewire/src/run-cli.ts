@@ -6,6 +6,7 @@ import { escapeLine, isOneEditAway, quoteFound } from '@kubewire/kube-model'
 import type { Command } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
 import { ClusterError, type ExitCode, exitCode, InputError, printInternalError, UsageError } from './exit-code.ts'
+import type { OriginValues } from './input/environment-values.ts'
 import type { Output } from './output/output.ts'
 import { version } from './version.ts'
 
@@ -50,7 +51,7 @@ async function runCommandLine(
 ): Promise<ExitCode> {
   const parsed = parseFlags(command.flags, argv, pflag)
   if (parsed.isHelp) {
-    output.data(printCommandHelp(entry, command))
+    output.data(await printCommandHelp(entry, command))
     return exitCode.fine
   }
   try {
@@ -63,11 +64,7 @@ async function runCommandLine(
     }
     const isVerbose = parsed.given.has('verbose')
     return await command.run({
-      // `--allow-downloads=false` forbids what `-k` does by default.
-      values: {
-        ...parsed.values,
-        ...(!parsed.given.has('allow-downloads') && { 'allow-downloads': undefined }),
-      } as never,
+      values: (await valuesFor(command, parsed.values, parsed.given)) as never,
       given: parsed.given,
       args: parsed.args,
       output: isVerbose ? { ...output, isVerbose } : output,
@@ -88,6 +85,14 @@ async function runCommandLine(
     output.note(printInternalError(error))
     return exitCode.internal
   }
+}
+
+async function valuesFor(command: Command, parsed: object, given: ReadonlySet<string>): Promise<object> {
+  // `--allow-downloads=false` forbids what `-k` does by default.
+  const values = { ...parsed, ...(!given.has('allow-downloads') && { 'allow-downloads': undefined }) }
+  if (!('env' in command.flags) || command.choosesEnvironments) return values
+  const { chosenEnvironments, inEnvironment } = await import('./input/environment-values.ts')
+  return inEnvironment(values, given, chosenEnvironments(values as OriginValues)[0])
 }
 
 function refuse(argv: readonly string[], output: Output): ExitCode {
@@ -132,7 +137,10 @@ function printOverview(entries: readonly CommandEntry[]): string {
   ].join('\n')
 }
 
-function printCommandHelp(entry: CommandEntry, command: Command): string {
+async function printCommandHelp(entry: CommandEntry, command: Command): Promise<string> {
+  const { ingressFlags } = await import('./input/ingress-flags.ts')
+  const flags = Object.entries(command.flags)
+  const ofController = flags.filter(([, flag]) => Object.values(ingressFlags).includes(flag))
   return [
     `${entry.summary.charAt(0).toUpperCase()}${entry.summary.slice(1)}.`,
     '',
@@ -142,6 +150,12 @@ function printCommandHelp(entry: CommandEntry, command: Command): string {
     `  ${entry.example}`,
     '',
     'Flags:',
-    printFlags(command.flags, pflag),
+    printFlags(Object.fromEntries(flags.filter((one) => !ofController.includes(one))), pflag),
+    ...(ofController.length === 0
+      ? []
+      : [
+          'Flags that describe your ingress controller (seldom needed):',
+          printFlags(Object.fromEntries(ofController), pflag),
+        ]),
   ].join('\n')
 }

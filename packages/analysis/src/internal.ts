@@ -1,7 +1,9 @@
 // What the kubewire command line and its page need beyond the main entry. Not covered by the compatibility promise.
 
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'
+export { type ChangedValues, changedValues } from './diff/changed-values.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'
+export { unrenderedChanges } from './diff/uncompared.ts'
 export { type CalledPorts, type Callers, callersOfServices, type ServiceCallers } from './engine/callers.ts'
 export { isDeniedByGateway } from './engine/dns-hop.ts'
 export { furtherFailures } from './engine/hop.ts'
@@ -15,7 +17,7 @@ export { otherAgeOrders } from './input/age-orders.ts'
 export { builtInVersions, currentApis, isReadKind } from './input/api-versions.ts'
 export { type ClusterDns, corefileOf, forwardZones, plainListener, startClusterDns } from './input/cluster-dns.ts'
 export { describeSkipped } from './input/describe-skipped.ts'
-export { digestOf } from './input/digest.ts'
+export { digestOf, leafDigests, meaningOf } from './input/digest.ts'
 export { parseFieldPath } from './input/field-path.ts'
 export { findController } from './input/find-controller.ts'
 export {
@@ -26,7 +28,7 @@ export {
   servedStreams,
   writtenRoute,
 } from './input/gateway-input.ts'
-export { translateInput } from './input/ingress-input.ts'
+export { controllerFlagNames, optionsOfControllerFlags, translateInput } from './input/ingress-input.ts'
 export { isUnreadable } from './input/input.ts'
 export { oncePer } from './input/knows.ts'
 export { nftOptionsOf, usesNftables } from './input/nft-input.ts'
@@ -41,6 +43,7 @@ export { explainAnswer, requestOf } from './layers/ask-request.ts'
 export { summarizeOutcomes } from './layers/packet-summary.ts'
 export { parsePlace } from './layers/proxy-place.ts'
 export { simulateIngress } from './layers/simulate-ingress.ts'
+export { isRejection } from './lint/lint.ts'
 export { isFindingsFormat } from './lint/print-findings.ts'
 export { lintRules } from './lint/registry.ts'
 export { isAccessPolicy } from './lint/rules/route-policy-ignored.ts'

@@ -2,14 +2,15 @@
 
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
-import type { ManifestFile, Skipped } from '@kubewire/analysis'
-import { digestOf } from '@kubewire/analysis/internal'
+import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import { digestOf, leafDigests, meaningOf } from '@kubewire/analysis/internal'
 import { compareText, type Problem } from '@kubewire/kube-model'
 import ignore from 'ignore'
+import { templateLocator, templatesOf } from './chart-output.ts'
 import { substituted } from './flux.ts'
 import { generatorSources } from './generator-sources.ts'
 import { kustomizationFile, repositoryRoot } from './kustomizations.ts'
-import { createKustomizer } from './kustomizer.ts'
+import { createKustomizer, placesOf } from './kustomizer.ts'
 import { isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
 import { releasesIn } from './releases.ts'
 import { type ChartValues, startChart } from './render.ts'
@@ -43,6 +44,7 @@ export interface FoundFiles {
   /** The Flux and Argo CD objects that were rendered or are in `skipped`, by `printRef`. */
   readonly followed: Set<string>
   readonly origins: Map<string, string>
+  readonly templates: NonNullable<Input['templates']>[number][]
   /** Whether `-R` would have read more. */
   hasSubdirectories: boolean
 }
@@ -58,6 +60,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     problems: [],
     followed: new Set(),
     origins: new Map(),
+    templates: [],
     hasSubdirectories: false,
   }
   const add = (file: ManifestFile): unknown =>
@@ -68,19 +71,25 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
         add({ name: path === '-' ? 'standard input' : path, text: hooks.texts?.get(path) ?? readFileText(path) })
       else if (isChart(path)) {
         hooks.progress?.(`rendering ${path}`, true)
-        add({ name: join(path, '(rendered)'), text: startChart(workspace, path, values)() })
-        found.skipped.push(...otherValuesFiles(path, path))
+        const text = startChart(workspace, path, values)()
+        add({ name: join(path, '(rendered)'), text, locate: templateLocator(path, text) })
+        found.templates.push(...templatesOf(path, path, text))
+        found.skipped.push(
+          ...otherValuesFiles(path, path).filter(
+            ({ name }) => !values.values?.some((file) => resolve(file) === resolve(name)),
+          ),
+        )
       } else if (values.recursive) readRepository(workspace, walk(path, values, found), values, hooks, found)
       else for (const file of walk(path, values, found).files) add(file)
     }
     for (const path of values.kustomize ?? []) {
       hooks.progress?.(`rendering ${path}`, true)
-      const { text, omitted } = createKustomizer(
+      const { text, omitted, resources } = createKustomizer(
         workspace,
         repositoryRoot(path),
         values['allow-downloads'] !== false,
       ).start(path)
-      add({ name: join(path, '(rendered)'), text: text() })
+      add({ name: join(path, '(rendered)'), text: text(), ...placesOf({ resources }, path) })
       for (const { part, digest } of omitted)
         found.skipped.push({ name: `${part} in ${path}`, id: part, reason: 'remote', digest })
     }
@@ -88,6 +97,17 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
   } finally {
     workspace.close()
   }
+}
+
+/** @throws ArgumentError when there are settings for a chart, and none of the paths is one */
+export function checkChartValues(
+  { values = [], set = [], release = 'release-name' }: ChartValues,
+  paths: readonly string[],
+): void {
+  if ((values.length > 0 || set.length > 0 || release !== 'release-name') && !paths.some(isChart))
+    throw new ArgumentError(
+      'values, set and release apply only if a path is the chart itself; name the chart, or give it its values in kubewire.yaml',
+    )
 }
 
 function readRepository(
@@ -98,7 +118,7 @@ function readRepository(
   found: FoundFiles,
 ): void {
   const { namespace, variables, 'allow-downloads': allowsDownloads = false } = values
-  const { files, skipped, problems, followed, origins, valuesFiles } = renderTree(workspace, tree, {
+  const { files, skipped, problems, followed, origins, valuesFiles, templates } = renderTree(workspace, tree, {
     allowsDownloads,
     namespace,
     variables,
@@ -109,12 +129,13 @@ function readRepository(
   for (const file of files.filter(isUnused)) found.files.push(file)
   for (const one of [...skipped, ...otherValues.filter(isUnused)]) found.skipped.push(one)
   found.problems.push(...problems)
+  for (const one of templates) found.templates.push(one)
   for (const name of followed) found.followed.add(name)
   for (const [id, origin] of origins) found.origins.set(id, origin)
 }
 
 /** The values files in a chart that helm does not read by itself. A deployment that is not seen here may. */
-function otherValuesFiles(chart: string, root: string, directory = chart): readonly Skipped[] {
+export function otherValuesFiles(chart: string, root: string, directory = chart): readonly Skipped[] {
   return entriesOf(directory).flatMap((entry): readonly Skipped[] => {
     const name = join(directory, entry.name)
     if (entry.isDirectory())
@@ -122,13 +143,18 @@ function otherValuesFiles(chart: string, root: string, directory = chart): reado
         ? []
         : otherValuesFiles(chart, root, name)
     const isValues = /values.*\.ya?ml$/.test(relative(chart, name)) && name !== join(chart, 'values.yaml')
-    return isValues
-      ? [{ name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(readFileText(name)) }]
-      : []
+    if (!isValues) return []
+    const values = leafDigests(meaningOf(readFileText(name)))
+    return [{ name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }]
   })
 }
 
-function walk(root: string, values: FileValues, found: FoundFiles): Tree {
+/** The manifests, kustomizations and charts of a directory. */
+export function walk(
+  root: string,
+  values: Pick<FileValues, 'exclude' | 'recursive'>,
+  found: Pick<FoundFiles, 'skipped' | 'hasSubdirectories'>,
+): Tree {
   const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
   const patterns = (values.exclude ?? []).map((pattern) => pattern.replace(/^\.\//, '/'))
   const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])

@@ -1,8 +1,26 @@
 // How the kubewire command line reads files. Not covered by the compatibility promise.
+
+export {
+  borrowedConfig,
+  type Config,
+  chooseEnvironment,
+  configAbove,
+  configAt,
+  configName,
+  declaredPaths,
+  type Environment,
+  environmentsOf,
+} from './config.ts'
+export { configSchema, diffSections, type Settings, severities } from './config-schema.ts'
+export { indexFiles } from './environment-files.ts'
 export type { FileValues } from './find-files.ts'
+export { checkChartValues } from './find-files.ts'
+export { repositoryRoot } from './kustomizations.ts'
+export { controllerOptionsIn, excludedBy, loadEnvironment, loadWholeEnvironment } from './load-environment.ts'
 export { loadFiles } from './load-files.ts'
 export { loadPaths } from './load-manifests.ts'
 export { validateObject } from './object-faults.ts'
+export { proposeEnvironments } from './propose-environments.ts'
 export { checkSize, isDirectory, unreadable } from './read-file.ts'
-export { decodeValue, isMapping, mapping, mappingOf, printMisfit, scalar, sequenceOf } from './schema.ts'
+export { decodeValue, isMapping, mapping, mappingOf, printMisfit, readYamlFile, scalar, sequenceOf } from './schema.ts'
 export { isInstalled } from './workspace.ts'

@@ -1,11 +1,20 @@
 // Renders kustomizations without the network, each once. One that needs a change is rendered from a copy.
-import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import type { ManifestFile } from '@kubewire/analysis'
 import { InputError } from '@kubewire/analysis/errors'
 import { digestOf } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
-import { edited, isInside, type Kustomization, kustomizationOf, readKustomization } from './kustomizations.ts'
-import { isDirectory, textsAt } from './read-file.ts'
+import {
+  edited,
+  isInside,
+  type Kustomization,
+  kustomizationFile,
+  kustomizationOf,
+  readKustomization,
+} from './kustomizations.ts'
+import { filesAt, isDirectory, readFileText, textsAt } from './read-file.ts'
+import { meaningOfFiles } from './release-values.ts'
 import { type Rendering, startKustomize } from './render.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { copyInto, type Workspace } from './workspace.ts'
@@ -14,7 +23,7 @@ import { copyInto, type Workspace } from './workspace.ts'
 export interface Kustomized {
   readonly text: Rendering
   /** The remote parts that are left out, each with a digest of all that the repository says about it. */
-  readonly omitted: readonly { readonly part: string; readonly digest: string }[]
+  readonly omitted: readonly { readonly part: string; readonly digest: string; readonly settings: Fields }[]
   /** The local files that define the objects. */
   readonly resources: readonly string[]
 }
@@ -22,7 +31,9 @@ export interface Kustomized {
 /** Reads and renders the kustomizations of one repository. */
 export interface Kustomizer {
   at(directory: string): Kustomization | undefined
-  /** The texts of a directory's kustomization and of all that it uses. */
+  /** A directory's kustomization, and all files and charts that it uses. */
+  pathsOf(directory: string): readonly string[]
+  /** Their texts. */
   textsOf(directory: string): readonly string[]
   /**
    * @param edits - the fields that Flux or Argo CD set; if the directory has no kustomization, these are all its fields
@@ -75,14 +86,20 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
     )
     // Patches and values for a remote part are left out with it.
-    const settings =
-      omitting.length === 0
-        ? []
-        : leavesOf(all)
-            .filter((path) => !resources.includes(path))
-            .flatMap(textsAt)
-    const digest = digestOf([all.map(({ fields }) => ({ ...fields, resources: undefined })), settings])
-    const omitted = omitting.flatMap(({ remote }) => remote.map((part) => ({ part, digest })))
+    const settings = omitting.length === 0 ? [] : leavesOf(all).filter((path) => !resources.includes(path))
+    const digest = digestOf([all.map(({ fields }) => ({ ...fields, resources: undefined })), settings.flatMap(textsAt)])
+    const omitted = omitting.flatMap((owner) => {
+      // Only the kustomizations that include a part, and components, can change it.
+      const above = all.filter((one) => one.fields['kind'] === 'Component' || closure(one).includes(owner))
+      const fields = above.map(({ file, fields }) => [relative(directory, file), { ...fields, resources: undefined }])
+      const files = meaningOfFiles(
+        leavesOf(above)
+          .filter((path) => settings.includes(path))
+          .flatMap(filesAt),
+        directory,
+      )
+      return owner.remote.map((part) => ({ part, digest, settings: { ...Object.fromEntries(fields), ...files } }))
+    })
     if (!isEdited && all.every(({ remote }) => remote.length === 0))
       return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
     if (omitting.length > 0 && leavesOf(all).length === 0) return { text: () => '', omitted, resources }
@@ -120,12 +137,14 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   }
 
   const started = new Map<string, Kustomized>()
+  const pathsOf = (directory: string): readonly string[] => {
+    const all = closure(at(directory))
+    return [...all.map(({ file }) => file), ...leavesOf(all)]
+  }
   return {
     at,
-    textsOf: (directory) => {
-      const all = closure(at(directory))
-      return [...all.map(({ file }) => file), ...leavesOf(all)].flatMap(textsAt)
-    },
+    pathsOf,
+    textsOf: (directory) => pathsOf(directory).flatMap(textsAt),
     start: (directory, edits) => {
       const key = JSON.stringify([resolve(directory), edits])
       const kustomized = started.get(key) ?? start(directory, edits)
@@ -161,5 +180,20 @@ function once(text: Rendering): Rendering {
   return () => {
     result ??= text()
     return result
+  }
+}
+
+/** Where the objects of a kustomization are reported: in the files that define them, or else in its own. */
+export function placesOf(
+  { resources }: Pick<Kustomized, 'resources'>,
+  directory: string,
+): Pick<ManifestFile, 'sources' | 'locate'> {
+  const shown = (path: string): string => join(directory, relative(directory, path))
+  const file = kustomizationFile(directory) ?? directory
+  return {
+    sources: resources
+      .filter((path) => existsSync(path) && !isDirectory(path))
+      .map((path) => ({ name: shown(path), text: readFileText(path) })),
+    locate: () => ({ file, line: 1 }),
   }
 }

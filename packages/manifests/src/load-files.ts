@@ -2,7 +2,7 @@
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'
-import { type FileValues, findFiles, type ReadHooks } from './find-files.ts'
+import { type FileValues, type FoundFiles, findFiles, type ReadHooks } from './find-files.ts'
 import { validateObject } from './object-faults.ts'
 
 // Beyond this a file may take seconds, during which no progress can be written.
@@ -11,15 +11,11 @@ const manyBytes = 1_000_000
 /** @throws InputError when a path cannot be read or rendered, or nothing holds an object */
 export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const found = findFiles(values, hooks)
-  const input = readManifests(found.files, {
-    namespace: values.namespace ?? '',
-    validate: validateObject,
-    onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > manyBytes),
-  })
-  const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
+  const input = readFound(found, values.namespace, hooks)
+  const { skipped = [] } = input
   if (
     input.objects.length === 0 &&
-    input.problems.length === 0 &&
+    input.problems.length === found.problems.length &&
     !skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
   ) {
     const hints = [...describeSkipped(skipped), ...(found.hasSubdirectories ? ['-R reads subdirectories too'] : [])]
@@ -30,5 +26,26 @@ export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
       ].join('; '),
     )
   }
-  return { ...input, skipped, origins: found.origins, problems: [...found.problems, ...input.problems] }
+  return input
+}
+
+/** Decodes and checks what was found or rendered. */
+export function readFound(
+  found: Omit<FoundFiles, 'hasSubdirectories'>,
+  namespace: string | undefined,
+  hooks: ReadHooks,
+): Input {
+  const input = readManifests(found.files, {
+    namespace: namespace ?? '',
+    validate: validateObject,
+    onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > manyBytes),
+  })
+  const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
+  return {
+    ...input,
+    skipped,
+    origins: found.origins,
+    templates: found.templates,
+    problems: [...found.problems, ...input.problems],
+  }
 }

@@ -1,11 +1,16 @@
 // From paths to an `Input`, for programs.
 import { fileURLToPath } from 'node:url'
-import type { Input } from '@kubewire/analysis'
+import { ArgumentError, type Input } from '@kubewire/analysis'
+import { chooseEnvironment, configAt, type Environment } from './config.ts'
+import { checkChartValues } from './find-files.ts'
 import { kustomizationFile } from './kustomizations.ts'
+import { loadWholeEnvironment } from './load-environment.ts'
 import { loadFiles } from './load-files.ts'
 
 /** How files are read. */
 export interface ManifestOptions {
+  /** The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. */
+  readonly env?: string
   /** The namespace of objects that name none, and of a chart's release; default `default`. */
   readonly namespace?: string
   /** `.gitignore` patterns of files and directories to skip. */
@@ -32,18 +37,29 @@ export interface ManifestOptions {
  * const { findings } = lint(loadManifests('k8s/overlays/production'))
  */
 export function loadManifests(paths: string | URL | readonly (string | URL)[], options: ManifestOptions = {}): Input {
-  return loadPaths(paths, { ...options, allowsDownloads: options.allowsDownloads === true })
+  return loadPaths(paths, { ...options, allowsDownloads: options.allowsDownloads === true }).input
 }
 
 /** As `loadManifests`, but a kustomization that is named fetches its remote parts unless `allowsDownloads` is false. */
-export function loadPaths(paths: string | URL | readonly (string | URL)[], options: ManifestOptions): Input {
+export function loadPaths(
+  paths: string | URL | readonly (string | URL)[],
+  options: ManifestOptions,
+): { readonly input: Input; readonly environment?: Environment } {
   const all = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
+  const config = all.length === 1 ? configAt(all[0] ?? '') : undefined
+  checkChartValues(options, config ? [] : all)
+  if (config !== undefined) {
+    const environment = chooseEnvironment(config, options.env)
+    return { input: loadWholeEnvironment(environment, options), environment }
+  }
+  if (options.env !== undefined) throw new ArgumentError('env needs one path: a kubewire.yaml, or its directory')
   const kustomize = all.filter((path) => kustomizationFile(path) !== undefined)
-  return loadFiles({
+  const input = loadFiles({
     ...options,
     filename: all.filter((path) => !kustomize.includes(path)),
     kustomize,
     recursive: true,
     'allow-downloads': options.allowsDownloads,
   })
+  return { input }
 }

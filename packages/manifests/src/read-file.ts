@@ -42,12 +42,17 @@ export function isChart(directory: string): boolean {
   return existsSync(join(directory, 'Chart.yaml'))
 }
 
-/** The text of a file, or of each file below a directory, in the order of their names. Links are not followed there. */
-export function textsAt(path: string): readonly string[] {
-  if (!statSync(path).isDirectory()) return [readFileSync(path, 'latin1')]
+/** A file, or each file below a directory, in the order of their names. Links are not followed there. */
+export function filesAt(path: string): readonly string[] {
+  if (!statSync(path).isDirectory()) return [path]
   return readdirSync(path, { withFileTypes: true })
     .filter((entry) => (entry.isFile() || entry.isDirectory()) && !['.git', 'node_modules'].includes(entry.name))
     .map(({ name }) => name)
     .sort()
-    .flatMap((name) => textsAt(join(path, name)))
+    .flatMap((name) => filesAt(join(path, name)))
+}
+
+/** The texts of those files. */
+export function textsAt(path: string): readonly string[] {
+  return filesAt(path).map((file) => readFileSync(file, 'latin1'))
 }

@@ -52,7 +52,11 @@ export class ReleaseQueue {
         return found
       }
       const dues = releasesOf(object, find).map((release) => ({
-        release: { ...release, cluster: release.cluster ?? file.cluster },
+        release: {
+          ...release,
+          cluster: release.cluster ?? file.cluster,
+          position: file.locate?.(1) ?? { file: file.name, line: 1 },
+        },
         origin,
       }))
       const rank = dues.some(isFirst) ? -1 : object.kind === 'HelmRelease' ? Number.MAX_VALUE : lacking

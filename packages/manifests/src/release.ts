@@ -1,11 +1,13 @@
 // What Flux Kustomizations and HelmReleases and Argo CD Applications deploy, in one form.
-import type { KubeObject } from '@kubewire/kube-model'
+import type { KubeObject, Position } from '@kubewire/kube-model'
 import type { Fields } from './fields.ts'
 
 /** One directory or chart to render. */
 export interface Release {
   /** The object that asks for it, as `printRef` spells it. */
   readonly name: string
+  /** The file that holds that object, or the kustomization that renders it. */
+  readonly position?: Position
   /** From the root of the repository. */
   readonly path?: string | undefined
   /** `path` must be a chart. Otherwise its files decide what it is. */

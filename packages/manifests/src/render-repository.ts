@@ -1,15 +1,16 @@
 // A repository as it deploys: kustomizations, charts, and the Flux and Argo CD objects that name them.
 
 import { basename, dirname, join, resolve } from 'node:path'
-import { InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf, hostsIn } from '@kubewire/analysis/internal'
+import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import { digestOf } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
+import { absentDependencies } from './chart-dependencies.ts'
 import { substituted } from './flux.ts'
 import { clusterDirectories } from './flux-clusters.ts'
 import { isInside, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
-import { readFileText, textsAt } from './read-file.ts'
+import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { type DueRelease, ReleaseQueue } from './release-queue.ts'
 import { releasesIn } from './releases.ts'
@@ -27,6 +28,7 @@ import {
   startRelease,
   type Tree,
 } from './start-release.ts'
+import { unrenderedContent } from './unrendered-content.ts'
 import type { Workspace } from './workspace.ts'
 
 /** The manifests of a repository. */
@@ -40,6 +42,7 @@ export interface RenderedTree {
   readonly origins: Map<string, string>
   /** The absolute paths of the values files that releases use. */
   readonly valuesFiles: Set<string>
+  readonly templates: NonNullable<Input['templates']>[number][]
 }
 
 /** How a repository is rendered. */
@@ -59,6 +62,19 @@ export function renderTree(workspace: Workspace, tree: Tree, options: RenderOpti
   return new TreeRenderer({ tree, files, root, workspace, kustomizer, allowsDownloads, namespace }, options).run()
 }
 
+/**
+ * Renders these sources, and what their Flux and Argo CD objects lead to. Nothing else is read.
+ *
+ * @throws InputError when one of the sources themselves does not render
+ */
+export function renderSources(
+  repository: Repository,
+  sources: readonly Release[],
+  options: RenderOptions,
+): RenderedTree {
+  return new TreeRenderer(repository, options).runSources(sources)
+}
+
 /** Something to render. */
 interface Job {
   readonly release: Release
@@ -66,6 +82,8 @@ interface Job {
   readonly path: string | undefined
   /** Only a `release` is known to be deployed. The others are read because nothing includes them. */
   readonly reason: 'kustomization' | 'chart' | 'release'
+  /** kubewire.yaml names it. */
+  readonly isDeclared?: boolean
 }
 
 // Releases may name each other without end.
@@ -79,6 +97,7 @@ class TreeRenderer {
     followed: new Set(),
     origins: new Map(),
     valuesFiles: new Set(),
+    templates: [],
   }
   readonly #queue = new ReleaseQueue()
   /** Directories and files that have been rendered or read, or that a release covers. */
@@ -170,6 +189,23 @@ class TreeRenderer {
       else if (used.has(path) || this.#done.has(path))
         origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
     }
+    return this.#finished()
+  }
+
+  runSources(sources: readonly Release[]): RenderedTree {
+    this.#render(
+      sources.map((release) => ({
+        release,
+        path: localPath(this.#repository, release.path),
+        reason: 'release',
+        isDeclared: true,
+      })),
+    )
+    this.#follow()
+    return this.#finished()
+  }
+
+  #finished(): RenderedTree {
     return { ...this.#result, files: this.#result.files.filter((file) => !this.#replaced.has(file)) }
   }
 
@@ -243,7 +279,7 @@ class TreeRenderer {
       const bootstraps: string[] = []
       for (const due of dues) {
         const { release } = due
-        const key = JSON.stringify(release)
+        const key = JSON.stringify({ ...release, position: undefined })
         followed.add(release.name)
         origins.set(idOfRelease(release), release.origin ?? '')
         if (this.#releases.has(key)) continue
@@ -274,7 +310,12 @@ class TreeRenderer {
     for (const [at, { job, parts }] of started.entries()) {
       const { release, path, reason } = job
       this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, true)
-      const files = this.#try(job, () => parts.map((part) => this.#add(part, release, reason !== 'release'))) ?? []
+      const files =
+        this.#try(job, () =>
+          parts.map((part) =>
+            this.#add(part, release, reason !== 'release' || (job.isDeclared === true && !release.isChart)),
+          ),
+        ) ?? []
       const { unread = [], extra = [], namespace = 'default' } = release
       for (const object of files.length === 0 ? [] : extra)
         this.#result.files.push({ ...files[0], name: files[0]?.name ?? '', sources: [], text: JSON.stringify(object) })
@@ -291,10 +332,14 @@ class TreeRenderer {
     }
   }
 
-  #start({ release, path, reason }: Job): readonly Part[] {
+  #start({ release, path, reason, isDeclared }: Job): readonly Part[] {
     if (this.#releases.size > mostReleases) throw new InputError(`there are more than ${mostReleases} releases`)
     if (path === undefined) return startRelease(this.#repository, release, path)
+    if (isDeclared && !release.isChart && !isDirectory(path))
+      return [{ origin: path, file: () => ({ name: shownPath(this.#repository, path), text: readFileText(path) }) }]
     const isKustomization = this.#repository.kustomizer.at(path) !== undefined
+    if (!isKustomization && isDirectory(path) && !isChart(path)) this.#repository.explore?.(path)
+    if (isDeclared) return startRelease(this.#repository, release, path)
     if (reason === 'release' && isKustomization && !this.#hasKubectl) return []
     this.#done.add(resolve(path))
     if (reason !== 'release')
@@ -313,45 +358,34 @@ class TreeRenderer {
     return startRelease(this.#repository, release, path)
   }
 
-  #try<T>({ release, path, reason }: Job, render: () => T): T | undefined {
+  #try<T>({ release, path, reason, isDeclared }: Job, render: () => T): T | undefined {
     try {
       return render()
     } catch (error) {
       if (!(error instanceof InputError)) throw error
+      // A chart may need the templates of a dependency that was not fetched.
+      const { root, allowsDownloads, workspace } = this.#repository
+      const needsDownload = (): boolean =>
+        !allowsDownloads &&
+        workspace.isInstalled('helm') &&
+        /no template "/.test(String(error)) &&
+        absentDependencies(path ?? root, root).length > 0
+      if (isDeclared && !needsDownload()) throw error
       if (reason !== 'release' && path !== undefined) this.#failed.add(resolve(path))
-      const { kustomizer } = this.#repository
-      const { name, namespace = '*', helm } = release
-      const paths = (helm?.files ?? []).flatMap((file) => localPath(this.#repository, file) ?? [])
-      const own = path === undefined ? [] : kustomizer.at(path) ? kustomizer.textsOf(path) : textsAt(path)
-      const values = [...paths.flatMap(textsAt), ...(helm?.values ?? [])]
-      // Nothing says where a chart or kustomization that no release names is deployed.
-      const hasPolicies =
-        reason === 'release' &&
-        (own.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text)))
-      const hosts = hostsIn([...own, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
+      const id = reason === 'release' ? idOfRelease(release) : idOf(this.#repository, release.name)
       this.#result.skipped.push({
-        name,
-        id: reason === 'release' ? idOfRelease(release) : idOf(this.#repository, name),
-        reason,
+        name: release.name,
+        id,
+        reason: isDeclared ? 'chart' : reason,
         why: error.message,
-        digest: digestOf([
-          release.relevant,
-          release.remote,
-          release.variables,
-          helm?.set,
-          helm?.setString,
-          values,
-          own,
-        ]),
-        ...(hosts.length > 0 ? { hosts } : {}),
-        ...(hasPolicies ? { policiesIn: namespace } : {}),
+        ...unrenderedContent(this.#repository, release, path, reason === 'release'),
       })
       return undefined
     }
   }
 
   #add(
-    { origin, file: wait, skipped = [] }: Part,
+    { origin, file: wait, skipped = [], templates }: Part,
     { variables, namespace, cluster }: Release,
     isAlone: boolean,
   ): ManifestFile {
@@ -366,6 +400,7 @@ class TreeRenderer {
     if (isAlone) this.#alone.set(origin, file)
     this.#result.files.push(file)
     this.#result.skipped.push(...skipped)
+    this.#result.templates.push(...(templates?.() ?? []))
     this.#queue.add(file, origin)
     return file
   }

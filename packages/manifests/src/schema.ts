@@ -1,8 +1,11 @@
 // The files whose format we define: building blocks of their schemas, and errors that name file, line and shape.
+
+import { InputError } from '@kubewire/analysis'
 import { quoteFound } from '@kubewire/kube-model'
 import { printCasePath } from '@kubewire/kube-model/cases'
-import type { FieldPath, YamlDocument } from '@kubewire/kube-model/manifest'
+import { type FieldPath, parseYaml, type YamlDocument } from '@kubewire/kube-model/manifest'
 import * as v from 'valibot'
+import { readFileText } from './read-file.ts'
 
 /** Whether a value is a YAML mapping. valibot alone takes a list for one. */
 export function isMapping(value: unknown): value is { readonly [key: string]: unknown } {
@@ -43,7 +46,7 @@ export function mappingOf<T>(
   value: v.GenericSchema<unknown, T>,
   key: v.GenericSchema<string> = v.string(),
 ): v.GenericSchema<unknown, { readonly [key: string]: T }> {
-  return v.pipe(v.custom<Record<string, unknown>>(isMapping, 'a mapping'), v.record(key, value))
+  return v.pipe(v.custom<Record<string, unknown>>(isMapping, 'a mapping'), v.record(v.pipe(v.string(), key), value))
 }
 
 /** A list. */
@@ -101,4 +104,19 @@ function misfitsOf(issue: v.BaseIssue<unknown>, above: FieldPath): readonly Misf
 /** Such as `a.yaml:4: queries[0].expect: expected …`. */
 export function printMisfit(file: string, { lineOf }: YamlDocument, { path, message }: Misfit): string {
   return `${file}:${lineOf(path)}: ${path.length === 0 ? '' : `${printCasePath(path)}: `}${message}`
+}
+
+/** @throws InputError with every misfit, when a file cannot be read or does not fit its schema */
+export function readYamlFile<T>(
+  schema: v.GenericSchema<unknown, T>,
+  file: string,
+  check: (value: T) => readonly Misfit[] = () => [],
+): T {
+  const parsed = parseYaml(readFileText(file))
+  if ('error' in parsed) throw new InputError(`${file}:${parsed.line}: expected YAML: ${parsed.error}`)
+  const decoded = decodeValue(schema, parsed.value)
+  const misfits = 'misfits' in decoded ? decoded.misfits : check(decoded.value)
+  if ('misfits' in decoded || misfits.length > 0)
+    throw new InputError(misfits.map((one) => printMisfit(file, parsed, one)).join('; '))
+  return decoded.value
 }

@@ -103,7 +103,10 @@ describe('of a kustomization', () => {
       'apps/kustomization.yaml': 'resources: [a.yaml, example.test/base]',
     })
     const name = 'example.test/base in apps'
-    expect([services, skipped]).toEqual(['a', [{ name, id: name, reason: 'remote', digest: expect.any(String) }]])
+    expect([services, skipped]).toEqual([
+      'a',
+      [{ name, id: name, reason: 'remote', digest: expect.any(String), values: expect.any(Object) }],
+    ])
   })
 })
 

@@ -1,15 +1,18 @@
 // Starts to render one release: a chart, a kustomization or a plain directory.
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf } from '@kubewire/analysis/internal'
+import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import { digestOf, leafDigests } from '@kubewire/analysis/internal'
 import ignore from 'ignore'
 import { matchesGlob } from './argo.ts'
+import { absentDependencies, dependencyValues, offlineChart } from './chart-dependencies.ts'
+import { templateLocator, templatesOf } from './chart-output.ts'
 import { type Fields, stringsOf } from './fields.ts'
 import { isInside } from './kustomizations.ts'
-import type { Kustomizer } from './kustomizer.ts'
+import { type Kustomizer, placesOf } from './kustomizer.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
+import { mergedValues } from './release-values.ts'
 import { startChart } from './render.ts'
 import { copyInto, type Workspace } from './workspace.ts'
 
@@ -33,6 +36,8 @@ export interface Repository {
   readonly allowsDownloads: boolean
   /** For charts whose release names none. */
   readonly namespace: string | undefined
+  /** For a declared environment, whose tree starts empty: adds the files of a directory that it turns out to deploy. */
+  readonly explore?: (directory: string) => void
 }
 
 /** A file or directory as a release deploys it. */
@@ -42,6 +47,7 @@ export interface Part {
   /** Waits for it. */
   readonly file: () => ManifestFile
   readonly skipped?: readonly Skipped[]
+  readonly templates?: () => NonNullable<Input['templates']>
 }
 
 /** The absolute path of a path in the repository, if it exists and does not lead out of it. */
@@ -120,15 +126,19 @@ export function kustomizationPart(repository: Repository, directory: string, rel
     directory,
     edits && { ...edits, ...more, components },
   )
-  const sources = resources.flatMap((path) => repository.files.get(path) ?? [])
+
   return {
     origin: resolve(directory),
-    file: () => ({ ...renderedFile(repository, directory, text()), sources }),
-    skipped: omitted.map(({ part, digest }) => ({
+    file: () => ({
+      ...renderedFile(repository, directory, text()),
+      ...placesOf({ resources }, shownPath(repository, directory)),
+    }),
+    skipped: omitted.map(({ part, digest, settings }) => ({
       name: `${part} in ${shownPath(repository, directory)}`,
       id: `${part} in ${idOf(repository, directory)}`,
       reason: 'remote',
       digest: digestOf([digest, release.namespace, release.variables]),
+      values: leafDigests({ files: settings, namespace: release.namespace, variables: release.variables }),
     })),
   }
 }
@@ -149,14 +159,51 @@ export function chartPart(repository: Repository, directory: string | undefined,
     directory !== undefined && allowsDownloads
       ? { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }
       : undefined
+  const absent =
+    directory !== undefined && repository.explore && !allowsDownloads
+      ? absentDependencies(directory, repository.root)
+      : []
+  const offline =
+    directory !== undefined && absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined
   const namespace = helm?.namespace ?? release.namespace ?? repository.namespace ?? ''
-  const rendering = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? copy)
+  const rendering = startChart(
+    workspace,
+    directory ?? release.name,
+    { ...helm, values, namespace },
+    remote ?? copy ?? offline,
+  )
   const postRender = (text: string, fields: Fields): string => {
     const file = workspace.file('chart.yaml', text)
     return kustomizer.start(dirname(file), { ...fields, resources: [basename(file)] }).text()
   }
   const origin = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
-  return { origin, file: () => renderedFile(repository, origin, postRenderers.reduce(postRender, rendering())) }
+  const file = (): ManifestFile => {
+    const text = postRenderers.reduce(postRender, rendering())
+    const { position } = release
+    const locate =
+      directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
+    return { ...renderedFile(repository, origin, text), ...(locate && { locate }) }
+  }
+  const skipped = absent
+    .filter(({ path }) => path === undefined)
+    .flatMap((dependency): readonly Skipped[] => {
+      const texts = [join(origin, 'values.yaml'), ...values].filter((one) => existsSync(one)).map(readFileText)
+      const given = dependencyValues(dependency, mergedValues(texts), [
+        ...(helm?.set ?? []),
+        ...(helm?.setString ?? []),
+      ])
+      return given
+        ? [
+            {
+              name: `chart ${dependency.name} in ${idOf(repository, origin)}`,
+              reason: 'remote',
+              digest: digestOf(given),
+              values: given,
+            },
+          ]
+        : []
+    })
+  return { origin, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
 }
 
 /** A directory without a kustomization: its files, and the kustomizations below it. */

@@ -113,3 +113,14 @@ it('toReach holds only for a certain verdict, with and without not', async () =>
   ])
     await expect(assertThat(cluster).not.toReach(from, to)).rejects.toThrow(/expected|not in the input/)
 })
+
+it('reads an environment of kubewire.yaml, and rejects options that cannot apply', () => {
+  const project = new URL('../../../examples/ci', import.meta.url)
+  expect(loadCluster(project, { env: 'production' })).toMatchObject({
+    podCidr: '10.244.0.0/16',
+    objects: cluster.objects,
+  })
+  expect(() => loadCluster(project, { env: 'prod' })).toThrow('one of production')
+  expect(() => loadCluster(manifests, { env: 'production' })).toThrow('kubewire.yaml')
+  expect(() => loadCluster(manifests, { values: ['a.yaml'] })).toThrow('the chart itself')
+})

@@ -17,13 +17,15 @@ import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type AnyObject, type KubeObject, printProblem, sortedObjects } from '@kubewire/kube-model'
 import { receivedObjects } from '@kubewire/kube-model/internal'
 import type { ManifestOptions } from '@kubewire/manifests'
-import { loadPaths, validateObject } from '@kubewire/manifests/internal'
+import { controllerOptionsIn, loadPaths, validateObject } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
 import { answerDoubt, servingDoubt } from './doubts.ts'
 import { printNginx, printRules, printZones } from './snapshots.ts'
 
 /** How files are read, and the parts of the cluster that they do not describe. */
 export interface LoadOptions {
+  /** The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. */
+  readonly env?: string
   /** The namespace of objects that name none, and of a chart's release; default `default`. */
   readonly namespace?: string
   /** `.gitignore` patterns of files and directories to skip. */
@@ -83,7 +85,21 @@ export function loadCluster(
   paths: string | URL | readonly (string | URL)[] | readonly AnyObject[],
   options: LoadOptions = {},
 ): ClusterUnderTest {
-  const input = read(paths, options)
+  const { input, environment } = read(paths, options)
+  if (environment === undefined) return clusterOf(input, options)
+  const { complete: isComplete = false, networks } = environment
+  return clusterOf(input, {
+    isComplete,
+    ...(networks?.pods && { podCidr: networks.pods.join() }),
+    ...options,
+    ingress: { ...controllerOptionsIn(environment), ...options.ingress },
+  })
+}
+
+function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
+  const input = options.podCidr
+    ? { ...loaded, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
+    : loaded
   const rejected = input.problems.filter(
     (problem) => isUnreadable(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
   )
@@ -128,7 +144,7 @@ export function loadCluster(
   }
 }
 
-function read(source: Parameters<typeof loadCluster>[0], options: ManifestOptions): Input {
+function read(source: Parameters<typeof loadCluster>[0], options: ManifestOptions): ReturnType<typeof loadPaths> {
   const items: readonly unknown[] = [source].flat()
   const isPath = (item: unknown): item is string | URL => typeof item === 'string' || item instanceof URL
   if (items.every(isPath)) return loadPaths(items, options)
@@ -140,5 +156,7 @@ function read(source: Parameters<typeof loadCluster>[0], options: ManifestOption
       JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
     )
     .join('\n')
-  return readManifests([{ name: 'objects', text }], { namespace: options.namespace ?? '', validate: validateObject })
+  return {
+    input: readManifests([{ name: 'objects', text }], { namespace: options.namespace ?? '', validate: validateObject }),
+  }
 }

@@ -4,7 +4,7 @@ import type { Input } from '@kubewire/analysis'
 import { createLibraryBench, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
 import { configureCase, createLibraryDriver, isProxyCase, runProxyCase } from '@kubewire/iptables-gen/cases'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
-import { isMapping } from '@kubewire/manifests/internal'
+import { type Environment, isMapping } from '@kubewire/manifests/internal'
 import { type CertificateSpec, isIngressCase, type KeyPair, runIngressCase } from '@kubewire/nginx-gen/cases'
 import { type GenericSchema, parse } from 'valibot'
 import { runConnections } from './connection-cases.ts'
@@ -19,8 +19,11 @@ export interface CaseArea {
   readonly name: 'connections' | 'dns' | 'proxy' | 'ingress'
   /** Whether a file's keys are of this area. */
   readonly claims: (data: CaseFile['data']) => boolean
-  readonly schema: GenericSchema<unknown, CaseFile['data'] & { readonly manifests?: readonly string[] }>
-  readonly run: (file: CaseFile, manifests?: Input) => Promise<readonly ProbeResult[]>
+  readonly schema: GenericSchema<
+    unknown,
+    CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
+  >
+  readonly run: (file: CaseFile, manifests?: Input, environment?: Environment) => Promise<readonly ProbeResult[]>
 }
 
 /** The areas, in the order in which they are asked whose a file is. */
@@ -29,7 +32,7 @@ export const caseAreas: readonly CaseArea[] = [
     name: 'connections',
     claims: (data) => 'connections' in data || 'isolated' in data,
     schema: connectionsSchema,
-    run: ({ data }, manifests) => runConnections(parse(connectionsSchema, data), manifests),
+    run: ({ data }, manifests, environment) => runConnections(parse(connectionsSchema, data), manifests, environment),
   },
   {
     name: 'dns',

@@ -4,20 +4,26 @@ import { explain, type Input, printDiagnosis } from '@kubewire/analysis'
 import { explainAnyWay } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
+import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
 import type { ConnectionsCase } from './schemas/connections.ts'
 
 /** @throws ArgumentError when a connection is malformed, or its client is not among the objects */
 export async function runConnections(
-  { cluster: own = [], complete: isComplete = false, connections = [], isolated = [] }: ConnectionsCase,
+  { cluster: own = [], complete, connections = [], isolated = [] }: ConnectionsCase,
   manifests: Input | undefined,
+  environment: Environment | undefined,
 ): Promise<readonly ProbeResult[]> {
+  const options = {
+    isComplete: complete ?? environment?.complete ?? false,
+    ...(environment && { ingress: controllerOptionsIn(environment) }),
+  }
   const source = manifests !== undefined && own.length === 0 ? manifests : [...(manifests?.objects ?? []), ...own]
   const results: ProbeResult[] = []
   for (const [at, one] of connections.entries()) {
     const { from = '', to, method = 'GET', headers = {} } = one
     const { verdict, cause } = one.expect
     const question = { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
-    const diagnosis = await explain(source, question, { isComplete })
+    const diagnosis = await explain(source, question, options)
     const object = diagnosis.cause?.object
     const holds =
       diagnosis.verdict === verdict && (cause === undefined || (object !== undefined && printRef(object) === cause))
@@ -28,7 +34,7 @@ export async function runConnections(
     })
   }
   for (const [at, { from = '', to }] of isolated.entries()) {
-    const diagnosis = explainAnyWay(source, { from, to }, { isComplete })
+    const diagnosis = explainAnyWay(source, { from, to }, options)
     const detail = `expected no way, found ${printDiagnosis(diagnosis).trimEnd()}`
     results.push({
       probe: `isolated[${at}] ${from || 'outside'} → ${to}`,

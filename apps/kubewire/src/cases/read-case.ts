@@ -13,6 +13,8 @@ export interface ReadableCase {
   readonly area: CaseArea
   /** Files and folders whose objects the cluster begins with, as they are written. */
   readonly manifests: readonly string[]
+  /** In their place, an environment of the nearest kubewire.yaml. */
+  readonly environment?: string | undefined
 }
 
 /** What is wrong with a file, each with its place. */
@@ -35,9 +37,11 @@ export function readCase(path: string, text: string): ReadableCase | CaseFaults 
         .toSorted((a, b) => parsed.lineOf(a.path) - parsed.lineOf(b.path))
         .map((one) => printMisfit(path, parsed, one)),
     }
-  const { manifests = [], ...data } = decoded.value
+  const { manifests = [], environment, ...data } = decoded.value
+  if (environment !== undefined && manifests.length > 0)
+    return { faults: [`${path}:${parsed.lineOf(['environment'])}: expected manifests or an environment, found both`] }
   const file = { path, suite: dirname(path), name: basename(path).replace(/\.ya?ml$/, ''), data }
-  return { file, area, manifests }
+  return { file, area, manifests, environment }
 }
 
 const whatIsAsked =

@@ -4,6 +4,7 @@ import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { CaseResult } from '@kubewire/analysis/internal'
 import { describeSkipped, fillCluster, isReadKind, isUnreadable } from '@kubewire/analysis/internal'
+import { chooseEnvironment, configAbove, type Environment, isMapping } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
@@ -15,11 +16,16 @@ import type { ReadableCase } from './read-case.ts'
  *
  * @throws InputError when one of its manifests cannot be read
  */
-export async function runCase({ file, area, manifests }: ReadableCase, output: Output): Promise<CaseResult> {
+export async function runCase(scenario: ReadableCase, output: Output): Promise<CaseResult> {
+  const { file, area, manifests } = scenario
+  const environment = environmentOf(scenario)
   const startMs = performance.now()
   const { about } = file.data
   const paths = manifests.map((path) => (isAbsolute(path) ? path : join(dirname(file.path), path)))
-  const input = paths.length === 0 ? undefined : await readFiles({ filename: paths, recursive: false }, output)
+  const input =
+    paths.length === 0 && environment === undefined
+      ? undefined
+      : await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
   noteLines(output, describeSkipped(input?.skipped ?? []))
   const unread = input?.problems.find(isUnreadable)
   if (unread !== undefined) {
@@ -34,11 +40,38 @@ export async function runCase({ file, area, manifests }: ReadableCase, output: O
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
-    if (area.name === 'connections') return done(await area.run(file, input))
-    const data = fillCluster(file.data, input?.objects.filter(isReadKind) ?? [])
+    if (area.name === 'connections') return done(await area.run(file, input, environment))
+    const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
     return done(await area.run({ ...file, data }))
   } catch (error) {
     if (error instanceof ArgumentError) throw new InputError(`${file.path}: ${error.message}`)
     return done([{ probe: 'file', outcome: 'failed', detail: error instanceof Error ? error.message : String(error) }])
+  }
+}
+
+/** The one that is named; for a scenario without any objects, the only one. */
+function environmentOf({ file, manifests, environment: name }: ReadableCase): Environment | undefined {
+  if (name === undefined && (manifests.length > 0 || 'cluster' in file.data)) return undefined
+  const config = configAbove(dirname(file.path))
+  if (config === undefined && name !== undefined)
+    throw new InputError(`${file.path}: found no kubewire.yaml for the environment ${name}`)
+  return config && chooseEnvironment(config, name)
+}
+
+/** The scenario's own settings override those of its environment. */
+function withSettings(
+  { file: { data }, area }: ReadableCase,
+  environment: Environment | undefined,
+): ReadableCase['file']['data'] {
+  const { controller, networks } = environment ?? {}
+  const own = (key: string): object => (isMapping(data[key]) ? data[key] : {})
+  if (area.name === 'proxy' && networks?.pods)
+    return { ...data, config: { clusterCIDR: networks.pods.join(), ...own('config') } }
+  if (area.name !== 'ingress' || controller === undefined) return data
+  const flags = Object.entries(controller.flags ?? {}).map(([name, value]) => `--${name}=${value}`)
+  return {
+    ...data,
+    flags: [flags, data['flags'] ?? []].flat(),
+    configMap: { ...controller.config, ...own('configMap') },
   }
 }

@@ -1,16 +1,23 @@
 // `kubewire diff`: what a change exposes, unprotects and cuts, between directories, git revisions or a cluster.
 
 import { diff, printDiff } from '@kubewire/analysis'
+import { quoteFound } from '@kubewire/kube-model'
+import { diffSections } from '@kubewire/manifests/internal'
 import { type Command, defineCommand } from '../command.ts'
-import { exitCode } from '../exit-code.ts'
+import { exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { reportProblems } from '../output/output.ts'
-import { diffFlags, readSides } from './run-diff.ts'
+import { compareSides, diffFlags } from './run-diff.ts'
 
 const flags = {
+  'fail-on': {
+    kind: 'list',
+    default: [],
+    help: `exit 1 only for these sections, of ${diffSections.join(', ')}; default: diff.failOn of OLD's kubewire.yaml, else all`,
+  },
   ...diffFlags,
   recursive: { ...diffFlags.recursive, default: true },
   ...clusterFlags,
@@ -23,16 +30,40 @@ const flags = {
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags], where each is a path, REVISION or REVISION:PATH',
   takesWords: true,
+  choosesEnvironments: true,
   flags,
-  run: async ({ values, given, args, output }) => {
-    const { before, after, format } = await readSides(args, values, output)
-    const result = diff(before, after, {
-      ingress: ingressOptionsOf(values, given),
-      proxy: await readProxySettings(values, output),
-      corefile: await readCorefile(values, output),
-    })
-    output.data(printDiff(result, format))
-    if (result.problems.length > 0) return reportProblems(output, result.problems)
-    return result.hasChanges ? exitCode.findings : exitCode.fine
+  run: async (invocation) => {
+    const { values, given, output } = invocation
+    const chosen = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
+    const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
+    const { format, changesIn, settings, ...rest } = await compareSides(invocation, (before, after, own) =>
+      diff(before, after, {
+        ingress: ingressOptionsOf(own, given),
+        proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
+        corefile,
+      }),
+    )
+    const lists = {
+      exposed: changesIn((one) => one.exposed),
+      lostProtections: changesIn((one) => one.lostProtections),
+      cut: changesIn((one) => one.cut),
+      opened: changesIn((one) => one.opened),
+      changes: changesIn((one) => one.changes),
+    }
+    const differing = diffSections.filter((name) =>
+      name === 'notCompared' ? rest.hasUncomparedChanges : lists[name].length > 0,
+    )
+    output.data(printDiff({ hasChanges: differing.length > 0, ...lists, ...rest }, format))
+    if (rest.problems.length > 0) return reportProblems(output, rest.problems)
+    const failOn = chosen ?? settings?.failOn
+    const failing = differing.filter((name) => failOn?.includes(name) ?? true)
+    if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
+    return failing.length > 0 ? exitCode.findings : exitCode.fine
   },
 })
+
+/** An empty list, as from a variable that is not set, would let everything pass. */
+function sectionsNamed(names: readonly string[]): readonly string[] {
+  if (names.length > 0 && names.every((name) => diffSections.some((known) => known === name))) return names
+  throw new UsageError(`expected --fail-on with some of ${diffSections.join(',')}, found ${quoteFound(names.join())}`)
+}

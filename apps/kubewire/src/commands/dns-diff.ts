@@ -12,10 +12,13 @@ const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as 
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
+  choosesEnvironments: true,
   flags,
-  run: async ({ values, args, output }) => {
+  run: async (invocation) => {
+    const { values, output } = invocation
+
     const corefile = await readCorefile(values, output)
     const plugins = await readPlugins(values)
-    return runDiff(args, values, output, (before, after) => diffDns(before, after, corefile, plugins))
+    return runDiff(invocation, (before, after) => diffDns(before, after, corefile, plugins))
   },
 })

@@ -86,7 +86,7 @@ export const command: Command = defineCommand({
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, given),
       proxy: await readProxySettings(
-        { config: values.config, node: '', 'cluster-cidr': [], 'masquerade-all': false },
+        { config: values.config, node: '', 'cluster-cidr': input.podCidrs ?? [], 'masquerade-all': false },
         output,
       ),
       corefile: await readCorefile(values, output),
@@ -141,7 +141,10 @@ async function read(
 ): Promise<{ readonly input: Input; readonly namespace: string }> {
   if (pathsOf(values).length > 0) {
     if (namesCluster(values)) throw new UsageError('expected files or a cluster, found both')
-    return { input: await readFiles(values, output), namespace: values.namespace }
+    return {
+      input: await readFiles(values, output),
+      namespace: values.namespace || (values.environment?.namespace ?? ''),
+    }
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // The namespaces that the question may name: `deploy/shop/web`, `api.shop.svc`.

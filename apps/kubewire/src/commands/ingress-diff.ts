@@ -12,7 +12,10 @@ const flags = { ...diffFlags, ...clusterFlags, ...ingressFlags } as const
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
+  choosesEnvironments: true,
   flags,
-  run: ({ values, given, args, output }) =>
-    runDiff(args, values, output, (before, after) => diffIngress(before, after, ingressOptionsOf(values, given))),
+  run: (invocation) =>
+    runDiff(invocation, (before, after, values) =>
+      diffIngress(before, after, ingressOptionsOf(values, invocation.given)),
+    ),
 })

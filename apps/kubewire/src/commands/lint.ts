@@ -1,20 +1,25 @@
 // `kubewire lint`: what in the objects will surprise somebody.
 
-import { lint, printFindings } from '@kubewire/analysis'
+import { join } from 'node:path'
+import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
 import {
   isAccessPolicy,
   isFindingsFormat,
+  isRejection,
   lintRules,
   printJson,
   unreadFindings,
   unreadPath,
 } from '@kubewire/analysis/internal'
-import { type Command, defineCommand } from '../command.ts'
-import { exitCode, InputError, UsageError } from '../exit-code.ts'
+import { type Config, severities } from '@kubewire/manifests/internal'
+import { type Command, defineCommand, type Invocation } from '../command.ts'
+import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
+import { matchBaseline, updateBaseline } from '../input/baseline.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
+import { chosenEnvironments, inEnvironment } from '../input/environment-values.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { noteLines, reportProblems } from '../output/output.ts'
+import { noteLines, type Output, reportProblems } from '../output/output.ts'
 import { version } from '../version.ts'
 
 const flags = {
@@ -28,13 +33,21 @@ const flags = {
   },
   skip: { kind: 'list', default: [], help: 'rules to skip' },
   only: { kind: 'list', default: [], help: 'run only these rules' },
+  'fail-on': {
+    kind: 'string',
+    default: 'warning',
+    help: 'the lowest severity that gives exit code 1: error, warning or note',
+  },
+  baseline: { kind: 'string', default: '', help: 'file of known findings, which do not fail' },
+  'update-baseline': { kind: 'bool', default: false, help: "write today's findings to that file" },
   list: { kind: 'bool', default: false, help: 'list the rules instead' },
   output: { kind: 'string', default: 'text', help: 'text, json, sarif, github or junit', shorthand: 'o' },
 } as const
 
 /** The command. */
 export const command: Command = defineCommand({
-  usage: '-f FILE [flags]',
+  usage: '[-f FILE] [flags]',
+  choosesEnvironments: true,
   flags,
   run: async ({ values, given, output }) => {
     if (values.list) {
@@ -43,27 +56,105 @@ export const command: Command = defineCommand({
     }
     const format = values.output
     if (!isFindingsFormat(format)) throw new UsageError('expected -o text, json, sarif, github or junit')
-    const input = await readInput(values, output, isAccessPolicy).catch((error: unknown) => {
+    try {
+      return await runLint({ values, given, output }, format)
+    } catch (error) {
       // The message itself is printed by `main`; a machine reads the report only.
       if (error instanceof InputError && format !== 'text')
         output.data(printFindings([unreadPath(error.message)], format, version))
       throw error
-    })
-    const { findings, problems, notes, isClean } = lint(input, {
-      only: values.only,
-      skip: values.skip,
-      isComplete: values.complete,
-      ingress: ingressOptionsOf(values, given),
-      today: new Date().toISOString().slice(0, 10),
-      onRule: (id) => output.progress?.(`checking ${id}`),
-    })
-    output.data(printFindings([...(format === 'text' ? [] : unreadFindings(problems)), ...findings], format, version))
-    const code = reportProblems(output, problems)
-    const suppressed = findings.filter(({ suppression }) => suppression !== undefined).length
-    noteLines(output, [...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]), ...notes])
-    return code === exitCode.fine && !isClean ? exitCode.findings : code
+    }
   },
 })
+
+type LintInvocation = Omit<Invocation<typeof flags>, 'args'>
+
+async function runLint({ values: own, given, output }: LintInvocation, format: FindingsFormat): Promise<ExitCode> {
+  const environments = chosenEnvironments(own, { takesAll: true })
+  const values = withSettings(own, given, environments[0]?.config)
+  const levels: readonly string[] = severities
+  const failing = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
+  if (failing.length === 0) throw new UsageError('expected --fail-on error, warning or note')
+  if (values['update-baseline'] && (values.baseline === '' || values.namespace || values.selector))
+    throw new UsageError(
+      '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
+    )
+  const results: LintResult[] = []
+  for (const environment of environments.length > 0 ? environments : [undefined])
+    results.push(await lintOne({ values: inEnvironment(values, given, environment), given, output }, environment?.name))
+  const found = results.flatMap((one) => one.findings)
+  const problems = results.flatMap((one) => one.problems)
+  const open = found.filter(
+    ({ suppression, severity }) => suppression === undefined && (severity !== 'note' || failing.includes('note')),
+  )
+  const known = knownFindings(values, open, output)
+  const findings = found.map((one) =>
+    known.has(one) ? { ...one, suppression: { until: '', reason: `listed in ${values.baseline}` } } : one,
+  )
+  output.data(printFindings([...(format === 'text' ? [] : unreadFindings(problems)), ...findings], format, version))
+  const code = reportProblems(output, problems)
+  const suppressed = found.filter(({ suppression }) => suppression !== undefined).length
+  noteLines(output, [
+    ...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]),
+    ...results.flatMap((one) => one.notes),
+  ])
+  const fails = problems.some(isRejection) || open.some((one) => !known.has(one) && failing.includes(one.severity))
+  return code === exitCode.fine && fails ? exitCode.findings : code
+}
+
+/** The settings of kubewire.yaml apply where their flags are not given. */
+function withSettings(
+  values: LintInvocation['values'],
+  given: ReadonlySet<string>,
+  config: Config | undefined,
+): LintInvocation['values'] {
+  const { failOn, baseline, skip = [] } = config?.settings.lint ?? {}
+  return {
+    ...values,
+    ...(failOn && !given.has('fail-on') && { 'fail-on': failOn }),
+    ...(config && baseline && !given.has('baseline') && { baseline: join(config.directory, baseline) }),
+    skip: [...values.skip, ...skip.filter((rule) => !values.only.includes(rule))],
+  }
+}
+
+async function lintOne(
+  { values, given, output }: LintInvocation,
+  environment: string | undefined,
+): Promise<LintResult> {
+  const result = lint(await readInput(values, output, isAccessPolicy), {
+    only: values.only,
+    skip: values.skip,
+    isComplete: values.complete,
+    ingress: ingressOptionsOf(values, given),
+    today: new Date().toISOString().slice(0, 10),
+    onRule: (id) => output.progress?.(`checking ${id}`),
+  })
+  if (environment === undefined) return result
+  const placed = (text: string): string => `in ${environment}: ${text}`
+  return {
+    ...result,
+    findings: result.findings.map((one) => ({ ...one, environment, message: placed(one.message) })),
+    problems: result.problems.map((one) => ({ ...one, message: placed(one.message) })),
+    notes: result.notes.map(placed),
+  }
+}
+
+function knownFindings(
+  values: LintInvocation['values'],
+  findings: readonly RuleFinding[],
+  output: Output,
+): ReadonlySet<RuleFinding> {
+  const { baseline, env, only, skip } = values
+  if (baseline === '') return new Set()
+  const wasChecked = ({ rule, environment }: Pick<RuleFinding, 'rule' | 'environment'>): boolean =>
+    (env === '' || env === environment) && !skip.includes(rule) && (only.length === 0 || only.includes(rule))
+  if (values['update-baseline']) updateBaseline(baseline, findings, wasChecked)
+  const { known, stale } = matchBaseline(baseline, findings, wasChecked)
+  noteLines(output, [
+    `known findings in ${baseline}: ${known.size}${stale > 0 ? `; ${stale} more are gone, and --update-baseline removes them` : ''}`,
+  ])
+  return known
+}
 
 function listRules(format: string): string {
   if (format === 'json') return printJson(lintRules.map(({ check: _, ...rule }) => rule))

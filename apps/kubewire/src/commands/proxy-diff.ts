@@ -13,13 +13,16 @@ const flags = { ...diffFlags, ...clusterFlags, ...proxyFlags } as const
 export const command: Command = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesWords: true,
+  choosesEnvironments: true,
   flags,
-  run: async ({ values, args, output }) => {
+  run: async (invocation) => {
+    const { values, output } = invocation
+
     const settings = await readProxySettings(values, output)
-    return runDiff(args, values, output, (before, after) => {
+    return runDiff(invocation, (before, after, own) => {
       if (assumesNode(before.snapshot) || assumesNode(after.snapshot))
         output.note('no Node among the objects: packets are traced on a node that has no endpoint\n')
-      return diffProxy(before, after, settings)
+      return diffProxy(before, after, { ...settings, clusterCidrs: own['cluster-cidr'] })
     })
   },
 })

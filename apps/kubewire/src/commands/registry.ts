@@ -105,6 +105,12 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./lint.ts'),
   },
   {
+    name: 'init',
+    summary: 'propose a kubewire.yaml that names the environments of a repository',
+    example: 'kubewire init examples/shop --dry-run',
+    load: () => import('./init.ts'),
+  },
+  {
     name: 'schema',
     summary: 'print the JSON Schema of a file format, for editors',
     example: 'kubewire schema scenario',

@@ -1,15 +1,12 @@
 // The `diff` commands: two inputs, their effects, the differences. With `--live` the first is a running cluster and
 // the second what it would be with the files applied.
 
-import type { DiffResult } from '@kubewire/analysis'
-import { type Input, printChanges } from '@kubewire/analysis'
-import { isReadKind, isUnreadable, overlayObjects, selectInputs } from '@kubewire/analysis/internal'
-import { snapshotOf } from '@kubewire/kube-model'
-import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
+import { type DiffResult, type EffectChange, type Input, printChanges } from '@kubewire/analysis'
+import { groupBy } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
-import { type ClusterValues, namesCluster } from '../input/cluster-flags.ts'
-import { readPathOrRevision } from '../input/git-revision.ts'
-import { directoryFlags, type InputValues, readFiles } from '../input/read-input.ts'
+import { inEnvironment } from '../input/environment-values.ts'
+import { directoryFlags } from '../input/read-input.ts'
+import { readSides, type Sides, type SideValues } from '../input/read-sides.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 
 const ownFlags = {
@@ -26,49 +23,70 @@ const ownFlags = {
 /** The flags of every diff command, beside those of a cluster. */
 export const diffFlags: typeof ownFlags & typeof directoryFlags = { ...ownFlags, ...directoryFlags }
 
-interface DiffValues extends Omit<InputValues, 'filename' | 'kustomize'> {
-  readonly kustomize: boolean
-  readonly live: boolean
-  readonly output: string
+type DiffValues = SideValues & { readonly output: string }
+
+/** The command line of a diff. */
+interface DiffInvocation<Values> {
+  readonly values: Values
+  readonly given: ReadonlySet<string>
+  readonly args: readonly string[]
+  readonly output: Output
 }
 
-/** Reads OLD and NEW: paths or git revisions, or the cluster and a path. */
-export async function readSides(
-  args: readonly string[],
-  values: DiffValues,
-  output: Output,
-): Promise<{ readonly before: Input; readonly after: Input; readonly format: 'text' | 'markdown' | 'json' }> {
-  const format = values.output
-  if (values.live ? args.length !== 1 : args.length !== 2) {
-    throw new UsageError(values.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW')
-  }
-  if (namesCluster(values) && !values.live) throw new UsageError('expected --live with a cluster')
-  if (format !== 'text' && format !== 'markdown' && format !== 'json') {
+/** The results of all pairs. */
+interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>>, Pick<Sides, 'settings'> {
+  readonly format: 'text' | 'markdown' | 'json'
+  /** One list of each result, joined; each change has the name of its environment. */
+  changesIn(list: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
+}
+
+/** Reads both sides, and compares each pair with the values of its environment. */
+export async function compareSides<Values extends DiffValues, Result extends DiffResult>(
+  { values, given, args, output }: DiffInvocation<Values>,
+  compare: (before: Input, after: Input, values: Values) => Result | Promise<Result>,
+): Promise<Compared<Result>> {
+  const format: string = values.output
+  if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
-  }
-  const files: Input[] = []
-  const read = (path: string): Promise<Input> =>
-    readFiles(
-      { ...values, filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] },
-      output,
-    )
-  for (const word of args) files.push(await readPathOrRevision(word, read))
-  const inputs = values.live ? await liveInputs(files, values, output) : files
-  const [before, after] = selectInputs(inputs, values)
-  if (before === undefined || after === undefined) throw new Error('two inputs are compared')
+  const { pairs, rest: { differing = [], harmless = [] } = {}, settings } = await readSides(args, values, output)
   output.progress?.('comparing', true)
-  return { before, after, format }
+  const results: { readonly name: string | undefined; readonly result: Result }[] = []
+  for (const { before, after, environment } of pairs)
+    results.push({
+      name: environment?.name,
+      result: await compare(before, after, inEnvironment(values, given, environment)),
+    })
+  const lines = groupBy(
+    results.flatMap(({ name, result }) => result.notCompared.map((line) => ({ name, line }))),
+    ({ line }) => line,
+  )
+  return {
+    format,
+    settings,
+    changesIn: (list) =>
+      results.flatMap(({ name, result }) =>
+        list(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
+      ),
+    notCompared: [
+      ...differing,
+      ...[...lines].map(([line, uses]) =>
+        uses[0]?.name === undefined ? line : `in ${uses.map(({ name }) => name).join(', ')}: ${line}`,
+      ),
+      ...harmless,
+    ],
+    hasUncomparedChanges: differing.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
+    problems: results.flatMap(({ result }) => result.problems),
+  }
 }
 
 /** Prints what differs; exit 1 when something does, 3 when something could not be read. */
-export async function runDiff(
-  args: readonly string[],
-  values: DiffValues,
-  output: Output,
-  compare: (before: Input, after: Input) => DiffResult,
+export async function runDiff<Values extends DiffValues>(
+  invocation: DiffInvocation<Values>,
+  compare: (before: Input, after: Input, values: Values) => DiffResult | Promise<DiffResult>,
 ): Promise<ExitCode> {
-  const { before, after, format } = await readSides(args, values, output)
-  const { changes, notCompared, hasUncomparedChanges, problems } = compare(before, after)
+  const { output } = invocation
+  const { format, changesIn, notCompared, hasUncomparedChanges, problems } = await compareSides(invocation, compare)
+  const changes = changesIn((result) => result.changes)
   output.data(printChanges(changes, format, notCompared))
   noteLines(
     output,
@@ -76,24 +94,4 @@ export async function runDiff(
   )
   if (problems.length > 0) return reportProblems(output, problems)
   return changes.length > 0 || hasUncomparedChanges ? exitCode.findings : exitCode.fine
-}
-
-/** The cluster, and the cluster with the files applied. */
-async function liveInputs(files: readonly Input[], values: ClusterValues, output: Output): Promise<readonly Input[]> {
-  const { readClusterInput } = await import('../input/read-cluster.ts')
-  const planned = files.flatMap(({ objects }) => objects)
-  const { objects: live, wasAskedFor } = await readClusterInput(values, output, {
-    planned: planned.filter(isReadKind),
-    readsWorkloads: true,
-  })
-  const applied = overlayObjects(live, planned)
-  return [live, applied].map((objects) => ({
-    objects,
-    snapshot: snapshotOf(assumeObjects(objects.filter(isReadKind).map(withApiDefaults)).objects),
-    problems: objects === live ? [] : files.flatMap(({ problems }) => problems.filter(isUnreadable)),
-    // What the files hold and was not rendered may differ from the cluster.
-    skipped: objects === live ? [] : files.flatMap(({ skipped = [] }) => skipped),
-    positions: new Map(),
-    ...(objects === live && wasAskedFor ? { wasAskedFor } : {}),
-  }))
 }

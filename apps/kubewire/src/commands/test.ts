@@ -15,6 +15,11 @@ import { noteLines } from '../output/output.ts'
 
 const flags = {
   init: { kind: 'bool', default: false, help: 'create example scenarios in DIR (default kubewire-tests)' },
+  env: {
+    kind: 'string',
+    default: '',
+    help: 'the environment of kubewire.yaml for scenarios that name neither manifests nor an environment',
+  },
   'allow-skips': { kind: 'bool', default: false, help: 'pass even if some assertions cannot be evaluated offline' },
   output: { kind: 'string', default: 'tap', help: 'tap, junit or json', shorthand: 'o' },
 } as const
@@ -23,6 +28,7 @@ const flags = {
 export const command: Command = defineCommand({
   usage: '[DIR…] [flags]',
   takesWords: true,
+  choosesEnvironments: true,
   flags,
   run: async ({ values, args, output }) => {
     const format = values.output
@@ -31,11 +37,15 @@ export const command: Command = defineCommand({
     if (values.init) return writeFirstCases(paths, output)
     const results: CaseResult[] = []
     let hasFaults = false
+    let usesEnv = false
     for (const path of await findCaseFiles(paths)) {
-      const result = await runFile(path, output)
+      const result = await runFile(path, values.env, output)
+      usesEnv ||= result.usesEnv === true
       hasFaults ||= result.isFaulty
       if (result.result !== undefined) results.push(result.result)
     }
+    if (values.env !== '' && !usesEnv && !hasFaults)
+      throw new UsageError('--env applies to no scenario: each names its own manifests or environment')
     output.data(printCases(results, format))
     if (hasFaults) return exitCode.unreadable
     const { passed, failed, skipped } = countProbes(results)
@@ -54,9 +64,10 @@ interface FileRun {
   readonly result?: CaseResult
   /** The file could not be read as a scenario. */
   readonly isFaulty: boolean
+  readonly usesEnv?: boolean
 }
 
-async function runFile(path: string, output: Output): Promise<FileRun> {
+async function runFile(path: string, env: string, output: Output): Promise<FileRun> {
   output.progress?.(`running ${path}`)
   const text = await readText(path, output)
   if (isManifest(text)) return { isFaulty: false }
@@ -65,7 +76,8 @@ async function runFile(path: string, output: Output): Promise<FileRun> {
   noteLines(output, faults)
   if ('faults' in read) return { result: unreadable(path, faults.join('\n')), isFaulty: true }
   try {
-    return { result: await runCase(read, output), isFaulty: false }
+    const usesEnv = env !== '' && read.manifests.length === 0 && read.environment === undefined
+    return { result: await runCase(usesEnv ? { ...read, environment: env } : read, output), isFaulty: false, usesEnv }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     noteLines(output, [error.message])

@@ -44,7 +44,7 @@ export const command: Command = defineCommand({
     const isCluster = pathsOf(values).length === 0
     const { keyMatches: _needsKeys, ...ingressOptions } = ingressOptionsOf(values, given)
     const documentFlags: DocumentFlags = {
-      ingress: { ...values, set: [] },
+      ingress: { ...values, set: [], environment: undefined },
       ingressOptions,
       'cluster-cidr': values['cluster-cidr'],
       'masquerade-all': values['masquerade-all'],

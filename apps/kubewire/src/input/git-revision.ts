@@ -69,49 +69,90 @@ function withSubmodules(input: Input, directory: string, absent: readonly Submod
   return { ...input, skipped: [...(input.skipped ?? []), ...skipped.filter(({ id }) => !id?.startsWith('..'))] }
 }
 
-async function readPath(word: string, read: (path: string) => Promise<Input>): Promise<Input> {
+/** One side of a diff, on disk. */
+export interface Side {
+  /** The path itself, or its copy. */
+  readonly path: string
+  /** This side's version of a file of the work tree; `undefined` if it has none. A file that git does not track is shared. */
+  own(file: string): string | undefined
+  /** Names files as the user would, and adds the absent submodules. */
+  read(load: () => Input | Promise<Input>): Promise<Input>
+  /** The same for a text. */
+  shown(text: string): string
+  /** The submodules whose files are not here. */
+  readonly absent: readonly Submodule[]
+  close(): void
+}
+
+function openPath(word: string): Side {
   const absent = submodulesIn(isDirectory(word) ? git(['ls-files', '--stage', '-z'], word) : '')
     .map(({ path, commit }) => ({ path: join(word, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
-  return withSubmodules(await read(word), word, absent)
+  return {
+    path: word,
+    absent,
+    own: (file) => file,
+    read: async (load) => withSubmodules(await load(), word, absent),
+    shown: (text) => text,
+    close: () => {},
+  }
 }
 
 /**
- * Reads a path, or that path of a revision. PATH counts from the current directory.
+ * Opens a path, or that path of a revision. PATH counts from the current directory.
  *
  * @throws InputError when the revision cannot be unpacked or lacks the path
  */
-export async function readPathOrRevision(word: string, read: (path: string) => Promise<Input>): Promise<Input> {
-  if (word.startsWith('-') || existsSync(word)) return readPath(word, read)
+export function openSide(word: string): Side {
+  if (word.startsWith('-') || existsSync(word)) return openPath(word)
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(word) ?? []
   const commit = git(['rev-parse', '--verify', '--quiet', `${revision}^{commit}`])
-  if (commit === undefined) return read(word)
+  if (commit === undefined) return openPath(word)
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   const root = join(scratch, 'tree')
+  const close = (): void => rmSync(scratch, { recursive: true, force: true })
+  const shown = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`).replaceAll(root, revision)
   try {
     // The whole tree: a kustomization may refer to any of it. `.git` marks its root for Flux and Argo CD paths.
     mkdirSync(join(root, '.git'), { recursive: true })
-    const absent = unpack(git(['rev-parse', '--show-toplevel']) ?? '.', commit, root, join(scratch, 'index'))
+    const top = git(['rev-parse', '--show-toplevel']) ?? '.'
+    const absent = unpack(top, commit, root, join(scratch, 'index'))
     if (typeof absent === 'string')
       throw new InputError(`git cannot unpack revision ${revision}: ${absent.replaceAll(`${root}/`, '')}`)
     const inside = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
     if (!existsSync(inside)) throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
-    const input = withSubmodules(await read(inside), inside, absent)
-    const shown = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`)
-    const { directories } = input
-    return {
-      ...input,
-      ...(directories && {
-        directories: () => directories().map((one) => ({ ...one, directory: shown(`/${one.directory}`) })),
-      }),
-      skipped: (input.skipped ?? []).map((one) => ({
-        ...one,
-        name: shown(one.name),
-        ...(one.why ? { why: shown(one.why) } : {}),
-      })),
-      problems: JSON.parse(shown(JSON.stringify(input.problems))) as Input['problems'],
+    const own = (file: string): string | undefined => {
+      const name = relative(top, file)
+      if (name.startsWith('../') || file.includes('://')) return file
+      if (existsSync(join(root, name))) return join(root, name)
+      return existsSync(file) && git(['ls-files', '--error-unmatch', '--', file]) === undefined ? file : undefined
     }
-  } finally {
-    rmSync(scratch, { recursive: true, force: true })
+    return {
+      path: inside,
+      absent,
+      own,
+      shown,
+      close,
+      read: async (load) => withShownNames(withSubmodules(await load(), inside, absent), shown),
+    }
+  } catch (error) {
+    close()
+    throw error
+  }
+}
+
+function withShownNames(input: Input, shown: Side['shown']): Input {
+  const { directories } = input
+  return {
+    ...input,
+    ...(directories && {
+      directories: () => directories().map((one) => ({ ...one, directory: shown(`/${one.directory}`) })),
+    }),
+    skipped: (input.skipped ?? []).map((one) => ({
+      ...one,
+      name: shown(one.name),
+      ...(one.why ? { why: shown(one.why) } : {}),
+    })),
+    problems: JSON.parse(shown(JSON.stringify(input.problems))) as Input['problems'],
   }
 }

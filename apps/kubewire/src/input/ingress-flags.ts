@@ -2,6 +2,7 @@
 
 import * as crypto from 'node:crypto'
 import type { IngressOptions } from '@kubewire/analysis'
+import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
 import {
   ingressFlags as controllerFlags,
   controllerOptionFlags,
@@ -25,7 +26,10 @@ export const ingressFlags: object = {
 }
 
 /** The options of the flags that were given; the others are left to the controller in the input, if there is one. */
-export function ingressOptionsOf(values: object, given: ReadonlySet<string>): IngressOptions {
+export function ingressOptionsOf(
+  values: object & { readonly environment?: Environment },
+  given: ReadonlySet<string>,
+): IngressOptions {
   const flags = Object.fromEntries(
     names.filter((name) => given.has(name)).map((name) => [name, (values as IngressFlags)[name]]),
   )
@@ -34,6 +38,7 @@ export function ingressOptionsOf(values: object, given: ReadonlySet<string>): In
     assumedClasses: [(values as { 'gateway-class': string })['gateway-class']],
   }
   return {
+    ...(values.environment && controllerOptionsIn(values.environment)),
     ...toControllerOptions(flags),
     ...(given.has('gateway-class') ? { gateway } : {}),
     keyMatches: createKeyMatcher(crypto),

@@ -4,7 +4,13 @@ import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
 import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
-import { type FileValues, isDirectory, loadFiles } from '@kubewire/manifests/internal'
+import {
+  type Environment,
+  type FileValues,
+  isDirectory,
+  loadFiles,
+  loadWholeEnvironment,
+} from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
@@ -12,6 +18,7 @@ import { readText } from './read-text.ts'
 
 /** How directories and charts are read. */
 export const directoryFlags = {
+  env: { kind: 'string', default: '', help: 'the environment of kubewire.yaml to read' },
   recursive: {
     kind: 'bool',
     default: false,
@@ -54,7 +61,10 @@ const fileFlags = {
 export const inputFlags: typeof fileFlags & typeof directoryFlags = { ...fileFlags, ...directoryFlags }
 
 /** Which input the command line names. */
-export type InputValues = ClusterValues & FileValues
+export type InputValues = ClusterValues & SourceValues
+
+/** Files, or an environment of kubewire.yaml; `filename` then holds its sources. */
+export type SourceValues = FileValues & { readonly var?: readonly string[]; readonly environment?: Environment }
 
 /** The paths of `-f` and `-k`. */
 export function pathsOf({ filename, kustomize = [] }: FileValues): readonly string[] {
@@ -81,7 +91,7 @@ export async function readInput(
   }
   if (!hasFiles)
     throw new UsageError(
-      'expected at least one -f FILE, -f DIRECTORY or -k DIRECTORY, or a cluster by --context or --kubeconfig',
+      'expected at least one -f FILE, -f DIRECTORY or -k DIRECTORY, a kubewire.yaml, or a cluster by --context or --kubeconfig',
     )
   const input = await readFiles(values, output)
   // An invalid object has a problem of its own.
@@ -97,22 +107,35 @@ export async function readInput(
 /** Beyond this a step may take seconds, during which nothing can be written. */
 export const manyObjects = 2000
 
-/** Reads every path of `-f` and `-k`. */
-export async function readFiles(
-  values: FileValues & { readonly var?: readonly string[] },
-  output: Output,
-): Promise<Input> {
-  const pairs = (values.var ?? []).map((pair) => {
+/** What the flags add to an environment. */
+export function environmentOptions(
+  values: Omit<SourceValues, 'filename' | 'kustomize'>,
+): NonNullable<Parameters<typeof loadWholeEnvironment>[1]> {
+  return {
+    allowsDownloads: values['allow-downloads'],
+    exclude: values.exclude,
+    namespace: values.namespace,
+    variables: variablesOf(values.var),
+  }
+}
+
+function variablesOf(words: readonly string[] = []): { readonly [name: string]: string } {
+  const pairs = words.map((pair) => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
     if (name === undefined) throw new UsageError('expected --var NAME=VALUE')
     return [name, value] as const
   })
+  return Object.fromEntries(pairs)
+}
+
+/** Reads the environment, or every path of `-f` and `-k`. */
+export async function readFiles(values: SourceValues, output: Output): Promise<Input> {
+  const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
+  if (values.environment !== undefined)
+    return loadWholeEnvironment(values.environment, environmentOptions(values), { progress })
   const texts = new Map<string, string>()
   for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
-  const input = loadFiles(
-    { ...values, variables: Object.fromEntries(pairs) },
-    { texts, progress: (text, isSlow) => output.progress?.(text, isSlow) },
-  )
+  const input = loadFiles({ ...values, variables: variablesOf(values.var) }, { texts, progress })
   const remote = input.skipped?.find(({ reason }) => reason === 'remote')
   if (remote !== undefined && values['allow-downloads'] === false && values.kustomize?.length)
     throw new InputError(`cannot render ${remote.name}: --allow-downloads=false forbids fetching it`)

@@ -1,4 +1,4 @@
-# Copy to .github/workflows/ of a repository with manifests. No cluster, no root, a few seconds.
+# Copy to .github/workflows/ of a repository with a kubewire.yaml (run `kubewire init`). No cluster, no root, a few seconds.
 name: networking
 on: pull_request
 permissions:
@@ -14,10 +14,11 @@ jobs:
       # Kubewire is a development dependency: see docs/install-tools.md.
       - run: npm ci && echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       # Misconfigurations, as annotations of the changed lines.
-      - run: kubewire lint -f manifests -o github
+      - run: kubewire lint -o github
       # What must stay true, as a report that the CI shows.
       - run: kubewire test scenarios -o junit > junit.xml
-      # What the pull request changes, as a summary for its readers.
-      - run: kubewire diff HEAD^:manifests manifests -o markdown >> "$GITHUB_STEP_SUMMARY" || test $? -eq 1
       # The same in TypeScript.
       - run: npx vitest run
+      # What the pull request changes, as a summary for its readers. It fails for the sections of diff.failOn.
+      - run: kubewire diff HEAD^ HEAD -o markdown >> "$GITHUB_STEP_SUMMARY"
+        if: ${{ !cancelled() }}

@@ -98,7 +98,8 @@ function resultOf(
   const notCompared = [
     ...more,
     ...policiesNotCompared(inputs),
-    ...uncompared,
+    ...uncompared.differing,
+    ...uncompared.harmless,
     ...named('MODEL_YAML', 'documents that do not parse'),
     ...named('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
     ...named('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
@@ -108,5 +109,10 @@ function resultOf(
         .filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted'),
     ),
   ]
-  return { changes, notCompared, hasUncomparedChanges: uncompared.length > 0, problems: problems.filter(isUnreadable) }
+  return {
+    changes,
+    notCompared,
+    hasUncomparedChanges: uncompared.differing.length > 0,
+    problems: problems.filter(isUnreadable),
+  }
 }

@@ -32,6 +32,8 @@ export interface EffectChange {
   /** With Gateway API objects: how a request differs, and a shell command that sends it. */
   readonly verdict?: 'lost-protection' | 'different' | 'implementation-specific'
   readonly curl?: string
+  /** The environment of kubewire.yaml in which it differs. */
+  readonly environment?: string
   /** For a host and path that is exposed, closed or loses a protection: a URL that it matches. */
   readonly url?: string
 }
@@ -126,14 +128,15 @@ export function printChanges(
   if (format === 'markdown') {
     const rows = changes.map(
       (change) =>
-        `${markdownRow([change.subject, [headOf(change), change.curl ?? []].flat().join(': '), change.before ?? '–', change.after ?? '–'])}\n`,
+        `${markdownRow([subjectOf(change), [headOf(change), change.curl ?? []].flat().join(': '), change.before ?? '–', change.after ?? '–'])}\n`,
     )
     const none = notCompared.length === 0 ? 'No difference.\n' : 'No difference in what was compared.\n'
     const table = `| subject | what | before | after |\n| --- | --- | --- | --- |\n${rows.join('')}`
     return (rows.length === 0 ? none : table) + markdownList('Not compared:', notCompared)
   }
+  const subjects = changes.map(subjectOf)
   const lines = changes.flatMap((change, at) => [
-    ...(change.subject === changes[at - 1]?.subject ? [] : [change.subject]),
+    ...(subjects[at] === subjects[at - 1] ? [] : [subjectOf(change)]),
     `  ${headOf(change)}`,
     ...(change.before === undefined ? [] : [`  - ${change.before}`]),
     ...(change.after === undefined ? [] : [`  + ${change.after}`]),
@@ -144,4 +147,8 @@ export function printChanges(
 
 function headOf({ question, because = [] }: EffectChange): string {
   return because.length === 0 ? question : `${because.join('; ')}: ${question}`
+}
+
+function subjectOf({ subject, environment }: EffectChange): string {
+  return environment === undefined ? subject : `${subject} in ${environment}`
 }

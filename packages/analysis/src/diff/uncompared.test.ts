@@ -5,7 +5,7 @@ import { uncomparedChanges } from './uncompared.ts'
 
 const inputOf = (objects, more = {}) => ({ ...toInput([objects].flat()), ...more })
 const namesIn = (lines) => lines.map((line) => line.replace(/^[^:]+: /, '').replaceAll('default/', ''))
-const differing = (of) => namesIn(uncomparedChanges([inputOf(of('1')), inputOf(of('2'))]))
+const differing = (of) => namesIn(differences([inputOf(of('1')), inputOf(of('2'))]))
 
 const custom = (type, spec, metadata, rest) => object(type, 'x', spec, metadata, rest)
 const annotated = (one, annotations) => ({ ...one, metadata: { ...one.metadata, annotations } })
@@ -102,7 +102,7 @@ it.each([
   ],
   ['a label of a Namespace that a policy selects', (n) => [byTeam, namespace({ team: n })], 'Namespace shop team'],
 ])('names %s if it has changed, and only then', (_, of, name) => {
-  expect(differing(of)).toEqual([`1 (${name} (changed))`])
+  expect(differing(of)).toEqual([expect.stringContaining(`1 (${name} (changed)`)])
   expect(differing(() => of('1'))).toEqual([])
 })
 
@@ -152,7 +152,7 @@ it.each([
 
 it('names every object, in order, and whether it comes or goes', () => {
   const all = (names) => inputOf([...names].map((name) => object('x.test/v1 A', name, {})))
-  expect(uncomparedChanges([all('fb'), all('edca')])).toEqual([
+  expect(differences([all('fb'), all('edca')])).toEqual([
     expect.stringMatching(
       /other APIs.*: 6 \(A default\/a \(added\), A default\/b \(removed\), .*A default\/f \(removed\)\)$/,
     ),
@@ -186,15 +186,19 @@ describe('what is not an object', () => {
     ['one that is deployed as before, or is gone', from({ a: 'Flux', b: 'Flux' }), from({ a: 'Flux' }), []],
     ['files against objects', from({ a: 'Flux' }), inputOf([]), []],
   ])('%s', (_, before, after, names) => {
-    expect(namesIn(uncomparedChanges([before, after]))).toEqual(names)
+    expect(namesIn(differences([before, after]))).toEqual(names)
   })
 })
 
 it('does not call an object new if the cluster was not asked for its kind', () => {
   const live = inputOf([], { wasAskedFor: ({ kind }) => kind === 'A' })
   const objects = [custom('x.test/v1 C', {}), custom('x.test/v1 A', {}), custom('x.test/v1 B', {})]
-  expect(uncomparedChanges([live, inputOf(objects, { skipped: [{ name: 'chart', digest: '1' }] })])).toEqual([
+  expect(differences([live, inputOf(objects, { skipped: [{ name: 'chart', digest: '1' }] })])).toEqual([
     expect.stringContaining(': 1 (A default/x (added))'),
     expect.stringMatching(/not asked.*: 3 \(B default\/x, C default\/x, chart\)$/),
   ])
 })
+
+function differences(inputs) {
+  return uncomparedChanges(inputs).differing
+}

@@ -2,38 +2,72 @@
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../input/api-versions.ts'
+import { digestOf, leafDigests } from '../input/digest.ts'
 import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { isOfOtherApi, isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
-import { changedNames, contentOf, type Version } from './not-modelled.ts'
+import { type ChangedValues, changedTemplates, changedValues, type Valued } from './changed-values.ts'
+import { contentOf, type Version } from './not-modelled.ts'
 
 /** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
-const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Version[] } = {
+const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
   'objects of other APIs': ({ objects }) =>
-    objects.filter(isOfOtherApi).map((one) => [nameOfObject(one), contentOf(one)]),
+    objects.filter(isOfOtherApi).map((one) => [nameOfObject(one), leafDigests(contentOf(one))]),
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
-    skipped.flatMap(({ name, id = name, digest }): readonly Version[] => (digest === undefined ? [] : [[id, digest]])),
-  'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings),
-  'annotations that other controllers act on': ({ objects }) => objects.flatMap(foreignAnnotations),
-  'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole),
+    skipped.flatMap(({ name, id = name, digest, values }): readonly Valued[] =>
+      digest === undefined ? [] : [[id, values ?? { '': digest }]],
+    ),
+  'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
+  'annotations that other controllers act on': ({ objects }) => objects.flatMap(foreignAnnotations).map(asOneValue),
+  'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole).map(asOneValue),
 }
 
-/** One line for each sort of difference, with every name. */
-export function uncomparedChanges([before, given]: readonly [Input, Input]): readonly string[] {
+const asOneValue = ([name, content]: Version): Valued => [name, { '': digestOf(content) }]
+
+const listed = (title: string, names: readonly string[]): readonly string[] =>
+  names.length === 0 ? [] : [`${title}: ${names.length} (${names.join(', ')})`]
+
+/** One line for each sort of difference, with every name. The old side says which values are harmless. */
+export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const whole = [...before.objects, ...given.objects]
   const [after, unasked] = splitByAsked(given, before.wasAskedFor)
   const unknown = unasked ? Object.values(parts).flatMap((of) => of(unasked, whole).map(([name]) => name)) : []
   const moved = [...(before.origins ?? [])].filter(([id, origin]) => (after.origins?.get(id) ?? origin) !== origin)
-  return [
-    ...Object.entries(parts).map(
-      ([title, of]) => [`${title} that differ`, changedNames(of(before, whole), of(after, whole))] as const,
-    ),
-    [
-      'what is deployed in another way',
-      moved.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
-    ] as const,
-    ['what may differ from the cluster, which was not asked for it', [...new Set(unknown)].sort()] as const,
-  ].flatMap(([title, names]) => (names.length === 0 ? [] : `${title}: ${names.length} (${names.join(', ')})`))
+  const changes = Object.entries(parts).map(([title, of]) => ({
+    title,
+    ...changedValues(of(before, whole), of(after, whole), before.harmlessValues),
+  }))
+  // A side without charts has no template to compare with.
+  const templates = unrenderedChanges(
+    before.templates?.length && after.templates?.length ? [before.templates, after.templates] : [[], []],
+  )
+  return {
+    differing: [
+      ...changes.flatMap(({ title, differing }) => listed(`${title} that differ`, differing)),
+      ...templates.differing,
+      ...listed(
+        'what is deployed in another way',
+        moved.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
+      ),
+      ...listed('what may differ from the cluster, which was not asked for it', [...new Set(unknown)].sort()),
+    ],
+    harmless: [
+      ...listed(
+        'values that are declared harmless',
+        changes.flatMap(({ harmless }) => harmless),
+      ),
+      ...templates.harmless,
+    ],
+  }
+}
+
+/** The lines about changed templates and manifests that nothing renders. */
+export function unrenderedChanges([before, after]: readonly [Input['templates'], Input['templates']]): ChangedValues {
+  const { differing, harmless } = changedTemplates(before, after)
+  return {
+    differing: listed('changed files that nothing renders', differing),
+    harmless: listed('changed files that nothing renders, with no effect on networking', harmless),
+  }
 }
 
 /** What a cluster was asked for, and the rest: objects of other kinds, and whatever was not rendered. */

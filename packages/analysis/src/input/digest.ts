@@ -1,4 +1,5 @@
 // A short stand-in for content that is only compared with its other version.
+import { decodeDocuments } from '@kubewire/kube-model/manifest'
 
 /** Two 32-bit FNV-1a hashes of the value as JSON. The order of keys does not count. */
 export function digestOf(value: unknown): string {
@@ -13,4 +14,32 @@ export function digestOf(value: unknown): string {
     backward = Math.imul(backward ^ text.charCodeAt(text.length - 1 - at), 0x01000193)
   }
   return [text.length, forward >>> 0, backward >>> 0].map((number) => number.toString(36)).join('-')
+}
+
+/** The digest of each scalar, empty list and empty mapping in a value, by a path such as `ingress.hosts[0]`. */
+export function leafDigests(value: unknown): { readonly [path: string]: string } {
+  const leaves = new Map<string, string>()
+  const visit = (part: unknown, path: string): void => {
+    const entries =
+      typeof part === 'object' && part !== null ? Object.entries(part).filter(([, inner]) => inner !== undefined) : []
+    if (entries.length === 0 && path !== '') leaves.set(path, digestOf(part))
+    for (const [key, inner] of entries) {
+      const step = Array.isArray(part)
+        ? `[${key}]`
+        : /^[^.[\]]+$/.test(key)
+          ? `${path && '.'}${key}`
+          : `[${JSON.stringify(key)}]`
+      visit(inner, path + step)
+    }
+  }
+  visit(typeof value === 'object' ? value : { content: value }, '')
+  return Object.fromEntries(leaves)
+}
+
+/** What a YAML or JSON text says; the text itself if it does not parse. */
+export function meaningOf(text: string): unknown {
+  const documents = decodeDocuments(text)
+  const values = documents.flatMap((one) => ('value' in one && typeof one.value === 'object' ? [one.value] : []))
+  if (values.length < documents.length) return text
+  return values.length > 1 ? values : (values[0] ?? {})
 }

@@ -2,7 +2,14 @@
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import { type ControllerOptions, imageModules, type Translation } from '@kubewire/nginx-gen'
+import {
+  type ControllerOptions,
+  controllerOptionFlags,
+  controllerOptionsOfArgs,
+  imageModules,
+  type Translation,
+} from '@kubewire/nginx-gen'
+import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 import { translateCluster } from '@kubewire/nginx-gen/internal'
 
 /** The flags of the ingress controller, such as `ingressClass` and `configMap`. */
@@ -33,4 +40,18 @@ function othersIngresses(snapshot: ClusterSnapshot, { accepted, refused, problem
         fallback: 'it is ignored; see --ingress-class and --watch-ingress-without-class',
       }
     })
+}
+
+/** The flags that describe a controller. None names a file. */
+export const controllerFlagNames: readonly string[] = [...controllerOptionFlags, 'gateway-class']
+
+/** The options of such flags, given by name. */
+export function optionsOfControllerFlags(flags: { readonly [name: string]: string }): IngressOptions {
+  const gatewayClass = flags['gateway-class']
+  return {
+    ...controllerOptionsOfArgs(Object.entries(flags).map(([name, value]) => `--${name}=${value}`)),
+    ...(gatewayClass !== undefined && {
+      gateway: { controllerName: defaultGatewayController, assumedClasses: [gatewayClass] },
+    }),
+  }
 }

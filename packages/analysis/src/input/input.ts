@@ -31,6 +31,12 @@ export interface Input {
   readonly cluster?: string
   /** How each directory, file and release came to be read. A change of that is a change that no object shows. */
   readonly origins?: ReadonlyMap<string, string>
+  /** The values whose change a diff from this input does not count, such as `image.tag`. */
+  readonly harmlessValues?: readonly string[]
+  /** The Pod networks, if they are declared. */
+  readonly podCidrs?: readonly string[]
+  /** The templates of the charts that were rendered. */
+  readonly templates?: readonly { readonly id: string; readonly text: string; readonly hasOutput: boolean }[]
   /** With `-n` or `-l`: what was read in whole, and whether an object is among those that were asked for. */
   readonly selected?: { readonly whole: Input; readonly holds: (ref: ObjectRef) => boolean }
 }
@@ -60,6 +66,8 @@ export interface Skipped {
   readonly id?: string
   /** Changes when its content does. Absent if its content has no effect on networking. */
   readonly digest?: string
+  /** The same for each value in it, by its path. If present, a diff compares these, so comments and key order do not count. */
+  readonly values?: { readonly [path: string]: string }
   /** The namespace in which it may define NetworkPolicies, or `*` for any. */
   readonly policiesIn?: string
   /** The host names that it mentions, and so may serve. */

@@ -65,7 +65,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     )
     for (const placed of parsed.placed) {
       const [source, ...more] = sources.get(`${placed.object.kind} ${placed.object.metadata?.name}`) ?? []
-      const located = source === undefined || more.length > 0 ? placed : source
+      const located = source === undefined || more.length > 0 ? inRealFile(placed, file) : source
       readObject({ ...located, object: inNamespace(placed.object, namespace) }, file, options, reading)
     }
   }
@@ -122,6 +122,12 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
   ]
   // If only the version is old, the object still says what was meant.
   return isReadKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
+}
+
+function inRealFile(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
+  return locate === undefined
+    ? placed
+    : { ...placed, position: locate(placed.position.line), positionOf: (path) => locate(placed.positionOf(path).line) }
 }
 
 function inNamespace(object: KubeObject, namespace: string | undefined): KubeObject {

@@ -1,8 +1,8 @@
 // The files of a repository are not all manifests, and not all manifests are ready to be applied.
 
-import type { KubeObject } from '@kubewire/kube-model'
+import type { KubeObject, Position } from '@kubewire/kube-model'
 import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
-import { digestOf } from './digest.ts'
+import { digestOf, leafDigests, meaningOf } from './digest.ts'
 import type { Skipped, SkipReason } from './input.ts'
 import { hostsIn } from './vendor-objects.ts'
 
@@ -21,6 +21,8 @@ export interface ManifestFile {
   readonly cluster?: string
   /** For rendered text: the files that it was made from. An object that they define is reported at its position there. */
   readonly sources?: readonly ManifestFile[]
+  /** For rendered text: the place in a real file that a line comes from, where `sources` do not say. */
+  readonly locate?: (line: number) => Position
 }
 
 /** Placeholders of Helm and Jinja, of envsubst and Flux, of kustomize variables, and such as `<HOST_NAME>`. */
@@ -49,7 +51,14 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
   if (reason === 'not-manifest' && !mayHoldSettings(id, text)) return { name, reason }
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
   const policiesIn = /^ +namespace: *([a-z0-9-]+) *$/m.exec(text)?.[1] ?? namespace
-  return { name, reason, id, digest: digestOf(text), ...(hasPolicy ? { policiesIn } : {}) }
+  return {
+    name,
+    reason,
+    id,
+    digest: digestOf(text),
+    ...(reason !== 'template' && { values: leafDigests(meaningOf(text)) }),
+    ...(hasPolicy ? { policiesIn } : {}),
+  }
 }
 
 const networkingKey =
@@ -73,6 +82,7 @@ export function skippedObject(name: string, object: KubeObject, reason: SkipReas
     name,
     reason,
     digest: digestOf(object),
+    values: leafDigests(object),
     ...(hosts.length > 0 ? { hosts } : {}),
     ...(object.kind === 'NetworkPolicy' ? { policiesIn } : {}),
   }

@@ -109,9 +109,12 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
     ...(vendors.length > 0 ? [`policies and routes of other APIs not evaluated: ${listNames(vendors)}`] : []),
     `checked ${counted(count('Service'), 'Service')}${routes > 0 ? `, ${counted(routes, 'route')}` : ''}${policies > 0 ? `, ${policies} ${policies === 1 ? 'NetworkPolicy' : 'NetworkPolicies'}` : ''} and ${counted(count('Ingress'), 'Ingress')} among ${counted(input.objects.length, 'object')} with ${counted(rules.length, 'rule')}`,
   ]
-  // kubectl rejects an unknown field, although the rest of the object would work.
-  const isRejected = problems.some(({ severity, code }) => severity === 'error' || code === 'CLI_UNKNOWN_FIELD')
-  return { isClean: !isRejected && !findings.some(isFailing), findings, problems, notes }
+  return { isClean: !problems.some(isRejection) && !findings.some(isFailing), findings, problems, notes }
+}
+
+/** Whether a problem fails a run. kubectl rejects an unknown field, although the rest of the object would work. */
+export function isRejection({ severity, code }: Problem): boolean {
+  return severity === 'error' || code === 'CLI_UNKNOWN_FIELD'
 }
 
 function counted(count: number, noun: string): string {

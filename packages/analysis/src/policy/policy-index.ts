@@ -189,7 +189,9 @@ function factsOf(input: Input, isComplete: boolean): PolicyFacts {
       .map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}]),
   )
   const networksOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : [])
-  const podNetworks = [...input.snapshot.nodes].flatMap(networksOf).flatMap((text) => parseCidr(text) ?? [])
+  const podNetworks = [...(input.podCidrs ?? []), ...[...input.snapshot.nodes].flatMap(networksOf)].flatMap(
+    (text) => parseCidr(text) ?? [],
+  )
   const hasCilium = input.objects.some(
     ({ apiVersion, metadata }) => apiVersion?.startsWith('cilium.io/') || metadata?.labels?.['k8s-app'] === 'cilium',
   )

@@ -23,6 +23,7 @@ export const fileKeys = {
   scenario: v.unknown(),
   about: v.unknown(),
   manifests: v.array(text, 'a list of files and directories'),
+  environment: text,
   cluster: sequenceOf(manifest),
 }
 

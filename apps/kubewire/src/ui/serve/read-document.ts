@@ -34,13 +34,18 @@ export async function readDocument(
   const linted = lint(input, { ingress: { ...flags.ingressOptions, keyMatches: createKeyMatcher(crypto) }, today })
   const shown = objects.map(redactObject)
   return {
-    source: isCluster ? (context === '' ? 'the current cluster' : `context ${context}`) : filename.join(', '),
+    source: isCluster
+      ? context === ''
+        ? 'the current cluster'
+        : `context ${context}`
+      : (values.environment?.name ?? filename.join(', ')),
     isCluster,
     objects: shown.filter(isReadKind),
     others: shown.filter((object) => !isReadKind(object)),
     problems,
     ...(input.partial === undefined ? {} : { partial: input.partial }),
-    skipped: input.skipped ?? [],
+    // The digest of a single value would give a short secret away.
+    skipped: (input.skipped ?? []).map(({ values: _, ...rest }) => rest),
     positions: [...positions],
     today,
     findings: [...unreadFindings(linted.problems), ...linted.findings],

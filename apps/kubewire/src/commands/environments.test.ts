@@ -1,0 +1,213 @@
+// kubewire.yaml through the commands, in a git repository with a real helm.
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { isInstalled } from '@kubewire/manifests/internal'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { runCli } from '../run-cli.ts'
+
+const hasHelm = isInstalled('helm')
+const service = 'apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n'
+const ingress = (annotation) => `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations:
+    nginx.ingress.kubernetes.io/${annotation}
+spec: {ingressClassName: nginx, rules: [{host: w.test, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]}}]}
+`
+const optional = (annotation) => ({
+  'c/templates/i.yaml': `{{- if .Values.public }}\n${ingress(annotation)}{{- end }}\n`,
+})
+const chart = {
+  'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0\n',
+  'c/values.yaml': 'public: false',
+  'c/templates/s.yaml': service,
+  ...optional('allowlist-source-range: 10.0.0.0/8'),
+  'envs/prod.yaml': 'public: false',
+  'envs/test.yaml': 'public: false',
+}
+const publish = { 'envs/prod.yaml': 'public: true' }
+const gate = 'diff: {failOn: [exposed, lostProtections, cut, notCompared], harmlessValues: [image.tag, resources.*]}'
+const declared = (environment = '', rest = gate) => ({
+  'kubewire.yaml': `environments:\n  a: {sources: [{directory: k8s}], ${environment}}\n${rest}`,
+})
+const release = (values) => ({
+  'k8s/r.yaml': `apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: r}\nspec: {values: {${values}}}`,
+})
+
+function write(files) {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(name), { recursive: true })
+    writeFileSync(name, text)
+  }
+}
+
+/** Commits the files in a new repository, and makes that the current directory. */
+function commit(files) {
+  const [home, directory] = [process.cwd(), realpathSync(mkdtempSync(join(tmpdir(), 'environments-')))]
+  process.chdir(directory)
+  onTestFinished(() => {
+    process.chdir(home)
+    rmSync(directory, { recursive: true })
+  })
+  write(files)
+  for (const words of ['init -q', 'add .', 'commit -qm a'])
+    execFileSync('git', [
+      '-c',
+      'user.name=a',
+      '-c',
+      'user.email=a@example.org',
+      '-c',
+      'commit.gpgsign=false',
+      ...words.split(' '),
+    ])
+}
+
+/** The exit code, and then all output. */
+async function run(line, changes = {}) {
+  write(changes)
+  const texts = []
+  const keep = (text) => texts.push(text)
+  return `${await runCli(line.split(' '), { data: keep, note: keep })} ${texts.join('')}`
+}
+
+describe.skipIf(!hasHelm)('a chart', () => {
+  it('is rendered with the values file of each revision', async () => {
+    commit(chart)
+    expect(await run('diff HEAD:c c --values envs/prod.yaml', publish)).toMatch(/^1 Newly reachable.*w\.test/s)
+  })
+
+  it('has a changed template named although it is off, and a comment in its values ignored', async () => {
+    commit({ ...chart, 'c/values-b.yaml': 'a: 1\nb: 2' })
+    expect(await run('diff HEAD .', { 'c/values-b.yaml': '# note\nb: 2\na: 1' })).toMatch(/^0 /)
+    expect(await run('diff HEAD .', optional('allowlist-source-range: 10.0.0.0/8\n# a note'))).toMatch(
+      /^0 .*nothing renders/s,
+    )
+    expect(await run('diff HEAD .', optional('ssl-redirect: "true"'))).toMatch(
+      /^1 .*nothing renders: 1 \(c\/templates\/i\.yaml/s,
+    )
+  })
+
+  it('gets an environment for each values file, and only one that changed is rendered', async () => {
+    commit({ ...chart, 'envs/test.yaml': 'public: false\n---\n[' })
+    write({ 'envs/test.yaml': 'public: false' })
+    expect(await run('init')).toMatch(/^0 environment prod: 1 objects\nenvironment test/)
+    expect(await run('init')).toMatch(/^2 .*already exists/)
+    expect(await run('diff HEAD .', { ...publish, 'envs/test.yaml': 'public: false\n---\n[' })).toMatch(
+      /^1 .*1 of 2 \(prod\).*w\.test in prod/s,
+    )
+    expect(await run('ingress list')).toMatch(/^2 .*one of prod, test/)
+    expect(await run('lint --env prod', optional('proxy-read-timeout: fast'))).toMatch(
+      /c\/templates\/i\.yaml:7: .*in prod/,
+    )
+  })
+
+  it('is rendered without a remote dependency, whose values are compared', async () => {
+    commit({
+      ...chart,
+      'c/Chart.yaml': `${chart['c/Chart.yaml']}dependencies: [{name: db, version: 1.0.0, repository: "https://charts.invalid"}]`,
+      'kubewire.yaml': 'environments: {a: {sources: [{chart: c, values: [envs/prod.yaml]}]}}',
+    })
+    expect(await run('diff HEAD .', { 'envs/prod.yaml': 'public: true\ndb: {type: NodePort}' })).toMatch(
+      /^1 .*w\.test.*chart db in c \(changed\) \[values\.db\.type/s,
+    )
+  })
+})
+
+it.each([
+  ['a harmless value', release('image: {tag: 2}, resources: {cpu: 1}'), /^0 .*declared harmless.*values\.image\.tag/s],
+  [
+    'another value',
+    release('resources: {}, image: {tag: 2}, ingress: {host: a}'),
+    /^1 .*\(changed\) \[values\.ingress\.host/s,
+  ],
+  [
+    'a value that the change itself excuses',
+    { ...release('a: 1'), ...declared('', 'diff: {failOn: [], harmlessValues: ["*"]}') },
+    /^1 .*values\.a/s,
+  ],
+  [
+    'a file that the change itself excludes',
+    { 'k8s/i.yaml': ingress('a: b'), ...declared('', `${gate}\nexclude: [i.yaml]`) },
+    /^1 .*kubewire\.yaml \(changed\) \[exclude/s,
+  ],
+  ['a file of no environment', { 'other/i.yaml': ingress('a: b') }, /^1 .*nothing renders: 1 \(other\/i\.yaml/s],
+  ['a section that was not chosen', { 'k8s/t.yaml': service.replace('web', 'api') }, /^0 .*Other changes/s],
+])('diff with %s', async (_, changes, wanted) => {
+  commit({ ...declared(), 'k8s/s.yaml': service, ...release('image: {tag: 1}, resources: {}') })
+  expect(await run('diff HEAD .', changes)).toMatch(wanted)
+})
+
+it('rejects flags that cannot apply', async () => {
+  commit({ ...declared(), 'k8s/s.yaml': service })
+  for (const line of [
+    'lint -R -f k8s --values a.yaml',
+    'lint --set a=b',
+    'lint -f k8s --env a',
+    'lint --env b',
+    'lint --fail-on x',
+    'lint --update-baseline',
+    'diff k8s k8s --release a',
+    'diff k8s k8s --env a',
+    'diff . . --fail-on exposd',
+    'diff . . --fail-on=',
+  ])
+    expect(await run(line), line).toMatch(/^2 /)
+})
+
+it('rejects a file that would leave the repository, or has an unknown key', async () => {
+  commit({ 'k8s/s.yaml': service })
+  symlinkSync('..', 'up')
+  for (const source of [
+    'directory: ..',
+    'directory: /a',
+    'directory: up',
+    'file: up/new',
+    'file: .git/HEAD',
+    'chart: c, values: ["https://a.invalid/v"]',
+    'directory: k8s, run: x',
+    'directory: k8s, values: [a]',
+  ])
+    expect(await run('lint', { 'kubewire.yaml': `environments:\n  a:\n    sources: [{${source}}]` }), source).toMatch(
+      /^3 .*kubewire\.yaml:3: /,
+    )
+})
+
+it('gives every command the namespace, variables and controller of the environment', async () => {
+  const controller =
+    '{flags: {ingress-class: inner}, config: {allow-snippet-annotations: true, annotations-risk-level: Critical}}'
+  commit({
+    ...declared(`namespace: shop, variables: {HOST: v.test}, controller: ${controller}`),
+    'k8s/i.yaml': ingress('configuration-snippet: return 418;')
+      .replace('w.test', `"\${HOST}"`)
+      .replace(': nginx', ': inner'),
+    't/a.yaml': 'requests: [{host: v.test, expect: {status: 418}}]',
+    't/b.yaml':
+      'environment: a\nconnections: [{to: "http://v.test", expect: {verdict: fails, cause: Ingress shop/web}}]',
+  })
+  expect(await run('ingress explain http://v.test/')).toMatch(/answers 418.*Ingress shop\/web/)
+  expect(await run('test t')).toMatch(/^0 /)
+})
+
+it('lint fails from a severity on, and not for what the baseline lists', async () => {
+  commit({ 'a.yaml': ingress('configuration-snippet: return 418;') })
+  expect(await run('lint -f a.yaml')).toMatch(/^1 /)
+  expect(await run('lint -f a.yaml --fail-on error')).toMatch(/^0 /)
+  expect(await run('lint -f a.yaml --baseline a.yaml --update-baseline')).toMatch(/^3 /)
+  expect(await run('lint -f a.yaml --baseline b.yaml --update-baseline')).toMatch(/^0 /)
+  await run('lint -f a.yaml --baseline b.yaml --update-baseline --only shadowed-path')
+  expect(await run('lint -f a.yaml --baseline b.yaml')).toMatch(/^0 /)
+  expect(await run('lint -f a.yaml --baseline b.yaml', { 'a.yaml': ingress('another: a') })).toMatch(
+    /^1 .*1 more are gone/s,
+  )
+})
+
+it.each([
+  ['config', 'harmlessValues'],
+  ['scenario', 'answerCount'],
+  ['baseline', 'findings'],
+])('prints the schema of a %s', async (name, key) => {
+  expect(await run(`schema ${name}`)).toMatch(new RegExp(`^0 .*"${key}": \\{`, 's'))
+})

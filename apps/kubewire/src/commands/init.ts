@@ -1,0 +1,83 @@
+// `kubewire init`: a first kubewire.yaml, from what the repository holds.
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  configName,
+  type Environment,
+  environmentsOf,
+  isDirectory,
+  loadWholeEnvironment,
+  proposeEnvironments,
+  repositoryRoot,
+} from '@kubewire/manifests/internal'
+import { stringify } from 'yaml'
+import { type Command, defineCommand } from '../command.ts'
+import { exitCode, InputError, UsageError } from '../exit-code.ts'
+import { noteLines } from '../output/output.ts'
+
+const flags = { 'dry-run': { kind: 'bool', default: false, help: 'print the file instead of writing it' } } as const
+
+const settings = `
+diff:
+  failOn: [exposed, lostProtections, cut, notCompared]
+  # In a chart or object that cannot be evaluated, a change of these values does not fail.
+  harmlessValues:
+    - image
+    - image.tag
+    - image.digest
+    - imageTag
+    - images[*].newTag
+    - images[*].digest
+    - appVersion
+    - replicas
+    - replicaCount
+    - minReplicas
+    - maxReplicas
+    - resources.limits.*
+    - resources.requests.*
+
+lint:
+  failOn: error
+`
+
+/** The command. */
+export const command: Command = defineCommand({
+  usage: '[DIRECTORY] [flags]',
+  takesWords: true,
+  flags,
+  run: async ({ values, args: [directory = '.', ...more], output }) => {
+    if (more.length > 0 || !isDirectory(directory)) throw new UsageError('expected one directory')
+    const file = join(directory, configName)
+    if (existsSync(file) && !values['dry-run'])
+      throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
+    const environments = proposeEnvironments(directory)
+    if (Object.keys(environments).length === 0)
+      throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
+    const text = `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n${stringify({ environments }, { lineWidth: 0 })}${settings}`
+    if (values['dry-run']) output.data(text)
+    else writeNewFile(file, text)
+    for (const one of environmentsOf({ directory, root: repositoryRoot(directory), settings: { environments } }))
+      noteLines(output, [tryRendering(one)])
+    if (!values['dry-run']) noteLines(output, [`wrote ${file}; review it, then run kubewire lint`])
+    return exitCode.fine
+  },
+})
+
+function writeNewFile(file: string, text: string): void {
+  try {
+    writeFileSync(file, text, { flag: 'wx' })
+  } catch (cause) {
+    throw new InputError(`cannot write ${file}: ${(cause as NodeJS.ErrnoException).code}`, { cause })
+  }
+}
+
+function tryRendering(environment: Environment): string {
+  try {
+    const { objects, skipped = [] } = loadWholeEnvironment(environment)
+    const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
+    return `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
+  } catch (error) {
+    if (error instanceof InputError) return `needs an edit: ${error.message}`
+    throw error
+  }
+}

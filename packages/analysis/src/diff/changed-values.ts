@@ -1,0 +1,105 @@
+// What no model covers is compared value by value, so that a report can name the values and a team can excuse some.
+import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { digestOf } from '../input/digest.ts'
+import type { Input } from '../input/input.ts'
+
+/** A name, and a digest of each of its values by path. */
+export type Valued = readonly [name: string, values: { readonly [path: string]: string }]
+
+/** Each as `name (changed) [path, path]`. */
+export interface ChangedValues {
+  readonly differing: readonly string[]
+  /** Nothing that matters has changed in these. */
+  readonly harmless: readonly string[]
+}
+
+const mostPaths = 10
+
+/** @param harmless - ends of paths, in which `*` stands for any text: `image.tag`, `resources.limits.*` */
+export function changedValues(
+  before: readonly Valued[],
+  after: readonly Valued[],
+  harmless: readonly string[] = [],
+): ChangedValues {
+  const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
+  const result = { differing: [] as string[], harmless: [] as string[] }
+  for (const name of [...new Set([...old.keys(), ...now.keys()])].sort()) {
+    const [was, is] = [old.get(name), now.get(name)]
+    if (was === undefined || is === undefined) {
+      result.differing.push(`${name} (${was ? 'removed' : 'added'})`)
+      continue
+    }
+    const paths = changedPaths(was, is)
+    const others = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
+    // One new item moves all later ones of its list.
+    const named = [
+      ...new Set(
+        (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
+      ),
+    ]
+    const list =
+      named.slice(0, mostPaths).join(', ') + (named.length > mostPaths ? ` and ${named.length - mostPaths} more` : '')
+    if (paths.length > 0)
+      result[others.length > 0 ? 'differing' : 'harmless'].push(`${name} (changed)${list && ` [${list}]`}`)
+  }
+  return result
+}
+
+/** A name may have several definitions. Those that both sides have are left out, and the others are compared in order. */
+function changedPaths(before: readonly Valued[], after: readonly Valued[]): readonly string[] {
+  const is = after.map(([, values]) => values)
+  const was = before
+    .map(([, values]) => values)
+    .filter((values) => {
+      const at = is.findIndex((other) => deepEqual(values, other))
+      if (at >= 0) is.splice(at, 1)
+      return at < 0
+    })
+  if (was.length !== is.length) return ['']
+  const paths = was.flatMap((values, at) =>
+    Object.keys({ ...values, ...is[at] }).filter((path) => values[path] !== is[at]?.[path]),
+  )
+  // `resources: {}` that gets a key has changed in that key.
+  const isFilled = (path: string): boolean =>
+    [...was, ...is].some((values) => values[path] === emptyMapping) &&
+    paths.some((other) => other.startsWith(`${path}.`))
+  return [...new Set(paths)].filter((path) => !isFilled(path)).sort()
+}
+
+const emptyMapping = digestOf({})
+
+function endsLike(path: string, pattern: string): boolean {
+  const pieces = `.${pattern}`.split('*')
+  const last = pieces.pop() ?? ''
+  let rest = `.${path}`
+  for (const piece of pieces) {
+    const at = rest.indexOf(piece)
+    if (at < 0) return false
+    rest = rest.slice(at + piece.length)
+  }
+  return rest.endsWith(last)
+}
+
+const networkingKind =
+  /\bkind"?: *["']?(?:Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/
+
+/** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
+export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
+  const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
+  const result = { differing: [] as string[], harmless: [] as string[] }
+  for (const [id, uses] of new Map([...old, ...now])) {
+    const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
+    if (was !== is && !uses.some(({ hasOutput }) => hasOutput))
+      result[networkingKind.test(`${was}\n${is}`) && essenceOf(was) !== essenceOf(is) ? 'differing' : 'harmless'].push(
+        id,
+      )
+  }
+  return result
+}
+
+function essenceOf(template = ''): string {
+  return template
+    .split('\n')
+    .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))
+    .join('\n')
+}

@@ -1,0 +1,97 @@
+// The format of kubewire.yaml. It has no key that runs a command or allows a download: a pull request can edit the file.
+import { controllerFlagNames, lintRules, optionsOfControllerFlags } from '@kubewire/analysis/internal'
+import { parseCidr } from '@kubewire/kube-model'
+import * as v from 'valibot'
+import { mapping, mappingOf, scalar, sequenceOf } from './schema.ts'
+
+/** The sections of `kubewire diff`, named as in its JSON. */
+export const diffSections = ['exposed', 'lostProtections', 'cut', 'opened', 'changes', 'notCompared'] as const
+
+/** The severities of findings, the highest first. */
+export const severities = ['error', 'warning', 'note'] as const
+
+const path = v.pipe(v.string(), v.regex(/^[^/\\:,][^:,]*$/, 'a relative path in the repository'))
+const label = v.pipe(v.string(), v.regex(/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/, 'a Kubernetes name'))
+const network = v.pipe(
+  v.string(),
+  v.check((text) => parseCidr(text) !== undefined, 'a network such as 10.42.0.0/16'),
+)
+
+const source = v.pipe(
+  mapping(
+    {},
+    {
+      chart: path,
+      kustomization: path,
+      directory: path,
+      file: path,
+      namespace: label,
+      values: sequenceOf(path),
+      set: mappingOf(scalar),
+      release: label,
+    },
+  ),
+  v.check(
+    ({ chart, kustomization, directory, file }) => [chart, kustomization, directory, file].filter(Boolean).length === 1,
+    'one of chart, kustomization, directory and file',
+  ),
+  v.check(
+    ({ chart, values, set, release }) => chart !== undefined || (values ?? set ?? release) === undefined,
+    'a chart for values, set and release',
+  ),
+)
+
+const controllerFlags = v.pipe(
+  mappingOf(scalar, v.picklist(controllerFlagNames, 'a flag of the controller, such as ingress-class')),
+  v.check(
+    (flags) =>
+      Object.entries(flags).every(
+        ([name, value]) => value === '' || Object.keys(optionsOfControllerFlags({ [name]: value })).length > 0,
+      ),
+    'values that these flags take',
+  ),
+)
+
+const environment = mapping(
+  { sources: v.pipe(sequenceOf(source), v.minLength(1, 'at least one source')) },
+  {
+    namespace: label,
+    variables: mappingOf(scalar),
+    networks: mapping({}, { pods: sequenceOf(network) }),
+    controller: mapping({}, { flags: controllerFlags, config: mappingOf(scalar) }),
+    complete: v.boolean(),
+  },
+)
+
+/** The whole file. */
+export const configSchema = mapping(
+  {
+    environments: v.pipe(
+      mappingOf(environment, v.pipe(v.string(), v.regex(/^\w[\w./-]*$/, 'a name without spaces'))),
+      v.minEntries(1, 'at least one environment'),
+    ),
+  },
+  {
+    exclude: sequenceOf(v.string()),
+    diff: mapping({}, { failOn: sequenceOf(v.picklist(diffSections)), harmlessValues: sequenceOf(v.string()) }),
+    lint: mapping(
+      {},
+      {
+        failOn: v.picklist(severities),
+        baseline: path,
+        skip: sequenceOf(
+          v.picklist(
+            lintRules.map(({ id }) => id),
+            'the name of a rule',
+          ),
+        ),
+      },
+    ),
+  },
+)
+
+/** Its content. */
+export type Settings = v.InferOutput<typeof configSchema>
+
+/** A chart, kustomization, directory or file of an environment. */
+export type Source = v.InferOutput<typeof source>

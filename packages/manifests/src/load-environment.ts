@@ -1,0 +1,153 @@
+// From an environment of kubewire.yaml to an `Input`.
+
+import { existsSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { type IngressOptions, type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
+import ignore from 'ignore'
+import { type Config, configName, type Environment, pathOfSource } from './config.ts'
+import type { Source } from './config-schema.ts'
+import { type ReadHooks, walk } from './find-files.ts'
+import { kustomizationFile } from './kustomizations.ts'
+import { createKustomizer } from './kustomizer.ts'
+import { readFound } from './load-files.ts'
+import { isChart, isDirectory } from './read-file.ts'
+import { escapedValue, type Release } from './release.ts'
+import { renderSources } from './render-repository.ts'
+import { createWorkspace } from './workspace.ts'
+
+/** What the caller adds to the declaration. Only the caller can allow downloads. */
+export interface EnvironmentOptions {
+  readonly allowsDownloads?: boolean | undefined
+  readonly variables?: Release['variables']
+  readonly exclude?: readonly string[] | undefined
+  readonly namespace?: string | undefined
+}
+
+/** Where the settings of `controller.config` are put. */
+const settingsName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
+
+/** The options of the environment's ingress controller. */
+export function controllerOptionsIn({ controller: { flags = {}, config } = {} }: Environment): IngressOptions {
+  return {
+    ...optionsOfControllerFlags(flags),
+    ...(config && { configMap: `${settingsName.namespace}/${settingsName.name}` }),
+  }
+}
+
+/** Tells the paths that `exclude` leaves out. */
+export function excludedBy({ directory, settings }: Config, more: readonly string[] = []): (path: string) => boolean {
+  const patterns = ignore({ ignorecase: false, allowRelativePaths: true }).add([
+    `/${configName}`,
+    ...(settings.exclude ?? []),
+    ...more,
+  ])
+  return (path) => patterns.ignores((relative(directory, path) || '.') + (isDirectory(path) ? '/' : ''))
+}
+
+/** @throws InputError when a source does not exist or does not render */
+export function loadEnvironment(
+  environment: Environment,
+  options: EnvironmentOptions = {},
+  hooks: ReadHooks = {},
+): Input {
+  const { config, controller } = environment
+  const { root } = config
+  const { allowsDownloads = false } = options
+  const namespace = environment.namespace ?? options.namespace
+  const workspace = createWorkspace()
+  const tree = {
+    directory: join(config.directory, relative(config.directory, root)),
+    files: [],
+    kustomizations: [] as string[],
+    charts: [],
+  }
+  const files = new Map<string, ManifestFile>()
+  const isExcluded = excludedBy(config, options.exclude)
+  const unread: Skipped[] = []
+  const explore = (directory: string): void => {
+    const found = walk(
+      join(tree.directory, relative(root, directory)),
+      { recursive: true },
+      { skipped: unread, hasSubdirectories: false },
+    )
+    for (const file of found.files)
+      if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
+    tree.kustomizations.push(
+      ...found.kustomizations.filter((one) => !isExcluded(one) && !tree.kustomizations.includes(one)),
+    )
+  }
+  try {
+    const kustomizer = createKustomizer(workspace, root, allowsDownloads)
+    const rendered = renderSources(
+      { tree, files, root, workspace, kustomizer, allowsDownloads, namespace, explore },
+      environment.sources.map((source) => releaseOf(source, config)),
+      { allowsDownloads, variables: { ...environment.variables, ...options.variables }, progress: hooks.progress },
+    )
+    rendered.skipped.push(...unread.filter(({ name }) => !isExcluded(name)))
+    if (controller?.config)
+      rendered.files.push({
+        name: join(config.directory, configName),
+        text: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: settingsName, data: controller.config }),
+      })
+    const input = readFound(
+      { ...rendered, files: rendered.files.filter(({ name }) => !rendered.valuesFiles.has(resolve(name))) },
+      namespace,
+      hooks,
+    )
+    return {
+      ...input,
+      harmlessValues: config.settings.diff?.harmlessValues ?? [],
+      podCidrs: environment.networks?.pods ?? [],
+    }
+  } catch (error) {
+    throw error instanceof InputError
+      ? new InputError(`environment ${environment.name}: ${error.message}`, { cause: error })
+      : error
+  } finally {
+    workspace.close()
+  }
+}
+
+/**
+ * The same for a caller that checks it, for which a source that is not rendered must not pass.
+ *
+ * @throws InputError also when a chart needs a download, or there is no object
+ */
+export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
+  const input = loadEnvironment(...args)
+  const { objects, problems, skipped = [] } = input
+  const chart = skipped.find(({ reason }) => reason === 'chart')
+  if (chart !== undefined)
+    throw new InputError(`environment ${args[0].name}: ${chart.why}; its dependencies need --allow-downloads`)
+  if (
+    objects.length + problems.length === 0 &&
+    !skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
+  )
+    throw new InputError(`environment ${args[0].name}: expected Kubernetes objects, found none`)
+  return input
+}
+
+function releaseOf(source: Source, { directory, root }: Config): Release {
+  const { chart, kustomization, file, values = [], set = {}, release = 'release-name', namespace } = source
+  const name = pathOfSource(source)
+  const path = resolve(directory, name)
+  const fromRoot = (one: string): string => relative(root, resolve(directory, one))
+  if (!existsSync(path)) throw new InputError(`${name} does not exist`)
+  if (chart !== undefined) {
+    if (!isChart(path) && !path.endsWith('.tgz')) throw new InputError(`${name} has no Chart.yaml`)
+    const pairs = Object.entries(set).map(([key, value]) => `${key}=${escapedValue(value)}`)
+    return {
+      name,
+      path: fromRoot(name),
+      namespace,
+      isChart: true,
+      helm: { release, files: values.map(fromRoot), values: [], set: pairs, setString: [] },
+    }
+  }
+  if (kustomization !== undefined && kustomizationFile(path) === undefined)
+    throw new InputError(`${name} has no kustomization.yaml`)
+  if (isDirectory(path) === (file !== undefined))
+    throw new InputError(`${name} is not a ${file === undefined ? 'directory' : 'file'}`)
+  return { name, path: fromRoot(name), namespace, isRecursive: true }
+}

@@ -1,0 +1,131 @@
+// For `kubewire init`: the environments that a repository seems to have. A person reads the result, so it may guess.
+import { existsSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { meaningOf } from '@kubewire/analysis/internal'
+import { compareText, groupBy } from '@kubewire/kube-model'
+import { type Config, pathOfSource } from './config.ts'
+import type { Settings, Source } from './config-schema.ts'
+import { indexFiles } from './environment-files.ts'
+import { fieldsOf } from './fields.ts'
+import { otherValuesFiles, walk } from './find-files.ts'
+import { isInside, readKustomization, repositoryRoot } from './kustomizations.ts'
+import { isChart, readFileText } from './read-file.ts'
+import { mentionsRelease, releasesIn } from './releases.ts'
+import { sourcePath } from './start-release.ts'
+
+/** One for each Flux cluster, overlay, directory of manifests, and chart with one of its values files. */
+export function proposeEnvironments(directory: string): Settings['environments'] {
+  const root = repositoryRoot(directory)
+  const tree = walk(
+    directory,
+    {
+      recursive: true,
+      exclude: [
+        '.*/',
+        'testdata/',
+        'fixtures/',
+        'vendor/',
+        '!.helm/',
+        '!.k8s/',
+        ...(isChart(directory) ? ['/templates/', '/charts/', '/crds/'] : []),
+      ],
+    },
+    { skipped: [], hasSubdirectories: false },
+  )
+  const local = (path: string): string => relative(directory, path) || '.'
+  const config: Config = { directory, root, settings: { environments: {} } }
+  const index = indexFiles(config)
+  const chosen: Source[] = []
+  const used = new Set<string>()
+  const filesOf = (source: Source): ReadonlySet<string> => index.filesOf({ name: '', config, sources: [source] })
+  const choose = (source: Source): void => {
+    chosen.push(source)
+    for (const file of filesOf(source)) used.add(file)
+  }
+  const manifests = tree.files.filter(
+    ({ text, name }) => /^kind:/m.test(text) && /^apiVersion:/m.test(text) && !/^kustomization\./.test(basename(name)),
+  )
+  const bootstrapped = manifests.flatMap(({ text, name }) =>
+    releasesIn(text, name)
+      .flatMap((release) => sourcePath({ root }, release) ?? [])
+      .filter((path) => isInside(resolve(name), path) && !isChart(path)),
+  )
+  for (const path of new Set(bootstrapped)) choose({ directory: local(path) })
+
+  const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
+  const included = new Set(kustomizations.flatMap(({ uses }) => uses))
+  const loose = manifests.filter(
+    ({ name, text }) =>
+      !included.has(resolve(name)) &&
+      !tree.kustomizations.includes(dirname(name)) &&
+      (/^kind: *(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)\s*$/m.test(text) ||
+        mentionsRelease.test(text)),
+  )
+  const candidates = [
+    ...kustomizations
+      .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
+      .map(({ file }) => ({ file, source: { kustomization: local(dirname(file)) } })),
+    ...[...groupBy(loose, ({ name }) => dirname(name))].flatMap(
+      ([path, files]): readonly { file: string; source: Source }[] =>
+        // A directory is read with all below it.
+        [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
+          ? files.map(({ name }) => ({ file: name, source: { file: local(name) } }))
+          : [{ file: files[0]?.name ?? '', source: { directory: local(path) } }],
+    ),
+  ].map((one) => ({ ...one, size: filesOf(one.source).size }))
+  // What deploys another candidate has more files than that one.
+  for (const { file, source } of candidates.sort((a, b) => b.size - a.size))
+    if (!used.has(resolve(file))) choose(source)
+
+  const others = tree.files.filter(
+    (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /values|env/.test(local(file.name)),
+  )
+  const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
+    (chart) =>
+      !used.has(resolve(chart, 'Chart.yaml')) &&
+      !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
+  )
+  for (const chart of charts) {
+    const outside = others.filter(
+      (file) =>
+        !isInside(file.name, chart) &&
+        (charts.length === 1 || file.name.includes(basename(chart))) &&
+        fitsChart(file.text, chart),
+    )
+    const files = [...otherValuesFiles(chart, directory), ...outside].map(({ name }) => local(name))
+    chosen.push(
+      ...(files.length === 0
+        ? [{ chart: local(chart) }]
+        : files.map((file) => ({ chart: local(chart), values: [file] }))),
+    )
+  }
+  return withNames(chosen)
+}
+
+/** Whether most keys of a file are among the chart's own values. */
+function fitsChart(text: string, chart: string): boolean {
+  const file = join(chart, 'values.yaml')
+  const defaults = fieldsOf(existsSync(file) && meaningOf(readFileText(file)))
+  const keys = Object.keys(fieldsOf(meaningOf(text)))
+  return 2 * keys.filter((key) => key in defaults).length > keys.length
+}
+
+/** Each is named by the shortest end of its path that no other has. */
+function withNames(sources: readonly Source[]): Settings['environments'] {
+  const words = sources.map((source) =>
+    (source.values?.[0] ?? pathOfSource(source))
+      .replace(/\.ya?ml$/, '')
+      .split('/')
+      .map((word) => word.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
+      .filter(Boolean),
+  )
+  const entries = sources.map((source, at) => {
+    const own = words[at] ?? []
+    const end = (parts: readonly string[], count: number): string => parts.slice(-count).join('-') || 'default'
+    const count = [1, ...own.map((_, index) => index + 2)].find((length) =>
+      words.every((other) => other === own || end(other, length) !== end(own, length)),
+    )
+    return [count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count), { sources: [source] }] as const
+  })
+  return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
+}

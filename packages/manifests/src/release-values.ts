@@ -1,0 +1,71 @@
+// What a release that is not rendered is given, value by value, for a diff.
+import { readFileSync } from 'node:fs'
+import { relative } from 'node:path'
+import type { Skipped } from '@kubewire/analysis'
+import { digestOf, leafDigests, meaningOf } from '@kubewire/analysis/internal'
+import { type Fields, fieldsOf, listOf } from './fields.ts'
+import type { Release } from './release.ts'
+import { isMapping } from './schema.ts'
+
+/** The values of a chart as Helm merges them. A text that does not parse counts as one value. */
+export function mergedValues(texts: readonly string[]): Fields {
+  const merge = (base: unknown, over: unknown): unknown =>
+    isMapping(base) && isMapping(over)
+      ? { ...base, ...Object.fromEntries(Object.entries(over).map(([key, value]) => [key, merge(base[key], value)])) }
+      : over
+  const layers = texts
+    .map(meaningOf)
+    .map((layer, at) => (isMapping(layer) ? layer : { [`(values file ${at + 1})`]: layer }))
+  return fieldsOf(layers.reduce(merge, {}))
+}
+
+/** What files say, by their paths from `root`. */
+export function meaningOfFiles(files: readonly string[], root: string): Fields {
+  return Object.fromEntries(
+    files.map((file) => {
+      const text = readFileSync(file, 'latin1')
+      return [relative(root, file), /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{') ? meaningOf(text) : text]
+    }),
+  )
+}
+
+/**
+ * @param valueTexts - its values files and inline values, in order
+ * @param files - those of its chart or kustomization, if the repository has them
+ */
+export function releaseValues(
+  { relevant, remote, variables, helm }: Release,
+  valueTexts: readonly string[],
+  files: Fields,
+): NonNullable<Skipped['values']> {
+  const set = [...(helm?.set ?? []), ...(helm?.setString ?? [])].map((pair) => [
+    `set.${pair.split('=', 1)[0]}`,
+    digestOf(pair),
+  ])
+  return {
+    ...leafDigests({
+      values: mergedValues(valueTexts),
+      spec: helm ? withoutValues(relevant) : relevant,
+      chart: remote,
+      variables,
+      files,
+    }),
+    ...Object.fromEntries(set),
+  }
+}
+
+/** The spec of a HelmRelease or Application without what `helm` repeats. */
+function withoutValues(spec: unknown): Fields {
+  const ofSource = (source: unknown): Fields => {
+    const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
+    return { ...fieldsOf(source), helm }
+  }
+  const { values: _, valuesFrom, source, sources, ...rest } = fieldsOf(spec)
+  // kustomize appends a hash of the content to the name of a ConfigMap.
+  const from = listOf(valuesFrom)
+    .map(fieldsOf)
+    .map((one) =>
+      one['kind'] === 'ConfigMap' ? { ...one, name: String(one['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') } : one,
+    )
+  return { ...rest, valuesFrom: from, source: ofSource(source), sources: listOf(sources).map(ofSource) }
+}
