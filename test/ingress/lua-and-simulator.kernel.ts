@@ -1,12 +1,24 @@
 // One table of requests through canary.lua in nginx, and through the simulator's copy of it.
 import { createHash } from 'node:crypto'
-import { servingBackends } from '@kubewire/nginx-gen'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { dynamicData, servingBackends } from '@kubewire/nginx-gen'
 import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
-import { app, ingress, service } from '../../packages/analysis/src/testing/objects.ts'
-import { backendTexts } from '../../packages/nginx-gen/src/generate/shared-memory/backends.ts'
 import { hasLua, runLua } from './run-lua.ts'
 
+const app = (name) => [service(`default/${name}`), endpointSlice(`default/${name}`, ['10.244.1.5'])]
+const ingress = (name, given) => {
+  const annotations = Object.fromEntries(
+    Object.entries(given).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+  )
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } }]
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name, annotations },
+    spec: { ingressClassName: 'nginx', rules: [{ host: 'shop.test', http: { paths } }] },
+  }
+}
 const md5 = (text) => createHash('md5').update(text).digest('hex')
 const sticky = (name) => `INGRESSCOOKIE=1|${md5(`${md5(`default-${name}-80`)}default-${name}-80`)}`
 const header = { 'canary-by-header': 'X-New' }
@@ -41,9 +53,9 @@ it.skipIf(!hasLua).each(
   const { model } = ingressOf([
     ...app('main'),
     ...app('next'),
-    service('idle'),
-    ingress('m', ['/ Prefix main'], { affinity: 'cookie' }),
-    ingress('n', [`/ Prefix ${canary}`], { canary: 'true', 'canary-weight': '30', ...annotations }),
+    service('default/idle'),
+    ingress('main', { affinity: 'cookie' }),
+    ingress(canary, { canary: 'true', 'canary-weight': '30', ...annotations }),
   ])
   const simulated = servingBackends(model, 'default-main-80', { host: 'shop.test', headers }).find(
     ({ backend }) => backend.canary,
@@ -56,7 +68,7 @@ it.skipIf(!hasLua).each(
   const output = await runLua(`
         ngx.shared.configuration_data = ngx.shared.route_table
         rawset(ngx, "var", ${table(variables)})
-        local backends, texts = require("kubewire.backends"), ${table(backendTexts(model.backends))}
+        local backends, texts = require("kubewire.backends"), ${table(dynamicData(model).backends)}
         backends.get = function(name) return backends.build(texts[name]) end
         local main, count = backends.get("default-main-80"), 0
         for draw = 1, 200 do

@@ -2,16 +2,15 @@
 import { diff, readManifests } from '@kubewire/analysis'
 import { explainAnyWay, explainVerdict } from '@kubewire/analysis/internal'
 import { expect, it } from 'vitest'
-import { object, peer, policy, textOf } from '../../packages/analysis/src/testing/objects.ts'
 import { forSeeds } from './for-seeds.ts'
-import { seededAttempt, seededCluster } from './referee-cluster.ts'
+import { object, policy, seededAttempt, seededCluster } from './referee-cluster.ts'
 
 const timeout = 180_000 + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
-const read = (objects) => readManifests(textOf(objects))
+const read = (objects) => readManifests(objects.map((one) => JSON.stringify(one)).join('\n'))
 
 function policyIn(random, namespace) {
   const from = random.pick([
-    [peer('toolbox')],
+    [{ podSelector: { matchLabels: { app: 'toolbox' } } }],
     [{ namespaceSelector: {} }],
     [{ ipBlock: { cidr: '192.0.2.0/24' } }],
     [],
@@ -87,7 +86,7 @@ it('names, the order of documents and an unrelated namespace change no verdict',
     for (const [name, changed, asked] of [
       ['renamed', renamed(objects), renamed(questions)],
       ['reordered', shuffled, questions],
-      ['extended', [...objects, object('v1 Namespace', 'far'), ...unrelated], questions],
+      ['extended', [...objects, object('v1 Namespace', undefined, 'far'), ...unrelated], questions],
     ])
       expect(labelled(await verdicts(read(changed), asked, options)), name).toEqual(labelled(wanted))
   }),

@@ -21,7 +21,8 @@ const paths = ['/', '/', '/api', '/api/', '/api/v1', '/apiary']
 const asked = [...paths, '/cart', '/api/v1/x', '/api/v2', '/api?x=1', '/API']
 const nginx = 'nginx.ingress.kubernetes.io/'
 
-const object = (
+/** Any object; `type` is the apiVersion and the kind. */
+export const object = (
   type: string,
   namespace: string | undefined,
   name: string,
@@ -106,6 +107,14 @@ function pod(
     },
     { labels: { app: name.replace(/-.*/, '') } },
   )
+}
+
+/** A NetworkPolicy `NAMESPACE/NAME` for the Pods of one application, or for all. */
+export function policy(key: string, app: string, spec: object = {}): KubeObject {
+  const [namespace, name = ''] = key.split('/')
+  return object('networking.k8s.io/v1 NetworkPolicy', namespace, name, {
+    spec: { podSelector: app ? { matchLabels: { app } } : {}, ...spec },
+  })
 }
 
 function application(random: Seeded, namespace: string, name: string, number: number): readonly KubeObject[] {

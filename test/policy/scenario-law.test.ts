@@ -6,9 +6,8 @@ import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
 import { readCase } from '../../apps/kubewire/src/cases/read-case.ts'
 import { runCase } from '../../apps/kubewire/src/cases/run-case.ts'
-import { ingressClass, policy } from '../../packages/analysis/src/testing/objects.ts'
 import { forSeeds } from './for-seeds.ts'
-import { seededCluster, withAges } from './referee-cluster.ts'
+import { object, policy, seededCluster, withAges } from './referee-cluster.ts'
 
 const timeout = 180_000 + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
 
@@ -29,7 +28,7 @@ async function scenarios(random) {
     ...written.filter(({ kind }) => kind !== 'Service'),
     ...services,
     ...endpointSlices,
-    ingressClass('nginx'),
+    object('networking.k8s.io/v1 IngressClass', undefined, 'nginx', { spec: { controller: 'k8s.io/ingress-nginx' } }),
     policy('tea/p', 'b'),
   ]
   const {

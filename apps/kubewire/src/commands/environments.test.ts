@@ -7,6 +7,7 @@ import { isInstalled } from '@kubewire/manifests/internal'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
+const hasGit = isInstalled('git')
 const hasHelm = isInstalled('helm')
 const service = 'apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n'
 const ingress = (annotation) => `apiVersion: networking.k8s.io/v1
@@ -73,7 +74,7 @@ async function run(line, changes = {}) {
   return `${await runCli(line.split(' '), { data: keep, note: keep })} ${texts.join('')}`
 }
 
-describe.skipIf(!hasHelm)('a chart', () => {
+describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
   it('is rendered with the values file of each revision', async () => {
     commit(chart)
     expect(await run('diff HEAD:c c --values envs/prod.yaml', publish)).toMatch(/^1 Newly reachable.*w\.test/s)
@@ -116,7 +117,7 @@ describe.skipIf(!hasHelm)('a chart', () => {
   })
 })
 
-it.each([
+it.skipIf(!hasGit).each([
   ['a harmless value', release('image: {tag: 2}, resources: {cpu: 1}'), /^0 .*declared harmless.*values\.image\.tag/s],
   [
     'another value',
@@ -140,7 +141,7 @@ it.each([
   expect(await run('diff HEAD .', changes)).toMatch(wanted)
 })
 
-it('rejects flags that cannot apply', async () => {
+it.skipIf(!hasGit)('rejects flags that cannot apply', async () => {
   commit({ ...declared(), 'k8s/s.yaml': service })
   for (const line of [
     'lint -R -f k8s --values a.yaml',
@@ -157,7 +158,7 @@ it('rejects flags that cannot apply', async () => {
     expect(await run(line), line).toMatch(/^2 /)
 })
 
-it('rejects a file that would leave the repository, or has an unknown key', async () => {
+it.skipIf(!hasGit)('rejects a file that would leave the repository, or has an unknown key', async () => {
   commit({ 'k8s/s.yaml': service })
   symlinkSync('..', 'up')
   for (const source of [
@@ -175,7 +176,7 @@ it('rejects a file that would leave the repository, or has an unknown key', asyn
     )
 })
 
-it('gives every command the namespace, variables and controller of the environment', async () => {
+it.skipIf(!hasGit)('gives every command the namespace, variables and controller of the environment', async () => {
   const controller =
     '{flags: {ingress-class: inner}, config: {allow-snippet-annotations: true, annotations-risk-level: Critical}}'
   commit({
@@ -191,7 +192,7 @@ it('gives every command the namespace, variables and controller of the environme
   expect(await run('test t')).toMatch(/^0 /)
 })
 
-it('lint fails from a severity on, and not for what the baseline lists', async () => {
+it.skipIf(!hasGit)('lint fails from a severity on, and not for what the baseline lists', async () => {
   commit({ 'a.yaml': ingress('configuration-snippet: return 418;') })
   expect(await run('lint -f a.yaml')).toMatch(/^1 /)
   expect(await run('lint -f a.yaml --fail-on error')).toMatch(/^0 /)
@@ -211,3 +212,17 @@ it.each([
 ])('prints the schema of a %s', async (name, key) => {
   expect(await run(`schema ${name}`)).toMatch(new RegExp(`^0 .*"${key}": \\{`, 's'))
 })
+
+it.skipIf(!hasGit)(
+  'a new kubewire.yaml serves older revisions, but excuses nothing in the change that adds it',
+  async () => {
+    commit({ 'k8s/s.yaml': service })
+    expect(await run('diff HEAD HEAD', declared())).toMatch(/^0 .*work tree.*0 of 1/s)
+    expect(
+      await run('diff HEAD .', {
+        'k8s/i.yaml': ingress('a: b'),
+        ...declared('', 'diff: {failOn: []}\nexclude: [i.yaml]'),
+      }),
+    ).toMatch(/^1 .*\(added\)/s)
+  },
+)

@@ -73,6 +73,8 @@ function withSubmodules(input: Input, directory: string, absent: readonly Submod
 export interface Side {
   /** The path itself, or its copy. */
   readonly path: string
+  /** The same path in the work tree. */
+  readonly inWorkTree: string
   /** This side's version of a file of the work tree; `undefined` if it has none. A file that git does not track is shared. */
   own(file: string): string | undefined
   /** Names files as the user would, and adds the absent submodules. */
@@ -90,6 +92,7 @@ function openPath(word: string): Side {
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
   return {
     path: word,
+    inWorkTree: word,
     absent,
     own: (file) => file,
     read: async (load) => withSubmodules(await load(), word, absent),
@@ -129,6 +132,7 @@ export function openSide(word: string): Side {
     }
     return {
       path: inside,
+      inWorkTree: path || '.',
       absent,
       own,
       shown,

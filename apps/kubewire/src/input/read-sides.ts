@@ -65,7 +65,7 @@ export async function readSides(args: readonly string[], values: SideValues, out
   const sides: Side[] = []
   try {
     for (const word of args) sides.push(openSide(word))
-    const configs = sides.map(({ path }) => (values.kustomize ? undefined : configAt(path)))
+    const configs = values.kustomize ? [] : configsOf(sides, output)
     const config = configs.find(Boolean)
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
     if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
@@ -90,6 +90,18 @@ export async function readSides(args: readonly string[], values: SideValues, out
   } finally {
     for (const side of sides) side.close()
   }
+}
+
+/** Revisions from before kubewire.yaml take that of the work tree, so that a team can try it on its history. */
+function configsOf(sides: readonly Side[], output: Output): readonly (Config | undefined)[] {
+  const own = sides.map(({ path }) => configAt(path))
+  const current = own.some(Boolean) ? undefined : configAt(sides.at(-1)?.inWorkTree ?? '')
+  if (current === undefined) return own
+  noteLines(output, [`no side has a ${configName}, so that of the work tree is used`])
+  return sides.map(({ path }) => {
+    const borrowed = borrowedConfig(current, path)
+    return { ...borrowed, settings: { ...current.settings, ...borrowed.settings } }
+  })
 }
 
 async function readOnePair(
@@ -201,7 +213,7 @@ async function readEnvironments(
 
 /** Other sources or exclusions could hide a change. */
 function changedSettings(old: DeclaredSide, now: DeclaredSide): readonly string[] {
-  if (old.isBorrowed) return []
+  if (old.isBorrowed && !now.config.settings.exclude?.length) return []
   const valued = ({ config, isBorrowed }: DeclaredSide): Parameters<typeof changedValues>[0] =>
     isBorrowed ? [] : [[configName, leafDigests(config.settings)]]
   return changedValues(valued(old), valued(now)).differing

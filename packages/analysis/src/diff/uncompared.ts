@@ -66,7 +66,7 @@ export function unrenderedChanges([before, after]: readonly [Input['templates'],
   const { differing, harmless } = changedTemplates(before, after)
   return {
     differing: listed('changed files that nothing renders', differing),
-    harmless: listed('changed files that nothing renders, with no effect on networking', harmless),
+    harmless: listed('changed files that nothing renders, in which no networking object changed', harmless),
   }
 }
 

@@ -12,7 +12,7 @@ export const textsByName = mappingOf(scalar)
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
 
 /** A Kubernetes object. What it holds is up to the generators. */
-export const manifest = v.looseObject(
+const manifest = v.looseObject(
   { kind: text, metadata: v.looseObject({ name: text }, 'a name') },
   'a Kubernetes object with kind and metadata',
 )
