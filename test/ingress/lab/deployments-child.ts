@@ -75,9 +75,9 @@ async function measureCpu(releasedFile: string) {
   const row = async (host: string) => {
     for (const { port } of forms) await until(() => ask({ port, headers: { host } }), '200 ok', 90_000)
     const measure = ({ port, runDir }) =>
-      cpuPerRequest(Number(readFileSync(`${runDir}/nginx.pid`, 'utf8')), host, 4, port, ['Origin: https://ui1.test'])
+      cpuPerRequest(Number(readFileSync(`${runDir}/nginx.pid`, 'utf8')), host, 2, port, ['Origin: https://ui1.test'])
     const rounds = []
-    while (rounds.length < 9) rounds.push(await Promise.all(forms.map(measure)))
+    while (rounds.length < 21) rounds.push(await Promise.all(forms.map(measure)))
     const ratioTo = (at) => median(rounds.map((one) => (100 * one[0]) / one[at])) / 100
     return {
       µs: median(rounds.map(([ours]) => ours)),

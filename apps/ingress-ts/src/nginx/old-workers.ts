@@ -17,10 +17,13 @@ export function createOldWorkerCheck({
   controllerMetrics,
 }: Reporting): (masters: readonly number[], timeout: string) => void {
   let replacedMs = new Map<number, number>()
+  let stopping: readonly number[] = []
   return (masters, timeout) => {
     const nowMs = performance.now()
+    // A worker that was told to stop may take a moment.
+    stopping = stopping.filter((pid) => bytesOf(pid) > 0)
     const groups = masters.map((master) => {
-      const workers = workersOf(master)
+      const workers = workersOf(master).filter(({ pid }) => !stopping.includes(pid))
       const pidsOf = (isOld: boolean): readonly number[] =>
         workers.filter(({ isExiting }) => isExiting === isOld).map(({ pid }) => pid)
       return { master, old: pidsOf(true), current: pidsOf(false) }
@@ -51,6 +54,7 @@ export function createOldWorkerCheck({
       log.warn('an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions', facts)
       stop(pid)
     }
+    stopping = [...stopping, ...stopped.map(({ pid }) => pid)]
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
   }
 }

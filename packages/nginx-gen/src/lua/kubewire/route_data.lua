@@ -21,15 +21,11 @@ end
 -- Called by the router before it enters the class.
 function _M.hand_over(var, route)
   local data = route.loaded
-  if data then
-    var.route_data = route.data
-    if data.origins then
-      local origin = var.http_origin
-      var.route_cors = origin and ngx.re.find(origin, data.origins, "ijo") and "1" or ""
-    end
-  elseif ngx.req.is_internal() then
-    -- The request has had another route before.
-    var.route_data = ""
+  -- Also without data, since an internal redirect may have left that of another route.
+  var.route_data = route.data or ""
+  if data and data.origins then
+    local origin = var.http_origin
+    var.route_cors = origin and ngx.re.find(origin, data.origins, "ijo") and "1" or ""
   end
 end
 
