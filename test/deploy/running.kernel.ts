@@ -110,7 +110,9 @@ describe.skipIf(missing !== undefined)('the daemons in a run with everything on'
   it('they select only by fields that the oldest supported API server knows', () => {
     const fields = daemonNames.flatMap((name) => [...run.daemons[name].selectedFields])
     expect(fields).toContain('metadata.name')
-    expect(fields.filter((field) => !['metadata.name', 'status.phase', 'type'].includes(field))).toEqual([])
+    // The proxy drops spec.clusterIP if the server rejects it (service-source.test.ts).
+    const known = ['metadata.name', 'status.phase', 'type', 'spec.clusterIP']
+    expect(fields.filter((field) => !known.includes(field))).toEqual([])
   })
 
   it.each(daemonNames)('%s starts without a warning from Node or V8', (name) => {
