@@ -511,11 +511,11 @@ describe('following changes', () => {
       elapsed    → probe limit=1&fieldSelector=metadata.name=fig`,
     ],
     [
-      'a watch that ended within a second with nothing waits, then resumes',
+      'a watch that ended within a second with nothing waits, then lists',
       `
       ${watching}
       +900 ended → disconnect; INF_SHORT_WATCH; wait
-      elapsed    → probe limit=1&fieldSelector=metadata.name=fig`,
+      elapsed    → list resourceVersion=7`,
     ],
     [
       'a watch that ended within a second with a frame is resumed',
@@ -690,6 +690,10 @@ describe('a retry', () => {
 
   it.each([
     ['starts over if part of the page was delivered', `${secondPage}opened\nreset\n${firstPage}`],
+    [
+      'lists without an error if the deletion of the landmark has expired',
+      `${landmarkGone}error expired → disconnect; wait\nelapsed → list resourceVersion=7\nfailed expired → disconnect; list limit=500`,
+    ],
     ['starts over if the token is rejected', `${secondPage}failed invalid\n${firstPage}`],
     [
       'starts over after ten repeats of one page',

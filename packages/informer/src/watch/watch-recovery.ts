@@ -25,8 +25,11 @@ const maxFailedResumes = 3
 
 /** The step after an outage, in whatever phase it came. */
 export function recover<T>(state: WatchState, outage: Outage, context: WatchContext): WatchTransition<T> {
-  if (state.hasWaited && outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED')
-    return expiredWhileWaiting(state, outage.error, context)
+  if (outage.kind === 'failed' && outage.error.code === 'INF_EXPIRED') {
+    const isResumed = state.phase === 'connecting' || state.phase === 'watching'
+    if (isResumed && state.awaitedDeletion) return relistOtherHistory(state, context)
+    if (state.hasWaited) return expiredWhileWaiting(state, outage.error, context)
+  }
   switch (state.phase) {
     case 'listing':
       return outage.kind === 'ended'
@@ -50,7 +53,7 @@ export function recover<T>(state: WatchState, outage: Outage, context: WatchCont
   }
 }
 
-/** The landmark vanished without a deletion. All clients notice that together, so the list follows one delay. */
+/** The server cannot show the landmark's deletion. All clients notice that together, so the list follows one delay. */
 export function relistOtherHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.hasWaited) return disconnected(beginState(state, context))
   const next: WatchState = {
@@ -129,7 +132,7 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
   const lastedMs = context.nowMs - connection.openedAtMs
   if (lastedMs < shortWatchMs && connection.lastFrameAtMs === undefined) {
     const message = `the watch closed after ${lastedMs} ms without any event`
-    return resumeFailed(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }))
+    return waitAfter(state, new WatchError({ code: 'INF_SHORT_WATCH', step: 'watch', message }), 'state')
   }
   if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return disconnected(beginWatch(state, context))
   // Ended early: a server that went away, perhaps to come back with older data. See where its versions stand first.
@@ -165,7 +168,7 @@ function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<
 // A starting API server answers 403 until it has read the RBAC rules.
 function isPassing(error: WatchError): boolean {
   if (error.code === 'INF_SERVER') return error.isRetryable
-  return isUnreachable(error) || error.code === 'INF_FORBIDDEN' || error.code === 'INF_SHORT_WATCH'
+  return isUnreachable(error) || error.code === 'INF_FORBIDDEN'
 }
 
 function isUnreachable({ code, status }: WatchError): boolean {
