@@ -74,7 +74,8 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await bundleDaemon('coredns-ts')]
+  const command =
+    which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await bundleDaemon('coredns-ts')]
   const env = { NODE_OPTIONS: await imageOptions(node) }
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]

@@ -1,12 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { loadExtension } from './extension-file.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'kwtest-extension-'))
+beforeAll(() => void mkdirSync(directory, { recursive: true }))
 afterAll(() => rmSync(directory, { recursive: true }))
 afterEach(() => void vi.useRealTimers())
 const plugin = "(dns) => dns.definePlugin({ name: 'own', create() {} })"

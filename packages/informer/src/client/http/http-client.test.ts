@@ -19,7 +19,8 @@ async function connect() {
     await client.close()
     server.close()
   })
-  const send = (target, signal) => client.send({ step: 'list', method: 'GET', target, accept: '*/*', signal })
+  const send = (target, signal, idleTimeoutMs) =>
+    client.send({ step: 'list', method: 'GET', target, accept: '*/*', signal, idleTimeoutMs })
   const portOfNextRequest = async () => {
     const stop = new AbortController()
     let text = ''
@@ -43,4 +44,10 @@ it('does not reuse it after giving up on a watch, because the same load balancer
   const idle = await portOfNextRequest()
   stop.abort()
   expect(await portOfNextRequest()).not.toBe(idle)
+})
+
+it('gives up a list whose body stays silent', async () => {
+  const { send } = await connect()
+  const reading = send('/watch', new AbortController().signal, 5).then(({ body }) => body.next())
+  await expect(reading).rejects.toMatchObject({ code: 'INF_CONNECT' })
 })

@@ -16,3 +16,8 @@ it.each([
 ])('%s with NO_PROXY=%j is proxied: %s', (server, NO_PROXY, isProxied) => {
   expect(proxyOf(server, { https_proxy: 'proxy:3128', NO_PROXY })).toBe(isProxied ? 'http://proxy:3128' : undefined)
 })
+
+it.each(['.example.org', '*.example.org'])('with NO_PROXY=%s, only subdomains are reached directly', (NO_PROXY) => {
+  const isDirect = (host) => proxyOf(`https://${host}`, { HTTPS_PROXY: 'proxy.test', NO_PROXY }) === undefined
+  expect(['api.example.org', 'example.org', 'badexample.org'].map(isDirect)).toEqual([true, false, false])
+})
