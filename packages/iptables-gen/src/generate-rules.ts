@@ -27,6 +27,8 @@ import { unprintedTables } from './text/unprinted-tables.ts'
 export interface GenerateRulesOptions extends Partial<ProxyOptions> {
   /** The default is `iptables`. */
   readonly mode?: 'iptables' | 'nftables'
+  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  readonly isPreview?: boolean
   /** The Pod network, such as `10.244.0.0/16`. Traffic to a cluster IP from outside it is masqueraded. */
   readonly clusterCidr?: string
   /**
@@ -72,7 +74,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
     ...rest,
   })
-  const input = readObjects(objects)
+  const input = readObjects(objects, options)
   const snapshot = snapshotOf(input.objects)
   const built = buildRuleset(snapshot, proxy)
   const problems = [...input.problems, ...built.problems, ...missingEndpoints(built.ports, snapshot, proxy)]

@@ -29,7 +29,7 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
       severity: 'warning',
       object: refOf(service, 'Service'),
       path: 'spec.clusterIP',
-      message: 'no cluster IP is set; manifestSnapshot or manifestObjects of @kubewire/kube-model/infer assumes one',
+      message: 'no cluster IP is set; manifestSnapshot of @kubewire/kube-model/infer assumes one, as does isPreview',
       fallback: 'the Service gets no rules',
     }),
   )

@@ -15,6 +15,8 @@ import type { QueryDnsOptions } from './query-dns.ts'
 export interface ResolverOptions extends Pick<QueryDnsOptions, 'files' | 'plugins'> {
   /** The text of a Corefile. The default serves `cluster.local` and the reverse zones, and refuses other names. */
   readonly corefile?: string
+  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  readonly isPreview?: boolean
   /** Receives the log of the plugins, with the first exception that caused a SERVFAIL. */
   readonly log?: (level: string, message: string) => void
 }
@@ -60,7 +62,7 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  */
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver {
   const { corefile = defaultCorefile, files = {}, plugins, log } = options
-  const input = readObjects(objects)
+  const input = readObjects(objects, options)
   const snapshot = snapshotOf([...input.objects, ...assumeNamespaces(input.objects)])
   const ports = plainPorts({ snapshot, objects: input.objects, files })
   const server = startOfflineServer(corefile, { ...ports, ...(log && { log }) }, plugins)

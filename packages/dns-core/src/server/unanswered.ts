@@ -31,10 +31,7 @@ export function unansweredServices({ services, namespaces, endpointSlices }: Clu
       return unanswered('metadata.namespace', `the objects have no Namespace "${namespace}"; add it`)
     if (spec?.type === 'ExternalName') return []
     if (!spec?.clusterIP)
-      return unanswered(
-        'spec.clusterIP',
-        'no cluster IP is set; manifestObjects of @kubewire/kube-model/infer assumes one',
-      )
+      return unanswered('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
     if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })

@@ -51,19 +51,25 @@ function schemas(): ReadonlyMap<string | undefined, v.GenericSchema> {
 
 const schemaByKind = /* @__PURE__ */ schemas()
 
-/** The first field of the wrong type. */
+/** The first field of the wrong type, or the API version if its fields are other ones. */
 export function typeProblem(object: KubeObject): Problem | undefined {
+  if (schemaByKind.has(object.kind) && /^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(object.apiVersion ?? ''))
+    return rejected(object, 'apiVersion', `Kubernetes has removed ${object.apiVersion}; convert it to v1`)
   const schema = schemaByKind.get(object.kind)
   const issue = schema && v.safeParse(schema, object, { abortEarly: true }).issues?.[0]
   if (issue === undefined) return undefined
   // The value may be part of a Secret.
   const found = Array.isArray(issue.input) ? 'array' : typeof issue.input
+  return rejected(object, v.getDotPath(issue) ?? '', `expected ${issue.expected?.toLowerCase()}, got ${found}`)
+}
+
+function rejected(object: KubeObject, path: string, message: string): Problem {
   return {
     code: 'MODEL_FIELD_TYPE',
     severity: 'error',
     object: refOf(object),
-    path: v.getDotPath(issue) ?? '',
-    message: `expected ${issue.expected?.toLowerCase()}, got ${found}`,
+    path,
+    message,
     fallback: 'this object is skipped, as an API server would reject it',
   }
 }

@@ -26,6 +26,7 @@ it.each([
   ['undefined', undefined, 'MODEL_NOT_AN_OBJECT', 'kind'],
   ['a file name', 'cluster.yaml', 'MODEL_NOT_AN_OBJECT', ''],
   ['broken YAML', 'a: [', 'MODEL_YAML', ''],
+  ['a removed API', { ...item, kind: 'Ingress', apiVersion: 'extensions/v1beta1' }, 'MODEL_FIELD_TYPE', 'apiVersion'],
   ['no name', { ...web, metadata: {} }, 'MODEL_FIELD_TYPE', 'metadata.name'],
   ['ports that are no list', { ...web, spec: { ports: 80 } }, 'MODEL_FIELD_TYPE', 'spec.ports'],
   [
@@ -36,6 +37,12 @@ it.each([
   ],
 ])('names %s and keeps the other objects', (_, bad, code, path) => {
   expect(readObjects([bad, web])).toMatchObject({ objects: [{ kind: 'Service' }], problems: [{ code, path }] })
+})
+
+it('assumes an address for a preview, and says so', () => {
+  const { objects, problems } = readObjects(JSON.stringify(web), { isPreview: true })
+  expect(objects[0].spec.clusterIP).toMatch(/^10\./)
+  expect(problems).toMatchObject([{ severity: 'warning', object: { name: 'web' } }])
 })
 
 it("does not quote a Secret's value", () => {

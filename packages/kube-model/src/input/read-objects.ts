@@ -1,6 +1,8 @@
 // The input of `generateRules`, `generateNginx` and `createResolver`. Their output carries real traffic, so no address
-// or endpoint is assumed here.
+// or endpoint is assumed, except for a preview.
 
+import type { ClassOptions } from '../infer/assume-classes.ts'
+import { assumeObjects } from '../infer/assume-objects.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
 import { parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
@@ -13,7 +15,10 @@ export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 
 /** The objects with the API server's defaults, and an error for each one that it could not decode. */
-export function readObjects(source: ObjectSource): {
+export function readObjects(
+  source: ObjectSource,
+  options: ClassOptions & { readonly isPreview?: boolean } = {},
+): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
@@ -25,7 +30,9 @@ export function readObjects(source: ObjectSource): {
     if (problem === undefined) valid.push(object)
     else problems.push(problem)
   }
-  return { objects: appliedObjects(valid), problems: [...received.problems, ...problems] }
+  const objects = appliedObjects(valid)
+  const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
+  return { objects: complete.objects, problems: [...received.problems, ...problems, ...complete.problems] }
 }
 
 function* flatten(source: ObjectSource, problems: Problem[]): Iterable<AnyObject> {

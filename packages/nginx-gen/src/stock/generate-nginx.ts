@@ -13,7 +13,7 @@ import type { ConfigFile } from '../read/model/tls.ts'
 import { withoutHeadersMore } from './response-headers.ts'
 import { standalone } from './standalone.ts'
 import { translateForStock } from './translate-for-stock.ts'
-import { unservedProblems } from './unserved.ts'
+import { unservedProblems, withCertificateEffect } from './unserved.ts'
 
 /** The options of `generateNginx`. Most are flags of ingress-nginx, with its defaults. Objects are named `namespace/name`. */
 export interface GenerateNginxOptions
@@ -36,6 +36,8 @@ export interface GenerateNginxOptions
       | 'keyMatches'
     >
   > {
+  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  readonly isPreview?: boolean
   /** Addresses of name servers, for the host names in `auth-url` and `mirror-target`. */
   readonly resolvers?: readonly string[]
 }
@@ -67,7 +69,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
-  const input = readObjects(objects)
+  const input = readObjects(objects, options)
   const snapshot = snapshotOf([...withDefaultClass(input.objects), ...assumeClasses(input.objects, flags)])
   const translation = translateForStock(snapshot, flags)
   const model = translation.value
@@ -93,7 +95,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     problems: [
       ...input.problems,
       ...leftOutProblems(snapshot, model.options),
-      ...translation.problems,
+      ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
       ...unservedProblems(input.objects, translation, resolvers),
     ],
   }

@@ -36,6 +36,12 @@ export function unservedProblems(
   ]
 }
 
+/** The controller falls back to a certificate of its own, which stock nginx does not have. */
+export function withCertificateEffect(problem: Problem, { tls }: Model): Problem {
+  const isRejected = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
+  return isRejected ? { ...problem, fallback: 'a host without a certificate rejects HTTPS connections' } : problem
+}
+
 function backendProblems(backend: Backend): readonly Problem[] {
   const { service, affinity, balancing, endpoints } = backend
   if (service === undefined) return []
