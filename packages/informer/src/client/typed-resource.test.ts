@@ -9,6 +9,10 @@ const metadata = { name: 'a', creationTimestamp: time }
 
 it.each([
   ['V1Deployment', 'apps/v1', '/apis/apps/v1/namespaces/shop/deployments'],
+  ['V1Job', 'batch/v1', '/apis/batch/v1/namespaces/shop/jobs'],
+  ['V1Service', 'v1', '/api/v1/namespaces/shop/services'],
+  ['V2HorizontalPodAutoscaler', 'autoscaling/v2', '/apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers'],
+  ['V1beta1IPAddress', 'networking.k8s.io/v1beta1', '/apis/networking.k8s.io/v1beta1/ipaddresses'],
   ['V1Endpoints', 'v1', '/api/v1/namespaces/shop/endpoints'],
   ['CoreV1Event', 'v1', '/api/v1/namespaces/shop/events'],
   ['V1NetworkPolicy', 'networking.k8s.io/v1', '/apis/networking.k8s.io/v1/namespaces/shop/networkpolicies'],
@@ -24,6 +28,7 @@ it.each([
   ['V1Ingress', 'networking/v1'],
   ['V1HorizontalPodAutoscaler', 'autoscaling/v2'],
   ['V1PodSpec', 'v1'],
+  ['VersionInfo', 'v1'],
   ['KubeConfig', 'v1'],
 ])('rejects %s in %s', (name, apiVersion) => {
   expect(() => typedResource(models[name], apiVersion)).toThrow('expected')
@@ -41,6 +46,11 @@ it.each([
 ])('gives a $kind as client-node reads it', (object) => {
   const resource = typedResource(models[`V1${object.kind}`], object.apiVersion)
   expect(projectObject(resource, object)).toStrictEqual(k8s.loadYaml(JSON.stringify(object)))
+})
+
+it('takes a class of another copy of client-node, and no other class of that name', () => {
+  expect(typedResource(class V1Pod extends k8s.V1Pod {}, 'v1').plural).toBe('pods')
+  expect(() => typedResource(class V1Pod {}, 'v1')).toThrow('@kubernetes/client-node')
 })
 
 it('keeps the types true where client-node does not', () => {
