@@ -1,6 +1,5 @@
 -- The filters and timeouts of a Gateway API rule, phase by phase. generate/routing/gateway-entry.ts describes the data,
--- and
--- simulate/gateway-action.ts is the pure twin.
+-- and simulate/gateway-action.ts is the pure twin.
 
 local auth = require("kubewire.gateway_auth")
 local backends = require("kubewire.backends")
