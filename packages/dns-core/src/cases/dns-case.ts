@@ -51,10 +51,15 @@ export interface DnsCase {
   readonly steps: readonly DnsCaseStep[]
 }
 
+/** The keys of the `expect` of a query. */
+export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
+  'rcode aa tc answer authority additional ordered answerCount serial',
+)
+
 const queryKeys: CaseKeys = {
   ...anyOf('q transport client unsure note'),
   edns: anyOf('udpSize do version'),
-  expect: anyOf('rcode aa tc answer authority additional ordered answerCount serial'),
+  expect: expectKeys,
 }
 
 /**

@@ -1,9 +1,10 @@
 // One DNS case on a bench: one server per file, every question a probe, change sequences with their waits.
 
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
+import { expectProblem } from '@kubewire/kube-model/internal'
 import type { CaseServer, CaseServerBench } from './case-server.ts'
 import { compareReply, type SeenReply, serialOf } from './compare-reply.ts'
-import { type DnsCaseQuery, readDnsCase } from './dns-case.ts'
+import { type DnsCaseQuery, expectKeys, readDnsCase } from './dns-case.ts'
 
 /** Runs a file. A server that does not start fails all its probes. */
 export async function runDnsCase(
@@ -78,6 +79,8 @@ async function probe(
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult> {
   const name = `${prefix} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
+  const problem = expectProblem(query.expect, expectKeys)
+  if (problem !== undefined) return { probe: name, outcome: 'failed', detail: problem }
   let seen: SeenReply | undefined
   try {
     seen = await server.ask(query)

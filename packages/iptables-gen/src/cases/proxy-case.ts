@@ -133,11 +133,14 @@ export interface ProxyCase {
   readonly steps?: readonly CaseStep[]
 }
 
+/** The keys of the `expect` of a flow. */
+export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
+
 const flowKeys: CaseKeys = {
   ...anyOf('note beyondOriginal'),
   from: anyOf('kind ip iface'),
   to: anyOf('ip port protocol'),
-  expect: anyOf('verdict dnat masquerade'),
+  expect: expectKeys,
 }
 const syncKeys: CaseKeys = {
   ...anyOf('mode chainsWritten chainsWrittenCount chainsDeleted note'),

@@ -1,6 +1,7 @@
 // Runs one case of objects through a driver and compares everything the file says.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
+import { expectProblem } from '@kubewire/kube-model/internal'
 import type { CaseDriver, CaseTracked } from './case-driver.ts'
 import { familiesOf, flowName } from './case-options.ts'
 import {
@@ -13,7 +14,15 @@ import {
 } from './compare-saved.ts'
 import { applyTableChanges, compareTables } from './compare-tables.ts'
 import { differ } from './differ.ts'
-import type { CaseFlow, CaseRequest, CaseStep, NftTables, ProxyCase, SavedState } from './proxy-case.ts'
+import {
+  type CaseFlow,
+  type CaseRequest,
+  type CaseStep,
+  expectKeys,
+  type NftTables,
+  type ProxyCase,
+  type SavedState,
+} from './proxy-case.ts'
 
 /** Collects what probes gave; a probe that throws has failed. */
 class Probes {
@@ -230,6 +239,8 @@ async function checkTables(
 
 async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probes: Probes): Promise<void> {
   await probes.check(`${name} ${flowName(flow)}`, async () => {
+    const malformed = expectProblem(flow.expect, expectKeys)
+    if (malformed !== undefined) return malformed
     const { verdict, targets, trace } = await driver.flow(flow)
     const { expect } = flow
     const wantedVerdict = expect.verdict ?? 'accept'

@@ -173,17 +173,20 @@ export function isIngressCase(data: Readonly<Record<string, unknown>>): boolean 
   return 'cluster' in data && (own.some((key) => key in data) || steps.some((step) => step?.requests !== undefined))
 }
 
+/** The keys of the `expect` of a request. */
+export const expectKeys: Readonly<Record<string, CaseKeys>> = {
+  ...anyOf(
+    'status notStatus backend location responseHeaders headers absentHeaders upstreamLacks notSeen distribution',
+  ),
+  ...anyOf('statuses sameBackend tlsSubject httpVersion bodyLacks locationLacks reply refused'),
+  upstream: anyOf('path headers absentHeaders'),
+  seen: anyOf('backend method path headers body bodyEmpty'),
+  setCookie: anyOf('name path domain maxAge sameSite secure httpOnly has absent'),
+}
+
 const requestKeys: CaseKeys = {
   ...anyOf('method scheme host path headers body bodySize client repeat jar sni clientCert rawPath http tcp udp send'),
-  expect: {
-    ...anyOf(
-      'status notStatus backend location responseHeaders headers absentHeaders upstreamLacks notSeen distribution',
-    ),
-    ...anyOf('statuses sameBackend tlsSubject httpVersion bodyLacks locationLacks reply refused'),
-    upstream: anyOf('path headers absentHeaders'),
-    seen: anyOf('backend method path headers body bodyEmpty'),
-    setCookie: anyOf('name path domain maxAge sameSite secure httpOnly has absent'),
-  },
+  expect: expectKeys,
 }
 
 /**

@@ -26,6 +26,8 @@ it.each([
   ['passed', { headers: { Cookie: 'beta=never' }, repeat: 20, expect: { backend: 'shop/main' } }],
   ['failed', { headers: always, expect: { backend: 'shop/main' } }],
   ['failed', { headers: always, expect: { status: 418 } }],
+  ['failed', { expect: 403 }],
+  ['failed', { expect: { stauts: 403 } }],
   ['failed', { expect: { backend: 'shop/main' } }],
   ['passed', { repeat: 100, expect: { distribution: { 'shop/next': [10, 30] } } }],
   ['failed', { repeat: 100, expect: { distribution: { 'shop/next': [40, 60] } } }],

@@ -2,6 +2,7 @@
 // is skipped with its reason. A disagreement is a bug of the simulator or of the configuration.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
+import { expectProblem } from '@kubewire/kube-model/internal'
 import { mayHitMatchLimit } from '../language/values/pattern.ts'
 import { defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
@@ -18,7 +19,7 @@ import type { SourceNode } from '../simulate/source-tree.ts'
 import type { RequestOutcome, Trace } from '../simulate/trace.ts'
 import { fits } from './fits.ts'
 import { checkHeaders, type Findings } from './header-assertions.ts'
-import type { BackendSpec, ExpectSpec, RequestSpec } from './ingress-case.ts'
+import { type BackendSpec, type ExpectSpec, expectKeys, type RequestSpec } from './ingress-case.ts'
 
 /** What the requests of a case are asked about. */
 export interface SimulatedWorld {
@@ -31,6 +32,8 @@ export interface SimulatedWorld {
 
 /** One request in process. */
 export function simulateProbe(probe: string, spec: RequestSpec, world: SimulatedWorld): ProbeResult {
+  const problem = expectProblem(spec.expect, expectKeys)
+  if (problem !== undefined) return { probe, outcome: 'failed', detail: problem }
   const reason = whyNot(spec)
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
   const { model } = world
