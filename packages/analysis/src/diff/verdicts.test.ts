@@ -55,6 +55,7 @@ it('spends its budget on the changed Ingress, and says what is left', () => {
 })
 
 it('lets no text become a link or a mention in Markdown', () => {
-  const result = { ...diff(base, base), notCompared: ['http://a.test/_ @team #12 `'] }
+  const result = { ...diff(base, base), notCompared: ['http://a.test/_ @team #12 `', '"http://b.test"'] }
+  expect(printDiff(result, 'markdown')).toContain('"`http://b.test`"')
   expect(printDiff(result, 'markdown')).toContain('`http://a.test/_` `@team` `#12` \\`')
 })

@@ -32,7 +32,7 @@ export async function followQuestion(
   }
   const [first] = clients
   if (first === undefined) return []
-  const hops = atAnyAge(scene, requestTo(first, target).host, (one) =>
+  const hops = atAnyAge(scene, requestTo(first, target).host, 'verdict-and-backends', (one) =>
     follow(one, [split(plans, 'client Pods')], one === scene ? onLeg : undefined),
   )
   const { service } =

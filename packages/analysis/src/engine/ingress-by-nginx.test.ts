@@ -37,11 +37,12 @@ describe('a canary', () => {
 describe('another Ingress with the path', () => {
   const other = (pathType, annotations = {}, more = {}) => ingress('w', [`/ ${pathType} b`], annotations, more)
   const dated = (one, year) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` } })
-  const [named, unnamed] = [{ notes: /older of Ingress \S*w/ }, { notes: /^public DNS.*$/ }]
+  const [named, unnamed] = [{ says: /older of Ingress \S*w/ }, { notes: /^public DNS.*$/ }]
 
   itAnswers(apps, question, [
-    ['is named, since it may be older', [site(), other('Prefix')], {}, 'reaches a b', named],
-    ['is named with another type of prefix', [site(), other('ImplementationSpecific')], {}, 'reaches a b', named],
+    ['is named, since it may be older', [site(), other('Prefix')], {}, 'unknown at route', named],
+    ['is named with another type of prefix', [site(), other('ImplementationSpecific')], {}, 'unknown at route', named],
+    ['is not named if it has the same backend', [site(), ingress('w', ['/ Prefix a'])], {}, 'reaches a', unnamed],
     [
       'is not named if the ages are known',
       [dated(site(), 2020), dated(other('Prefix'), 2021)],

@@ -48,7 +48,7 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 export function followPublished(scene: Scene, from: Peer, question: Question): Followed {
   const target = readTarget(question)
   const own: Scene = { ...scene, arrivals: [] }
-  const hops = atAnyAge(own, target.host, (one) =>
+  const hops = atAnyAge(own, target.host, 'verdict', (one) =>
     follow(one, [next('publicName', { from, target, name: target.host })]),
   )
   return { hops, arrivals: own.arrivals }
