@@ -35,6 +35,8 @@ it.each([
   ['a path falls to another rule', [site({}, '/ Prefix web', '/a Prefix web')], [site()], [], false],
   ['a guarded path gets a wrong port', [site(guarded)], [site(guarded, '/ Prefix web 81')], ['host shop.test'], false],
   ['a guarded path names an absent Service', [site(guarded)], [site(guarded, '/ Prefix gone')], [], true],
+  ['an absent Service gets another port', [site({}, '/ Prefix gone')], [site({}, '/ Prefix gone 81')], [], true],
+  ['an absent Service keeps its port', [site({}, '/ Prefix gone')], [site(guarded, '/ Prefix gone')], [], false],
   ['an annotation breaks', [site()], [site({ 'denylist-source-range': 'office' })], ['host shop.test'], false],
   ['a protection is added', [site()], [site(guarded)], [], false],
 ])('%s', (_, before, after, cut, hasUncomparedChanges) => {

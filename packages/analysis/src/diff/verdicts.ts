@@ -6,7 +6,7 @@ import { withoutClusterDns } from '../engine/dns-hop.ts'
 import { decidingHop, type Hop, verdictOf } from '../engine/hop.ts'
 import { follow } from '../engine/hops.ts'
 import { next, type Plan, split } from '../engine/plan.ts'
-import { followPublished, publicationsOf } from '../engine/publications.ts'
+import { followPublished, type Publication, publicationsOf } from '../engine/publications.ts'
 import { readTarget } from '../engine/read-question.ts'
 import { type ExplainOptions, portOf, type Scene, sceneOf } from '../engine/scene.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
@@ -56,7 +56,26 @@ export function verdictChanges(before: Input, after: Input, options: ExplainOpti
         after: printVerdict(section === 'doubtful' ? doubt : decidingHop(is)),
       })
   }
+  result.doubtful.push(...uncheckedPorts(before, after))
   return { ...result, notCompared: left === 0 ? [] : [`the verdicts of ${left} more URLs in the changed namespaces`] }
+}
+
+/** Rules that name another port of a Service that is not in the input. Their verdict is `unknown` on both sides. */
+function uncheckedPorts(before: Input, after: Input): readonly EffectChange[] {
+  const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
+  const old = groupBy(publicationsOf(before), ruleOf)
+  return publicationsOf(after).flatMap((one) => {
+    const { service, port, question, isOtherScheme } = one
+    if (isOtherScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
+    const ports = old.get(ruleOf(one))?.map((was) => was.port)
+    if (ports === undefined || ports.includes(port)) return []
+    return {
+      subject: `host ${readTarget(question).host}`,
+      question: `${question.to} from outside`,
+      before: `port ${ports.join(' or ')} of ${printRef(service)}`,
+      after: `unknown: ${printRef(service)} is not in the input, and may have no port ${port}`,
+    }
+  })
 }
 
 /** What becomes of a URL whose rule is gone. What is deleted from the files counts as deleted. */
