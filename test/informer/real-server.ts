@@ -3,7 +3,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request as requestHttps } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:net'
@@ -33,7 +33,7 @@ export interface RealServer extends ServerUnderFaults {
 /** Starts etcd and kube-apiserver; about five seconds. */
 export async function startRealServer(flags: readonly string[] = []): Promise<RealServer> {
   const directory = mkdtempSync(join(tmpdir(), 'kw-informer-'))
-  const [etcdPort, peerPort, apiPort] = [await freePort(), await freePort(), await freePort()]
+  const [etcdPort, peerPort, apiPort] = await Promise.all([freePort(), freePort(), freePort()])
   const etcdUrl = `http://127.0.0.1:${etcdPort}`
   const peerUrl = `http://127.0.0.1:${peerPort}`
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
@@ -43,7 +43,7 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
   let api: ChildProcess | undefined
 
   const startEtcd = (): void => {
-    etcd = start('server', [
+    etcd = start('server', directory, [
       ...['--data-dir', join(directory, 'etcd'), '--unsafe-no-fsync', '--log-level', 'error'],
       ...['--listen-client-urls', etcdUrl, '--advertise-client-urls', etcdUrl],
       ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
@@ -71,7 +71,7 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
     list: async () => ((await ask('GET', collection)).body as { items: ConfigMap[] }).items,
     killApi: () => kill(api),
     startApi: async () => {
-      api = start('kube-apiserver', [
+      api = start('kube-apiserver', directory, [
         ...['--etcd-servers', etcdUrl, '--secure-port', String(apiPort), '--bind-address', '127.0.0.1'],
         // Without a default route, kube-apiserver finds no address of its own.
         ...['--advertise-address', '192.0.2.10'],
@@ -97,9 +97,13 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
           })
           return
         }
+        if (api.exitCode !== null) break
         await pause(200)
       }
-      throw new Error('kube-apiserver did not become ready within a minute')
+      const logs = ['server', 'kube-apiserver'].map((name) =>
+        readFileSync(join(directory, `${name}.log`), 'utf8').slice(-2000),
+      )
+      throw new Error(`kube-apiserver exited, or was not ready within a minute:\n${logs.join('\n')}`)
     },
     compact: async () => {
       const post = async (path: string, body: object): Promise<{ header?: { revision?: string } }> =>
@@ -130,8 +134,11 @@ export async function startRealServer(flags: readonly string[] = []): Promise<Re
   return server
 }
 
-function start(program: 'server' | 'kube-apiserver', args: readonly string[]): ChildProcess {
-  return spawn(originalBinary(program), [...args], { stdio: 'ignore' })
+function start(program: 'server' | 'kube-apiserver', directory: string, args: readonly string[]): ChildProcess {
+  const log = openSync(join(directory, `${program}.log`), 'w')
+  const child = spawn(originalBinary(program), [...args], { stdio: ['ignore', log, log] })
+  closeSync(log)
+  return child
 }
 
 async function kill(child: ChildProcess | undefined): Promise<void> {
