@@ -39,6 +39,7 @@ catalog:
   "@valibot/to-json-schema": 1.8.1
   "@dagrejs/dagre": 3.1.5
   js-yaml: 4.3.2
+  "@types/ws": 8.18.1
   "@types/js-yaml": 4.0.9
   yaml: 2.9.1
   prom-client: 15.1.3
