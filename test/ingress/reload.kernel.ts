@@ -47,6 +47,9 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('reloads under l
       ['-t1', '-c8', '-d5s', '-H', 'Host: tea.example.org', 'http://127.0.0.1/'],
       { timeoutMs: 30_000 },
     )
+    // The controller drains only if it sees connections.
+    const open = () => world.netns.mustRun('ss', ['-Htn', 'state', 'established', 'sport = :80'])
+    await world.daemon.waitUntil(async () => (await open()).split('\n').length > 8)
     for (let i = 1; i <= 3; i++) {
       await world.put(site(60 + i) as never)
       await world.daemon.waitUntil(async () => (await reloads()) >= before + i, 10_000)

@@ -62,11 +62,10 @@ export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
     stage('packages', 'kernel', { after: ['programs', 'checks'], usesRegistry: true }),
     // These wait for half of their time.
     stage('kernel', 'kernel', { ownNetwork, maxWorkers: ownNetwork ? Math.min(2 * cores, 8) : 1 }),
-    // `packages` may still run: it takes one core at most.
     stage('timed', 'kernel', {
       ownNetwork,
       maxWorkers: ownNetwork ? Math.min(cores, 2) : 1,
-      after: ['checks', 'libraries', 'unit', 'kernel'],
+      after: ['checks', 'libraries', 'unit', 'kernel', 'packages'],
     }),
   ]
 }
