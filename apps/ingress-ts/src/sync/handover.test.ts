@@ -139,6 +139,18 @@ it('clients are asked to reconnect before a reload, which also happens if that f
   expect(await apply()).toEqual(['load 600:'])
 })
 
+it('a reload during a drain drains again, although no client is connected at that moment', async () => {
+  const { world, apply } = await obedient()
+  const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(0)
+  onTestFinished(() => now.mockRestore())
+  world.status = 'Active connections: 12'
+  await apply()
+  world.status = 'Active connections: 1'
+  expect(await apply()).toEqual(['drain 1200', 'sleep 200', 'load 600:'])
+  now.mockReturnValue(1200)
+  expect(await apply()).toEqual(['load 600:'])
+})
+
 it('a password file outlives its configuration by one reload', async () => {
   const { parts, apply } = await obedient()
   const present = []

@@ -33,6 +33,7 @@ interface Handed {
 /** Creates the functions that start or reload nginx. */
 export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'amendReload'> {
   const { files, nginx, push } = parts
+  const drainConnections = createDrain(parts)
   let previousFiles: ReadonlySet<string> = new Set()
   let current: Handed | undefined
   const load = async (
@@ -61,7 +62,7 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
           mode: 0o600,
         }),
       start: () => loadBy(() => nginx.start(files.configFile)),
-      reload: () => loadBy(() => drainConnections(parts).then(nginx.reload)),
+      reload: () => loadBy(() => drainConnections().then(nginx.reload)),
       'await-old-workers': () => systemClock.sleep(oldWorkersMs),
       'take-over': () => push.takeOver(),
     }
@@ -96,16 +97,23 @@ function linesOf(routes: DataChange['routes']): string[] {
 }
 
 /** A reload closes idle connections, and loses a request that is on its way. So responses first ask clients to reconnect. */
-async function drainConnections({ push, flags, log }: NginxParts): Promise<void> {
-  const drainMs = flags['reload-drain']
-  try {
-    // This request is one of the connections.
-    if (drainMs <= 0 || Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
-    // The old workers go on for as long as the new ones take to start.
-    await push.drain(drainMs + 1000)
-    await systemClock.sleep(drainMs)
-  } catch (error) {
-    log.warn('connections are not drained before the reload', { error: error instanceof Error ? error.message : '' })
+function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
+  let drainsUntilMs = Number.NEGATIVE_INFINITY
+  return async () => {
+    const drainMs = flags['reload-drain']
+    if (drainMs <= 0) return
+    try {
+      // During the drain of the reload before, every client may be between two connections.
+      const isDraining = systemClock.nowMs() < drainsUntilMs
+      // This request is one of the connections.
+      if (!isDraining && Number(/Active connections: (\d+)/.exec(await push.status())?.[1] ?? 0) <= 1) return
+      // The old workers go on for as long as the new ones take to start.
+      await push.drain(drainMs + 1000)
+      drainsUntilMs = systemClock.nowMs() + drainMs + 1000
+      await systemClock.sleep(drainMs)
+    } catch (error) {
+      log.warn('connections are not drained before the reload', { error: error instanceof Error ? error.message : '' })
+    }
   }
 }
 
