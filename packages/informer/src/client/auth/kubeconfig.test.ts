@@ -245,3 +245,27 @@ it.each(['proxy-url', 'HTTPS_PROXY'])('opens a tunnel through the proxy of %s', 
   proxy.close()
   expect(asked).toEqual(['api.invalid:6443'])
 })
+
+it('does not run the plugin of a user who has certificate files', async () => {
+  const files = `client-certificate: ${await file('crt', 'C')}, client-key: ${await file('key', 'K')}`
+  const credentials = await credentialsOf(config(`${files}, exec: {command: "false"}`))
+  expect(credentials).toEqual({ headers: {}, tls: { cert: 'C', key: 'K' } })
+})
+
+it('escapes the keys of as-user-extra for a header name', async () => {
+  const { headers } = await credentialsOf(config('as: ann, as-user-extra: {"a/(b)": [c]}'))
+  expect(headers).toEqual({ 'impersonate-user': 'ann', 'impersonate-extra-a%2F%28b%29': ['c'] })
+})
+
+it('has one directory if the user and the cluster are in one file', async () => {
+  expect(await readKubeconfig({ path: await file('config', config('token: a')) })).toEqual({
+    contextName: 'main',
+    cluster: { server: 'https://192.0.2.1:6443' },
+    user: { token: 'a' },
+    directory,
+  })
+})
+
+it('sends a user name without a password', async () => {
+  expect((await credentialsOf(config('username: me'))).headers).toEqual({ authorization: `Basic ${base64('me:')}` })
+})

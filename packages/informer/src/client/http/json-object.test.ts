@@ -93,3 +93,26 @@ describe('brackets and quotes', () => {
     expect(skipValue(Buffer.from(text), 0, Buffer.byteLength(text))).toBe(end),
   )
 })
+
+it.each([{ labels: { a: 'b' } }, { finalizers: ['a'] }, { ownerReferences: [{ name: 'metadata' }] }])(
+  'drops managed fields that follow %j',
+  (before) => {
+    expect(parse({ spec: before, metadata: { ...before, managedFields: fields } })).toEqual({
+      spec: before,
+      metadata: before,
+    })
+  },
+)
+
+it('parses the objects of a buffer alike in any order', () => {
+  const kept = { metadata: { name: 'a' } }
+  const texts = [fields, undefined, fields, undefined].map((managedFields) =>
+    JSON.stringify({ metadata: { name: 'a', managedFields } }),
+  )
+  const bytes = Buffer.from(texts.join(''))
+  const parser = createObjectParser()
+  for (const index of [0, 1, 2, 3, 2, 0, 0, 3, 1, 0]) {
+    const start = texts.slice(0, index).join('').length
+    expect(parser.parse(bytes, start, start + texts[index].length, 1)).toEqual(kept)
+  }
+})

@@ -137,3 +137,39 @@ describe('frames of a watch', () => {
     ])
   })
 })
+
+describe('the first frame', () => {
+  const first = async (text, scope = {}) => (await readFrames(chunksOf(text, 1000), ConfigMaps, scope).next()).value
+  const long = 'x'.repeat(100)
+
+  it('keeps managed fields only when asked to', async () => {
+    const metadata = { name: 'a', managedFields: [{ manager: 'kubectl' }] }
+    const text = line('ADDED', { metadata })
+    expect((await first(text)).object.metadata).toEqual({ name: 'a' })
+    expect((await first(text, { managedFields: true })).object.metadata).toEqual(metadata)
+  })
+
+  it.each([
+    ['unknown watch event type undefined', 'null\n'],
+    [`unknown watch event type "${long.slice(0, 79)}`, line(long, {})],
+    ['expected an object with a name, got none', line('ADDED', {})],
+    [`expected a ConfigMap, got a ${long.slice(0, 80)}`, line('ADDED', object('a', { kind: long }))],
+  ])('reports: %s', async (message, text) => {
+    expect(await first(text)).toMatchObject({ type: 'INVALID', error: { step: 'frame', message } })
+  })
+
+  it.each([
+    ['<html>\n', 'invalid JSON from the API server'],
+    ['{"type":', 'ended in the middle of an event'],
+  ])('fails the watch if it is %j', async (text, reason) => {
+    await expect(first(text)).rejects.toMatchObject({ step: 'watch', message: expect.stringContaining(reason) })
+  })
+
+  it('may be a bookmark without metadata', async () => {
+    expect(await first(line('BOOKMARK', {}))).toEqual({
+      type: 'BOOKMARK',
+      resourceVersion: '',
+      isInitialEventsEnd: false,
+    })
+  })
+})

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createListSplitter } from './split-list.ts'
 
 function read(bytes: Buffer, cuts: readonly number[] = []): { items: unknown[]; envelope: unknown } {
@@ -135,5 +135,48 @@ describe('a list cut into items', () => {
     expect(splitter.push(Buffer.from('{"items":[{"a":1},{"a":2},{"a":'))).toEqual([{ a: 1 }, { a: 2 }])
     expect(splitter.push(Buffer.from('3},{"a":4}]}'))).toEqual([{ a: 3 }])
     expect(splitter.end()).toEqual({ items: [{ a: 4 }], envelope: { items: [] } })
+  })
+})
+
+it.each([' ', '\n', '\r\n', '\t '])('reads %j between the brackets as no item', (space) => {
+  expect(read(Buffer.from(`{"items":[${space}]}`)).items).toEqual([])
+  expect(read(Buffer.from(`{"items":[${space}1]}`)).items).toEqual([1])
+})
+
+it.each([{ items: { a: [1] } }, { columns: [[1]], metadata: { items: [1] } }])('finds no items in %j', (envelope) => {
+  expect(read(Buffer.from(JSON.stringify(envelope)))).toEqual({ items: [], envelope })
+})
+
+describe('the work for a long list', () => {
+  const chunkBytes = 8192
+  function workFor(items) {
+    const bytes = Buffer.from(JSON.stringify({ items }))
+    const spies = [vi.spyOn(Buffer, 'concat'), vi.spyOn(Buffer.prototype, 'indexOf'), vi.spyOn(JSON, 'parse')]
+    onTestFinished(() => vi.restoreAllMocks())
+    const found = read(
+      bytes,
+      Array.from({ length: bytes.length / chunkBytes }, (_, at) => (at + 1) * chunkBytes),
+    )
+    const [copies, searches, parses] = spies.map(({ mock }) => [...mock.results])
+    expect(found.items).toEqual(items)
+    const copiedBytes = copies.reduce((sum, { value }) => sum + value.length, 0)
+    return { copies: copiedBytes / bytes.length, searches: searches.length, parses: parses.length }
+  }
+
+  it('is one search and one parse for each item, and a copy only of those that span chunks', () => {
+    const work = workFor(Array(200).fill({ metadata: { name: 'a' }, words: Array(40).fill('word') }))
+    expect(work.parses).toBe(201)
+    expect(work.searches).toBeLessThan(300)
+    expect(work.copies).toBeLessThan(0.1)
+  })
+
+  it('is linear in the size of a large item', () => {
+    expect(workFor([{ data: 'x'.repeat(50 * chunkBytes) }]).copies).toBeLessThan(3)
+  })
+
+  it('holds back at most 1 MiB of items that begin differently', () => {
+    const splitter = createListSplitter()
+    const text = `{"items":[{"a":1},{"b":"${'x'.repeat(1 << 20)}"},`
+    expect(splitter.push(Buffer.from(text))).toHaveLength(2)
   })
 })

@@ -1,0 +1,103 @@
+import { getEventListeners, once } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { afterEach, expect, it, vi } from 'vitest'
+import { connectionError } from './connection.ts'
+import { ConnectionPool } from './pool.ts'
+
+afterEach(() => vi.useRealTimers())
+
+/** A pool of scripted connections, which are `open`, `retired` or `destroyed`. */
+function poolOf(overrides = {}) {
+  const states = []
+  const pool = new ConnectionPool(async () => {
+    const index = states.push('open') - 1
+    const socket = new PassThrough()
+    const become = (state) => () => {
+      states[index] = state
+      socket.destroy()
+    }
+    return {
+      isMultiplexed: true,
+      closed: once(socket, 'close'),
+      canSend: () => states[index] === 'open',
+      send: async () => ({ body: new PassThrough() }),
+      retire: become('retired'),
+      destroy: become('destroyed'),
+      ...overrides,
+    }
+  })
+  return { pool, states }
+}
+const get = (signal = new AbortController().signal) => ({ method: 'GET', signal })
+
+it('is empty only without connections and dials, and takes no request once closed', async () => {
+  const { pool, states } = poolOf()
+  expect(pool.isEmpty).toBe(true)
+  const sent = pool.send(get())
+  expect(pool.isEmpty).toBe(false)
+  await sent
+  expect(pool.isEmpty).toBe(false)
+  await pool.close()
+  expect(pool.isEmpty).toBe(true)
+  await expect(pool.send(get())).rejects.toThrow('aborted')
+  expect(states).toEqual(['destroyed'])
+})
+
+it('closes a connection that opens after close()', async () => {
+  const { pool, states } = poolOf()
+  const sent = expect(pool.send(get())).rejects.toHaveProperty('code', 'ECONNRESET')
+  await Promise.all([pool.close(), sent])
+  expect(states).toEqual(['destroyed'])
+})
+
+it('serves a request that was waiting at retire(), and retires its connection', async () => {
+  const { pool, states } = poolOf()
+  await Promise.all([pool.send(get()), pool.retire()])
+  expect(states).toEqual(['retired'])
+})
+
+it.each([
+  ['ECONNRESET', 1],
+  ['ETIMEDOUT', 1],
+  ['REFUSED_STREAM', 4],
+])('after %s on a new connection, sends %i times in all', async (code, times) => {
+  const send = vi.fn().mockRejectedValue(connectionError(code, 'lost'))
+  await expect(poolOf({ send }).pool.send(get())).rejects.toHaveProperty('code', code)
+  expect(send).toHaveBeenCalledTimes(times)
+})
+
+it('sends no aborted request on an open connection', async () => {
+  const { pool } = poolOf()
+  await pool.send(get())
+  await expect(pool.send(get(AbortSignal.abort()))).rejects.toThrow('aborted')
+})
+
+it.each([
+  [true, 'open'],
+  [false, 'retired'],
+])('after an aborted response, a connection with isMultiplexed %s is %s', async (isMultiplexed, state) => {
+  const { pool, states } = poolOf({ isMultiplexed })
+  const stop = new AbortController()
+  const { body } = await pool.send(get(stop.signal))
+  stop.abort()
+  await once(body.destroy(), 'close')
+  expect([states, getEventListeners(stop.signal, 'abort')]).toEqual([[state], []])
+})
+
+it.each([
+  ['after 30 s', () => vi.advanceTimersByTime(1)],
+  ['when its last request gives up', (_pool, stop) => stop.abort()],
+  ['at close()', (pool) => pool.close()],
+])('stops a dial %s', async (_when, act) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const dial = vi.fn((signal) => once(signal, 'abort').then(() => Promise.reject(signal.reason)))
+  const [pool, stop] = [new ConnectionPool(dial), new AbortController()]
+  const sent = pool.send(get(stop.signal)).catch((error) => error.message)
+  const [signal] = dial.mock.lastCall
+  vi.advanceTimersByTime(29_999)
+  expect(signal.aborted).toBe(false)
+  act(pool, stop)
+  await new Promise(setImmediate)
+  expect([signal.aborted, vi.getTimerCount()]).toEqual([true, 0])
+  expect(await sent).toContain('aborted')
+})
