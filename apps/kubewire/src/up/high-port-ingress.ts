@@ -12,6 +12,7 @@ import { bundlePath } from './daemons.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import type { HighPorts } from './high-port.ts'
 import { highPortSlices, ownAddress } from './high-port-slices.ts'
+import { installHint } from './install-hint.ts'
 import { DemoError } from './netns.ts'
 
 /** The running controller with what it needs. */
@@ -26,8 +27,7 @@ export function whyNoNginx(): string | undefined {
   const found = spawnSync('nginx', ['-v'], { stdio: 'ignore' })
   if (found.error === undefined)
     return ownAddress() === undefined ? 'this machine has no non-loopback address for endpoints' : undefined
-  const packages = 'nginx libnginx-mod-http-lua libnginx-mod-stream libnginx-mod-http-headers-more-filter lua-cjson'
-  return `nginx is missing: apt-get update && apt-get install -y --no-install-recommends ${packages}`
+  return `nginx is missing: ${installHint(['nginx'])}`
 }
 
 /** Starts everything; `objects` are those of the cluster, `secret` among them. */

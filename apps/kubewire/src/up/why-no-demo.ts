@@ -1,6 +1,7 @@
 // What keeps the real demo from running here, as sentences with the way out.
 
 import { spawnSync } from 'node:child_process'
+import { installHint } from './install-hint.ts'
 
 /** Nothing when everything is there. */
 export function whyNoDemo(): string[] {
@@ -8,9 +9,9 @@ export function whyNoDemo(): string[] {
   if (process.getuid?.() !== 0) return ['network namespaces and rules need root: sudo npm run demo']
   const missing = [...needed].filter(([program]) => spawnSync(program, ['-V'], { stdio: 'ignore' }).error !== undefined)
   if (missing.length > 0) {
-    const packages = [...new Set(missing.map(([, name]) => name))].join(' ')
+    const packages = missing.map(([, name]) => name)
     const programs = missing.map(([program]) => program).join(', ')
-    return [`missing programs: ${programs}; apt-get update && apt-get install -y --no-install-recommends ${packages}`]
+    return [`missing programs: ${programs}; ${installHint(packages)}`]
   }
   const probe = `kw${process.pid}-probe`
   const made = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })

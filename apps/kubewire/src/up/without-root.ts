@@ -20,6 +20,7 @@ import { waitForFirstAnswer } from './first-answer.ts'
 import { findHighPorts, type HighPorts, highPortWords, highPortWorld } from './high-port.ts'
 import { startHighPortDns } from './high-port-dns.ts'
 import { startHighPortIngress, whyNoNginx } from './high-port-ingress.ts'
+import { installHint } from './install-hint.ts'
 import { planDemo } from './plan.ts'
 import { runChecks } from './run-checks.ts'
 import { untilSignal } from './until-signal.ts'
@@ -103,7 +104,7 @@ function bind<World>(check: Check<World>, world: World, ports: HighPorts, reason
 
 function whyNoProgram(program: string, debianPackage: string): string | undefined {
   if (spawnSync(program, ['-V'], { stdio: 'ignore' }).error === undefined) return undefined
-  return `${program} is missing: apt-get update && apt-get install -y --no-install-recommends ${debianPackage}`
+  return `${program} is missing: ${installHint([debianPackage])}`
 }
 
 function closingWords(ports: HighPorts, hasIngress: boolean): string {
