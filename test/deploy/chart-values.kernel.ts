@@ -9,6 +9,8 @@ import { parse } from 'yaml'
 import { declaredValues } from '../../tools/reference/helm-values.ts'
 import { at, hasHelm, type Json, type Manifest, one, render, root } from './render-chart.ts'
 
+const { appVersion } = parse(readFileSync(join(root, 'deploy/ingress-ts/chart/Chart.yaml'), 'utf8'))
+
 const workload = (chart: string, values: Json) =>
   one(render(chart, values), chart === 'kube-proxy-ts' ? 'DaemonSet' : 'Deployment')
 const ignoredBy = (object: Manifest) => at(object, 'metadata.annotations.kubewire/ignored-values')
@@ -52,12 +54,12 @@ describe.runIf(hasHelm)('values copied from the ingress-nginx chart', () => {
   const image = { image: 'ingress-nginx/controller', tag: 'v1.15.1', digest: 'sha256:0123' }
 
   it.each([
-    [image, 'registry.example.org/kubewire/ingress-ts:0.1'],
-    [{ ...image, registry: 'mirror.test' }, 'mirror.test/kubewire/ingress-ts:0.1'],
+    [image, `registry.example.org/kubewire/ingress-ts:${appVersion}`],
+    [{ ...image, registry: 'mirror.test' }, `mirror.test/kubewire/ingress-ts:${appVersion}`],
     [{ ...image, repository: 'own.test/ingress', tag: '7' }, 'own.test/ingress:7'],
     [
       { repository: 'k8s.gcr.io/ingress-nginx/controller', tag: 'v1.1.0' },
-      'registry.example.org/kubewire/ingress-ts:0.1',
+      `registry.example.org/kubewire/ingress-ts:${appVersion}`,
     ],
     [{ repository: 'own.test/ingress', tag: 'v1.0.0', digest: 'sha256:45' }, 'own.test/ingress:v1.0.0@sha256:45'],
   ])('the image %j becomes %s', (given, expected) => {
@@ -227,7 +229,7 @@ describe.runIf(hasHelm)('values copied from the ingress-nginx chart', () => {
 describe.runIf(hasHelm)('values copied from the CoreDNS chart', () => {
   it('install coredns-ts', () => {
     const deployment = workload('coredns-ts', { image: { repository: 'coredns/coredns', tag: '1.12.0' } })
-    expect(imageOf(deployment)).toBe('registry.example.org/kubewire/coredns-ts:0.1')
+    expect(imageOf(deployment)).toBe(`registry.example.org/kubewire/coredns-ts:${appVersion}`)
     expect(ignoredBy(deployment)).toBe('image.repository, image.tag')
   })
 
