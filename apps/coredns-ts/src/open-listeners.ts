@@ -159,7 +159,7 @@ async function listenStreams(first: Endpoint, { metrics, log, boundary, ways }: 
   )
   return {
     update(next) {
-      for (const socket of server.connections) {
+      for (const socket of server.connections()) {
         if (siteFor(socket, next).admission !== siteFor(socket, endpoint).admission) socket.destroy()
       }
       server.setBounds(next.siteAt('').bounds)

@@ -29,7 +29,8 @@ export interface ListenerEvents {
 /** A listening socket. */
 export interface BoundedServer {
   readonly port: number
-  readonly connections: ReadonlySet<StreamSocket>
+  /** Those that are open now. */
+  connections(): readonly StreamSocket[]
   /** Applies to connections accepted from now on. */
   setBounds(bounds: ConnectionBounds): void
   /** Stops listening and ends every connection. */
@@ -58,7 +59,10 @@ export async function listenBounded(
   events: ListenerEvents = {},
   create: typeof createServer = createServer,
 ): Promise<BoundedServer> {
-  const connections = new Set<StreamSocket>()
+  // Not a Set: its outgrown tables would keep closed connections alive until the next full garbage collection.
+  const slots: (StreamSocket | undefined)[] = []
+  const freeSlots: number[] = []
+  const connections = (): StreamSocket[] => slots.filter((socket) => socket !== undefined)
   let { maxConnections, maxPerClient } = bounds
   const perClient = new Map<string, number>()
   const onConnection = (socket: StreamSocket): void => {
@@ -66,14 +70,17 @@ export async function listenBounded(
     if (socket.remoteAddress === undefined) return void socket.destroy()
     const client = plainAddress(socket.remoteAddress)
     const held = perClient.get(client) ?? 0
-    if (connections.size >= maxConnections || held >= maxPerClient) {
-      events.onRefused?.(connections.size >= maxConnections ? 'listener' : 'client')
+    const isFull = slots.length - freeSlots.length >= maxConnections
+    if (isFull || held >= maxPerClient) {
+      events.onRefused?.(isFull ? 'listener' : 'client')
       return void socket.destroy()
     }
     perClient.set(client, held + 1)
-    connections.add(socket)
+    const slot = freeSlots.pop() ?? slots.length
+    slots[slot] = socket
     socket.on('close', () => {
-      connections.delete(socket)
+      slots[slot] = undefined
+      freeSlots.push(slot)
       const left = (perClient.get(client) ?? 1) - 1
       if (left === 0) perClient.delete(client)
       else perClient.set(client, left)
@@ -99,7 +106,7 @@ export async function listenBounded(
     },
     async close() {
       listener.close()
-      for (const socket of connections) socket.destroy()
+      for (const socket of connections()) socket.destroy()
     },
   }
 }
