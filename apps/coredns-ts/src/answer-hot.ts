@@ -1,7 +1,7 @@
 // The short way of a hot question: no values in between, only bytes, and counters that were looked up before.
 
 import { performance } from 'node:perf_hooks'
-import { type Arrival, decodeQuery } from '@kubewire/dns-core'
+import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
 import type { Answering } from './answer-bytes.ts'
 import type { Way } from './metrics/count-requests.ts'
 
@@ -20,10 +20,11 @@ export function answerHot(
   way: Way,
   out: Uint8Array,
   isFollowing: boolean,
+  sender: { client(): PeerAddress },
 ): number {
   const startMs = isFollowing ? lastMs : performance.now()
   const { hot, count } = answering
-  const replyBytes = hot.answer(bytes, requestBytes, way, out)
+  const replyBytes = hot.answer(bytes, requestBytes, way, out, sender)
   // What takes the ordinary way is measured there; the next one begins after it.
   lastMs = performance.now()
   if (replyBytes > 0) count.hot(hot.answered, hot.isDnssecOk, way, requestBytes, replyBytes, lastMs - startMs)

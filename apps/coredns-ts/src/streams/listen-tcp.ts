@@ -115,6 +115,10 @@ class ClientConnection implements ReplyTarget {
     socket.resume()
   }
 
+  client(): PeerAddress {
+    return this.arrival.client
+  }
+
   send(message: Uint8Array): void {
     this.gather(message, message.length)
   }
@@ -200,7 +204,7 @@ class ClientConnection implements ReplyTarget {
     let written = 0
     if (length <= question.length) {
       copyBytes(this.input, at, length, question, 0)
-      written = answerHot(answering, question, length, this.way, reply, isFollowing)
+      written = answerHot(answering, question, length, this.way, reply, isFollowing, this)
     }
     if (written > 0) {
       this.gather(reply, written)

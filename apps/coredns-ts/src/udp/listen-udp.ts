@@ -104,7 +104,7 @@ function receiverOf(current: () => Endpoint, family: 4 | 6, wildcard: string): D
     answerNow(message, length, out, isFollowing, ends) {
       const bound = boundOf(ends)
       const { answering } = current().siteAt(bound)
-      const written = answerHot(answering, message, length, way, out, isFollowing)
+      const written = answerHot(answering, message, length, way, out, isFollowing, ends)
       if (written > 0 && answering.hot.logger !== undefined)
         logHot(answering, message.subarray(0, length), arrivalOf(ends, bound))
       return written

@@ -9,7 +9,7 @@ import type { ZoneOptions } from '../kube/zone-options.ts'
 import type { ByteBudget } from '../limits/memory-limits.ts'
 import type { Name } from '../message/name.ts'
 import type { Eventually, Outcome } from '../message/outcome.ts'
-import type { Query } from '../message/query.ts'
+import type { PeerAddress, Query } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { Reply } from '../message/reply.ts'
 
@@ -156,6 +156,7 @@ export interface Context {
   readonly answeredBy: {
     plugin: string
     repeat?: Repeat
+    condition?: RepeatCondition
     rewritten?: Query
     error?: string
     /** Alias targets that were read for the reply, also those that do not exist and so do not appear in it. */
@@ -165,6 +166,14 @@ export interface Context {
     /** What `forward` received; the cache stores these bytes if no plugin changed the reply. */
     received?: { readonly reply: Reply; readonly bytes?: Uint8Array }
   }
+}
+
+/** Restricts a `Repeat` whose response depends on the client, as one from `autopath` does. */
+export interface RepeatCondition {
+  /** Whether this client would get the same response now. */
+  holdsFor(client: PeerAddress): boolean
+  /** Counts a response that was repeated. */
+  count(): void
 }
 
 /** Permission to send a cached response again without calling any plugin. */
@@ -200,7 +209,12 @@ export interface ServerFacts {
   /** In a block with `autopath`: what `hot` would be for the queries that it passes on. */
   readonly searched?: ServerFacts['hot']
   /** Set where replies of the cache reach the asker unchanged but for their order. */
-  readonly cached?: { readonly isShuffled: boolean; readonly skipped?: SkippedPlugins }
+  readonly cached?: {
+    readonly isShuffled: boolean
+    readonly skipped?: SkippedPlugins
+    /** `autopath` may change them, so only those with a `RepeatCondition` may be repeated. */
+    readonly needsCondition?: boolean
+  }
 }
 
 /** An upstream's response, or the error that prevented one. */

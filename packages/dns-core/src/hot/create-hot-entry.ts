@@ -13,7 +13,7 @@ import type { HotTable } from './hot-table.ts'
 
 /** How an entry is to be made. */
 export interface HotForm
-  extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'cluster' | 'maxUdpBytes'> {
+  extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'> {
   readonly isShuffled: boolean
 }
 
@@ -22,7 +22,7 @@ export interface HotForm
  * stays as it would be sent, and so does one for a subtree, since the length of its question varies.
  */
 export function createHotEntry(query: Query, reply: Reply, form: HotForm, table: HotTable): HotEntry {
-  const { group, subject, coversSubtree, logger, isShuffled, cluster, maxUdpBytes } = form
+  const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = form
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
   // As over a stream: whole, without an OPT record.
@@ -43,12 +43,13 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
     subject,
     coversSubtree,
     logger,
+    condition,
     next: undefined,
     memory,
     at,
     questionLength,
     tailLength,
-    isExactCase: coversSubtree || (!isCached && dependsOnLetters(query, reply)),
+    isExactCase: coversSubtree || condition !== undefined || (!isCached && dependsOnLetters(query, reply)),
     variant: isCached ? variantOf(query) : -1,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
     turn: 0,

@@ -7,7 +7,7 @@ import type { QueryLogger, Repeat, ServerFacts, SkippedPlugins } from '../chain/
 import { subjectsOf } from '../kube/subjects.ts'
 import type { ChangedNames, ZoneIndex } from '../kube/zone-index.ts'
 import { foldName, labelsOf } from '../message/name.ts'
-import type { Query } from '../message/query.ts'
+import type { PeerAddress, Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import type { Answer } from '../server/dns-server.ts'
 import { fragmentBytes } from '../wire/writer.ts'
@@ -86,13 +86,21 @@ export class HotAnswers {
 
   /**
    * Writes the answer to the first `length` bytes into `out`; its length. 0 when there is none yet, or when it has no room
-   * in `out` or for the client.
+   * in `out` or for the client. Responses that depend on the client are used only if `sender` is given.
    */
-  answer(bytes: Uint8Array, length: number, { isDatagram, family }: HotArrival, out: Uint8Array): number {
+  answer(
+    bytes: Uint8Array,
+    length: number,
+    { isDatagram, family }: HotArrival,
+    out: Uint8Array,
+    sender?: { client(): PeerAddress },
+  ): number {
     const { asked } = this
     if (!readHotQuestion(bytes, length, asked)) return 0
     const entry = this.find(bytes, asked.hash, 12) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
+    const { condition } = entry
+    if (condition !== undefined && (sender === undefined || !condition.holdsFor(sender.client()))) return 0
     asked.udpSize = Math.min(asked.udpSize, entry.maxUdpBytes)
     let limit = isDatagram ? Math.max(512, asked.udpSize) : 65_535
     // What stands in full would be compressed before it is cut into fragments.
@@ -100,6 +108,7 @@ export class HotAnswers {
     const written = writeHotEntry(entry, bytes, asked, limit, out)
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
+    condition?.count()
     this.logger = entry.logger
     this.answered = entry.group
     this.isDnssecOk = asked.dnssecOk
@@ -160,14 +169,17 @@ export class HotAnswers {
   private learnCached(query: Query, answer: Replied): void {
     const { reply, facts, repeat } = answer
     if (facts.cached === undefined || repeat === undefined) return
-    if (this.seen?.repeats(foldName(query.name), query.type) === false) return
+    const name = foldName(query.name)
+    // The alias of `autopath` is spelled as asked.
+    if (facts.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
+    if (this.seen?.repeats(name, query.type) === false) return
     if (facts.cached.isShuffled && !isTurnable(reply)) return
     repeat.onEnd?.(this.release)
     this.keep(query, answer, repeat, false)
   }
 
   private keep(query: Query, answer: Replied, subject: HotEntry['subject'], coversSubtree: boolean): void {
-    const { reply, facts } = answer
+    const { reply, facts, condition } = answer
     const isCluster = typeof subject === 'string'
     const source = isCluster ? facts.hot : facts.cached
     if (source === undefined || source.skipped?.ignores(query) === false) return
@@ -178,7 +190,7 @@ export class HotAnswers {
     const isShuffled = source.isShuffled && isTurnable(reply)
     const cluster = isCluster ? facts.hot : undefined
     const maxUdpBytes = source.skipped?.maxUdpBytes ?? 65_535
-    const form = { group, subject, coversSubtree, logger, isShuffled, cluster, maxUdpBytes }
+    const form = { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes }
     this.follow(cluster?.index, source.skipped)
     this.table.add(createHotEntry(query, reply, form, this.table))
     if (coversSubtree) this.subtreeDepths = [...new Set(this.subtreeDepths).add(labelsOf(query.name).length)]

@@ -1,7 +1,7 @@
 // One ready answer as bytes: the folded question, and everything behind it as it goes out, OPT left out. Writing it is a
 // copy; what changes with time (a serial, TTLs) is patched into the kept bytes when it has changed.
 
-import type { QueryLogger, Repeat, ServerFacts } from '../chain/plugin.ts'
+import type { QueryLogger, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
 import { rrType } from '../message/record-types.ts'
 import { readUint16 } from '../wire/reader.ts'
 import { writeUint16, writeUint32 } from '../wire/write-record.ts'
@@ -26,6 +26,7 @@ export interface HotEntry {
   /** An NXDOMAIN for every name below its own (RFC 8020). */
   readonly coversSubtree: boolean
   readonly logger: QueryLogger | undefined
+  readonly condition: RepeatCondition | undefined
   /** Another answer with the same hash. */
   next: HotEntry | undefined
   /** Bytes of many answers; this one's question begins at `at`, flags and counts come behind it, then the tail. */

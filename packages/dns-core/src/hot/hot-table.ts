@@ -70,12 +70,13 @@ export class HotTable {
     this.account(entry, -1)
   }
 
-  private account({ memory, questionLength, ttlOffsets, logger }: HotEntry, change: 1 | -1): void {
+  private account({ memory, questionLength, ttlOffsets, logger, condition }: HotEntry, change: 1 | -1): void {
     const before = this.blockUsers.get(memory) ?? 0
     const after = before + change
     if (after === 0) this.blockUsers.delete(memory)
     else this.blockUsers.set(memory, after)
     if (before === 0 || after === 0) this.bytes += change * memory.length
     this.bytes += change * ((logger === undefined ? 1 : 2) * entryBytes + questionLength + 8 * ttlOffsets.length)
+    if (condition !== undefined) this.bytes += change * (entryBytes + questionLength)
   }
 }

@@ -36,6 +36,9 @@ const searching = {
   'a cache': `${verified()}\ncache 30\nloadbalance`,
   'no cache': verified('ignore empty_service'),
   hosts: `${verified()}\nhosts /hosts {\nreload 1s\nfallthrough\n}\ncache 30`,
+  'a log and half a cache': `log . "{name} {remote} {rcode}"\n${verified()}\ncache 30 {\ndisable denial\nprefetch 2 1m 50%\n}`,
+  'a search domain of the node': `${verified()}\ncache 30 # search`,
+  rewrite: `rewrite name b.shop.svc.cluster.local a.shop.svc.cluster.local\n${verified()}\ncache 30`,
   fallthrough: verified('fallthrough'),
   template: `${verified()}\ntemplate IN A example.svc.cluster.local {\nanswer "{{ .Name }} 5 IN A 192.0.2.99"\n}`,
   acl: `${verified()}\nacl example.cluster.local {\nfilter\n}`,
@@ -72,6 +75,8 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
   const timers = new Set<{ atMs: number; callback: () => void }>()
   const log: string[] = []
   const sinks = {}
+  const searches = { value: 0 }
+  const counter = (name) => (name === 'coredns_autopath_success_total' ? searches : { value: 0 })
   const server = testServer(`. {\n${lines}\nforward . 192.0.2.53\n}`, {
     objects: [namespace('shop'), namespace('data')],
     ports: {
@@ -82,7 +87,8 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
         sink.markSynced()
         return { close() {} }
       },
-      readFile: () => world.hosts,
+      readFile: (path) => (path === '/etc/resolv.conf' && lines.includes('# search') ? 'search example' : world.hosts),
+      metrics: { add: (name) => counter(name).value++, set() {}, observe() {}, counter },
       fileStamp: () => world.hosts,
       schedule(delayMs, callback) {
         const timer = { atMs: world.nowMs + delayMs, callback }
@@ -121,7 +127,8 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
     async ask(asked) {
       const bytes = encodeQuery(asked)
       const { query } = decodeQuery(bytes, asked)
-      const length = hasShortcuts ? hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, out) : 0
+      const sender = { client: () => asked.client }
+      const length = hasShortcuts ? hot.answer(bytes, bytes.length, { isDatagram: true, family: 4 }, out, sender) : 0
       let response = out.subarray(0, length)
       if (length > 0) {
         self.shortcuts++
@@ -135,13 +142,15 @@ function start(lines: string, world: ReturnType<typeof createWorld>, hasShortcut
       const records = [answer, authority, additional].map((all) =>
         all.map((one) => printRecord(one).toLowerCase()).sort(),
       )
-      return { ...head, records, log: log.splice(0) }
+      const alias = lines.includes('autopath') && answer[0]?.type === rrType.CNAME ? answer[0].name : undefined
+      return { ...head, records, alias, searches: searches.value, log: log.splice(0) }
     },
   }
   return self
 }
 
 const client = { address: '10.20.0.9', port: 40_000 }
+const stranger = { address: '10.20.0.10', port: 40_000 }
 const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 0)
 const seeds = (process.env.KUBEWIRE_THOROUGH ? [0, 1, 2] : [0]).map((i) => 1 + ((firstSeed + i) % 200_000))
 
@@ -209,15 +218,66 @@ async function compare(lines: string, seed: number, asked: readonly string[]) {
       popular[below(popular.length)] = makeQuery()
       for (const server of both) await server.runTimers()
     }
-    const query = pick(popular)
+    const isStranger = lines.includes('autopath') && below(8) === 0
+    const query = { ...pick(popular), ...(isStranger && { client: stranger }) }
     expect(await both[0].ask(query), `step ${step}: ${query.name} ${query.type}`).toEqual(await both[1].ask(query))
   }
   return both[0]
 }
 
 describe.each(Object.entries(searching))('autopath with %s', (_name, lines) => {
-  it.each(seeds)('leaves out only search list entries that do not exist, seed %i', async (seed) => {
+  it.each(seeds)('answers as if it walked the whole search list each time, seed %i', async (seed) => {
     await compare(`${lines}\nautopath @kubernetes`, seed, searchedNames)
+  })
+})
+
+describe('a repeated search', () => {
+  const name = 'x.example.shop.svc.cluster.local.'
+  async function repeatSearch(lines = searching.hosts, asked = name) {
+    const world = createWorld()
+    const server = start(`${lines}\nautopath @kubernetes`, world, true)
+    server.apply('Pod', 'shop/client', pod('shop/client', [client.address]))
+    server.apply('Service', 'shop/a', service('shop/a', { clusterIPs: ['10.96.0.1'] }))
+    const ask = (extra = {}) => server.ask(queryOf(asked, rrType.A, { client, ...extra }))
+    for (let i = 0; i < 4; i++) await ask()
+    return { world, server, ask }
+  }
+
+  it('is pre-encoded, but only for Pods of the same namespace', async () => {
+    const { server, ask } = await repeatSearch()
+    expect(server.shortcuts).toBe(2)
+    server.apply('Pod', 'data/other', pod('data/other', [stranger.address]))
+    expect((await ask({ client: stranger })).records[0]).toEqual([])
+    server.apply('Pod', 'data/other', undefined)
+    server.apply('Pod', 'shop/other', pod('shop/other', [stranger.address]))
+    expect((await ask({ client: stranger })).records[0]).toHaveLength(4)
+    expect(server.shortcuts).toBe(3)
+  })
+
+  it('finds a new Service earlier in the search list at once', async () => {
+    const { server, ask } = await repeatSearch()
+    server.apply('Namespace', 'example', namespace('example'))
+    server.apply('Service', 'example/x', service('example/x', { clusterIPs: ['10.96.0.7'] }))
+    expect((await ask()).records[0].join()).toContain('10.96.0.7')
+  })
+
+  it('finds a new line of the hosts file', async () => {
+    const { world, server, ask } = await repeatSearch()
+    Object.assign(world, { hosts: '198.51.100.1 x.example.cluster.local', nowMs: world.nowMs + 1000 })
+    await server.runTimers()
+    expect((await ask()).records[0].join()).toContain('198.51.100.1')
+  })
+
+  it('spells the alias as each query does', async () => {
+    const upper = name.toUpperCase()
+    expect((await (await repeatSearch()).ask({ name: upper })).alias).toBe(upper)
+    expect((await (await repeatSearch(searching.hosts, upper)).ask({ name })).alias).toBe(name)
+  })
+
+  it('passes an acl each time', async () => {
+    const acl = 'acl example {\nblock net 192.0.2.0/24\n}'
+    const { server } = await repeatSearch(`${searching['a cache']}\n${acl}`, nameOf('shop/a'))
+    expect(server.shortcuts).toBe(0)
   })
 })
 

@@ -1,10 +1,18 @@
 // Walks the search path of a pod on its behalf, so that it gets its answer to the first question.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
-import { type Context, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
+import {
+  type Context,
+  definePlugin,
+  type Plugin,
+  type PluginDefinition,
+  type Ports,
+  type RepeatCondition,
+  type ServerFacts,
+} from '../chain/plugin.ts'
 import { foldName, isUnder, joinName, longestZone, type Name } from '../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
-import type { Query } from '../message/query.ts'
+import { type PeerAddress, type Query, queryOf } from '../message/query.ts'
 import { nameRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
@@ -41,6 +49,12 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
   const startError =
     text === undefined ? `failed to parse "${path}": open ${path}: no such file or directory` : undefined
   let pathOf = (_query: Query): readonly Name[] => fixed
+  const searches = new Map<ServerFacts, Search>()
+  const searchIn = (server: ServerFacts): Search => {
+    const search = searches.get(server) ?? followSearch(server, pathOf, ports)
+    searches.set(server, search)
+    return search
+  }
   return {
     startError,
     join(plugins) {
@@ -55,12 +69,14 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
       if (first === undefined || !isUnder(first, name)) return next
       // COMPAT: the search entry itself leaves nothing to look up (CoreDNS dnsutil.TrimZone).
       if (first === name) return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${first}`)
-      const base = query.name.slice(0, query.name.length - first.length).replace(/\.$/, '')
-      return whenReady(walk(query, context, base, path), (outcome) => {
+      const walked = walk(query, context, baseOf(query.name, first), path)
+      return whenReady(walked, ({ outcome, isHit, absentCount }) => {
         // CoreDNS's metrics name the plugin that writes the response.
         context.answeredBy.plugin = 'autopath'
-        if (outcome.isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
-        return outcome.outcome
+        if (isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
+        if (absentCount !== undefined && context.answeredBy.repeat !== undefined)
+          context.answeredBy.condition = new SameWalk(searchIn(context.server), query, first, absentCount)
+        return outcome
       })
     },
   }
@@ -69,29 +85,94 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
 interface Walked {
   readonly outcome: Outcome
   readonly isHit: boolean
+  /** For a hit on the first name that was looked up: how many names before it were known to be absent. */
+  readonly absentCount?: number | undefined
 }
 
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<Walked> {
+  let lookups = 0
   const step = (index: number, first: Outcome | undefined): Eventually<Walked> => {
     const entry = path[index]
     // After the last entry, the client gets the answer for the name that it asked.
     if (entry === undefined) return whenReady(first ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
-    const candidate = joinName(base, entry === '' ? '.' : entry)
-    if (isKnownAbsent(candidate, query.type, context)) return step(index + 1, first)
+    const candidate = candidateOf(base, entry)
+    if (!context.isObserved && isKnownAbsent(candidate, query.type, context.server)) return step(index + 1, first)
+    lookups++
     return whenReady(context.next({ ...query, name: candidate }), (outcome) => {
       if (outcome.kind === 'fail' && outcome.error !== undefined) return { outcome, isHit: false }
       const isMiss = outcome.kind !== 'reply' || outcome.reply.rcode === rcode.NXDOMAIN
       if (isMiss) return step(index + 1, index === 0 ? outcome : first)
-      return { outcome: replied(withAlias(outcome.reply, query.name)), isHit: true }
+      const absentCount = lookups === 1 ? index : undefined
+      return { outcome: replied(withAlias(outcome.reply, query.name)), isHit: true, absentCount }
     })
   }
   return step(0, undefined)
 }
 
 /** Whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or Service. */
-function isKnownAbsent(name: Name, type: number, { server, isObserved }: Context): boolean {
-  if (server.searched === undefined || isObserved) return false
-  return coveringAncestorOf(foldName(name), type, server.searched) !== undefined
+function isKnownAbsent(name: Name, type: number, { searched }: ServerFacts): boolean {
+  return searched !== undefined && coveringAncestorOf(foldName(name), type, searched) !== undefined
+}
+
+/** The name that the client looks for, before it appended the first entry of its search list. */
+function baseOf(name: Name, first: Name): string {
+  return name.slice(0, name.length - first.length).replace(/\.$/, '')
+}
+
+function candidateOf(base: string, entry: Name): Name {
+  return joinName(base, entry === '' ? '.' : entry)
+}
+
+/** What the walks of one listener and zone share. */
+interface Search {
+  readonly server: ServerFacts
+  readonly successes: { value: number }
+  /** Grows whenever an absent name may have appeared. */
+  changes: number
+  pathOf(query: Query): readonly Name[]
+}
+
+function followSearch(server: ServerFacts, pathOf: Search['pathOf'], { metrics }: Ports): Search {
+  const successes = metrics.counter('coredns_autopath_success_total', [server.server])
+  const search: Search = { server, successes, changes: 0, pathOf }
+  server.searched?.index.onChange(() => search.changes++)
+  server.searched?.skipped?.onChange?.(() => search.changes++)
+  return search
+}
+
+/** Holds while a client's walk would go straight to the same cache entry. */
+class SameWalk implements RepeatCondition {
+  private readonly search: Search
+  private readonly name: Name
+  private readonly type: number
+  /** The first entry of a search list, which has the client's namespace, determines the others. */
+  private readonly first: Name
+  private readonly absentCount: number
+  private checkedAt = -1
+
+  constructor(search: Search, { name, type }: Query, first: Name, absentCount: number) {
+    this.search = search
+    this.name = name
+    this.type = type
+    this.first = first
+    this.absentCount = absentCount
+  }
+
+  holdsFor(client: PeerAddress): boolean {
+    const { search, name, type, first } = this
+    const path = search.pathOf(queryOf(name, type, { client }))
+    if (path[0] !== first) return false
+    if (this.checkedAt === search.changes) return true
+    const base = baseOf(name, first)
+    const passed = path.slice(0, this.absentCount)
+    if (!passed.every((entry) => isKnownAbsent(candidateOf(base, entry), type, search.server))) return false
+    this.checkedAt = search.changes
+    return true
+  }
+
+  count(): void {
+    this.search.successes.value++
+  }
 }
 
 /** Puts a CNAME from the asked name to the owner of the first record that has another owner in front. */

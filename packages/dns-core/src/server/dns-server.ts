@@ -9,7 +9,7 @@ import {
   composeChain,
   type NamedPlugin,
 } from '../chain/chain.ts'
-import type { Context, MetadataLabels, Ports, Repeat, ServerFacts } from '../chain/plugin.ts'
+import type { Context, MetadataLabels, Ports, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
 import type { BlockKey } from '../corefile/directive.ts'
 import { foldName, isUnder, isValidName, type Name } from '../message/name.ts'
 import { type Eventually, failed, type Outcome, whenReady } from '../message/outcome.ts'
@@ -31,6 +31,7 @@ export type Answer =
       readonly facts: ServerFacts
       readonly plugin: string
       readonly repeat?: Repeat
+      readonly condition?: RepeatCondition
       /** Whether the reply depends on more than the cluster's objects for the query's own name: an alias, or the cache. */
       readonly hasOtherInputs?: boolean
     }
@@ -289,9 +290,11 @@ function runGuarded(
 }
 
 function answerOf(outcome: Outcome, facts: ServerFacts, answeredBy: Context['answeredBy']): Answer {
-  const { plugin, repeat, aliases, isCacheable } = answeredBy
+  const { plugin, repeat, condition, aliases, isCacheable } = answeredBy
   switch (outcome.kind) {
     case 'reply':
+      if (repeat !== undefined && condition !== undefined)
+        return { kind: 'reply', reply: outcome.reply, facts, plugin, repeat, condition }
       if (repeat !== undefined) return { kind: 'reply', reply: outcome.reply, facts, plugin, repeat }
       return aliases === undefined && isCacheable !== true
         ? { kind: 'reply', reply: outcome.reply, facts, plugin }

@@ -40,8 +40,12 @@ export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => num
 export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
-  const steps = handlersOf(plugins.slice(0, at))
-  return steps.every(maySkip) ? { cached: { isShuffled: shuffles(steps), skipped: combine(steps, []) } } : {}
+  const before = handlersOf(plugins.slice(0, at))
+  // A plugin between the two would see other names than the one that the client asked.
+  const needsCondition = before.at(-1)?.name === 'autopath'
+  const steps = needsCondition ? before.slice(0, -1) : before
+  if (!steps.every(maySkip)) return {}
+  return { cached: { isShuffled: shuffles(steps), skipped: combine(steps, []), needsCondition } }
 }
 
 function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {

@@ -46,11 +46,14 @@ export function readIpv6(bytes: Uint8Array, offset: number): string {
 
 function groupsOf(text: string): number[] {
   if (text === '') return []
-  return text.split(':').flatMap((part) => {
-    if (!part.includes('.')) return [Number.parseInt(part, 16)]
-    const [a = 0, b = 0, c = 0, d = 0] = part.split('.').map(Number)
-    return [(a << 8) | b, (c << 8) | d]
-  })
+  const groups: number[] = []
+  for (const part of text.split(':')) {
+    if (part.includes('.')) {
+      const [a = 0, b = 0, c = 0, d = 0] = part.split('.').map(Number)
+      groups.push((a << 8) | b, (c << 8) | d)
+    } else groups.push(Number.parseInt(part, 16))
+  }
+  return groups
 }
 
 function writeGroup(bytes: Uint8Array, offset: number, group: number): void {

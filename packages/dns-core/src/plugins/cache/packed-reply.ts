@@ -8,6 +8,8 @@ import { upstreamReply } from '../../wire/upstream-reply.ts'
 import { borrowEncodedReply } from '../../wire/writer.ts'
 
 const chunkBytes = 4096
+/** Replies that fit are unpacked here; decoding copies what it keeps. */
+const scratch = new Uint8Array(chunkBytes)
 
 /** Packs a reply; `received` is the message it was decoded from, if there is one. */
 export function packReply(query: Query, reply: Reply, received: Uint8Array | undefined): string {
@@ -23,7 +25,7 @@ export function packReply(query: Query, reply: Reply, received: Uint8Array | und
 
 /** The reply without its OPT record and RD bit, which belong to the first client; `undefined` for malformed records. */
 export function unpackReply(packed: string): Reply | undefined {
-  const bytes = new Uint8Array(packed.length)
+  const bytes = packed.length <= scratch.length ? scratch.subarray(0, packed.length) : new Uint8Array(packed.length)
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i)
   const message = decodeMessage(bytes)
   if (message === undefined) return undefined
