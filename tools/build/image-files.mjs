@@ -38,6 +38,8 @@ export async function writeImageFiles(name, dir) {
   const executable = executables[name]
   if (executable === undefined || dir === '') throw new Error('usage: image-files.mjs NAME DIR')
   await bundleEntry(executable.entry, resolve(dir), executable.lua)
+  // Without it, Node parses each file twice: as CommonJS first.
+  writeFileSync(join(dir, 'package.json'), '{ "type": "module" }\n')
   const app = join(root, dirname(dirname(executable.entry)))
   const { optionalDependencies = {} } = JSON.parse(readFileSync(join(app, 'package.json'), 'utf8'))
   for (const dependency of Object.keys(optionalDependencies)) copyPackage(app, dependency, join(dir, 'node_modules'))

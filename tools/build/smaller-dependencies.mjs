@@ -35,16 +35,34 @@ export const withoutApiClients = {
 }
 
 /**
- * Importing `node:http` as an ES module reads all its exports. From Node 22 on, those for WebSockets load the whole of
- * `fetch`, which was a seventh of the DNS server's start. `require` reads only the exports that are used.
+ * Importing a built-in module as an ES module reads all its exports, and some of those load more code: from Node 22 on,
+ * `node:http` loads the whole of `fetch`. `require` reads only the exports that are used.
  */
-export const httpWithoutFetch = {
-  name: 'http-without-fetch',
+export const requiredBuiltins = {
+  name: 'required-builtins',
   setup({ onResolve, onLoad }) {
-    const namespace = httpWithoutFetch.name
-    onResolve({ filter: /^node:http$/ }, ({ path, kind }) =>
+    const namespace = requiredBuiltins.name
+    onResolve({ filter: /^node:(crypto|fs|http|net|tls|util)$/ }, ({ path, kind }) =>
       kind === 'import-statement' ? { path, namespace, sideEffects: false } : undefined,
     )
-    onLoad({ filter: /./, namespace }, () => ({ contents: "module.exports = require('node:http')" }))
+    onLoad({ filter: /./, namespace }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
+  },
+}
+
+/**
+ * prom-client's index also loads its default metrics, OpenTelemetry and a Pushgateway client. This takes four classes
+ * from their own files. The build fails if a fifth name is imported.
+ */
+export const metricClassesOnly = {
+  name: 'metric-classes-only',
+  setup({ onResolve, onLoad }) {
+    const namespace = metricClassesOnly.name
+    onResolve({ filter: /^prom-client$/ }, ({ path, resolveDir }) => ({ path, namespace, pluginData: resolveDir }))
+    onLoad({ filter: /./, namespace }, ({ pluginData }) => ({
+      resolveDir: pluginData,
+      contents: ['Counter', 'Gauge', 'Histogram', 'Registry']
+        .map((name) => `export { default as ${name} } from 'prom-client/lib/${name.toLowerCase()}.js'`)
+        .join('\n'),
+    }))
   },
 }

@@ -19,9 +19,10 @@ export function parseGoDuration(text: string): number | undefined {
   const match = /^([+-]?)(.*)$/s.exec(text)
   const body = match?.[2] ?? ''
   if (body === '0') return 0
-  if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(body)) return undefined
+  // The micro signs are escaped: one character outside Latin-1 makes V8 keep a whole bundle in two bytes a character.
+  if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(body)) return undefined
   let ms = 0
-  for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|µs|μs|ms|s|m|h)/g)) {
+  for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
     ms += Number(digits) * (unitMs[unit ?? ''] ?? Number.NaN)
   }
   return match?.[1] === '-' && ms !== 0 ? -ms : ms
