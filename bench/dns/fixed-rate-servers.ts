@@ -1,12 +1,12 @@
 // The programs of the fixed-rate benchmark: both servers with their images' defaults, the echo servers, and the load.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../test/dns/daemon-world.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
-import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { writeImageFiles } from '../../tools/build/image-files.mjs'
 import { threadMicroseconds } from './cpu.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { type Platform, platformCorefile } from './platform-corefiles.ts'
@@ -74,9 +74,9 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command =
-    which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await bundleDaemon('coredns-ts')]
-  const env = { NODE_OPTIONS: await imageOptions(node) }
+  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await imageMain(dir)]
+  // The image has no extra certificates, which Node would parse at its start.
+  const env = { NODE_OPTIONS: await imageOptions(node), NODE_EXTRA_CA_CERTS: undefined }
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]
   const startMs = performance.now()
@@ -95,6 +95,12 @@ export async function startServer(
     .waitUntil(async () => program.output().includes('CoreDNS-') && (await get('ready', 1)), 120_000)
     .catch((error: unknown) => stop().then(() => Promise.reject(error)))
   return { port, program, startSeconds: (performance.now() - startMs) / 1000, stop }
+}
+
+async function imageMain(dir: string): Promise<string> {
+  const files = join(dir, 'image')
+  if (!existsSync(files)) await writeImageFiles('coredns-ts', files)
+  return join(files, 'main.js')
 }
 
 /** NODE_OPTIONS of the image, without those that an older Node.js lacks. */

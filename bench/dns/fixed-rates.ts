@@ -57,6 +57,14 @@ const rows: readonly Row[] = [
   { name: '2,000/s', ...usual, platform: 'autopath', mode: 'autopath', goal: 2 },
   { name: '2,000/s', perSecond: 2000, seconds: 10, platform: 'k8s_gateway', goal: 2.2 },
 ]
+/** On servers of its own, without a warm-up. */
+const newServerRow: Row = {
+  name: 'a new server, 2,000/s',
+  ...usual,
+  platform: 'autopath',
+  mode: 'autopath',
+  goal: 1.43,
+}
 const warmUp: RateLoad = { perSecond: 10_000, seconds: 5 }
 /** As many lookups a second as `warmUp`, each with a third of the queries. */
 const autopathWarmUp: RateLoad = { perSecond: 3300, seconds: 5, mode: 'autopath' }
@@ -90,35 +98,49 @@ export async function compareRates(scene: RateScene, only: RegExp, command: (lin
       notes.push(`${platform}: peak resident memory ${pair(servers.map((server) => statusMiB(server, 'VmHWM')))} MiB.`)
     })
   }
+  if (only.test(titleOf(newServerRow)))
+    await withServers(scene, 'autopath', async (servers) => console.log(await measureRow(newServerRow, servers, scene)))
   console.log(`\n${notes.join('\n')}\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}.`)
 }
 
 /** Starts both servers under the scene's CPU and memory limits, and prints how they cope with rising rates. */
 export async function compareUnderLimits(scene: RateScene): Promise<void> {
   await printHead(scene)
-  await withServers(scene, 'EKS', async (servers) => {
+  const load = (server: RateServer, perSecond: number, seed: number): Promise<RateResult> =>
+    sendLoad(server, { perSecond, seconds: 15 }, seed, scene)
+  const first: RateResult[] = []
+  const loadAtOnce = async (server: RateServer): Promise<void> => void first.push(await load(server, 100, 0))
+  const loadLater = async (servers: readonly RateServer[]): Promise<void> => {
+    const seconds = servers.map(({ startSeconds }) => startSeconds)
+    const [own = 0, peer = 0] = seconds
     console.log(
-      `Ready after ${pair(
-        servers.map(({ startSeconds }) => startSeconds),
-        1,
-      )} s under ${scene.millicores}m.`,
+      `Ready after ${pair(seconds, 1)} s under ${scene.millicores}m: ${(own / peer).toFixed(2)} times as long.`,
     )
-    for (const [seed, perSecond] of [100, 250, 500].entries()) {
-      const results = await Promise.all(
-        servers.map((server) => sendLoad(server, { perSecond, seconds: 15 }, seed, scene)),
+    printLatencies('First 15 s, 100/s', first)
+    for (const [i, perSecond] of [100, 250, 500].entries())
+      printLatencies(
+        `Later, ${perSecond}/s`,
+        await Promise.all(servers.map((server) => load(server, perSecond, i + 1))),
       )
-      const cell = (key: keyof RateResult, digits = 0): string =>
-        pair(
-          results.map((result) => result[key]),
-          digits,
-        )
-      console.log(
-        `${perSecond}/s: p50 ${cell('p50', 2)} ms, p99 ${cell('p99', 1)} ms, ${cell('failed')} failed of ${cell('sent')}`,
-      )
-    }
     const memory = (key: string): string => pair(servers.map((server) => statusMiB(server, key)))
     console.log(`Anonymous memory ${memory('RssAnon')} MiB, peak resident memory ${memory('VmHWM')} MiB.`)
-  })
+  }
+  await withServers(scene, 'EKS', loadLater, loadAtOnce)
+}
+
+function printLatencies(title: string, results: readonly RateResult[]): void {
+  const cell = cellsOf(results)
+  console.log(
+    `${title}: p50 ${cell('p50', 2)} ms, p99 ${cell('p99', 1)} ms, ${cell('failed')} failed of ${cell('sent')}`,
+  )
+}
+
+function cellsOf(results: readonly RateResult[]): (key: keyof RateResult, digits?: number) => string {
+  return (key, digits) =>
+    pair(
+      results.map((result) => result[key]),
+      digits,
+    )
 }
 
 async function printHead({ dir, node, services, limitMiB }: RateScene): Promise<void> {
@@ -134,6 +156,7 @@ async function withServers(
   scene: RateScene,
   platform: Platform,
   use: (servers: readonly RateServer[], upstream: { delayMs: number; loss: number }) => Promise<void>,
+  onReady?: (server: RateServer) => Promise<void>,
 ): Promise<void> {
   const behaviour = { delayMs: 1, loss: 0 }
   const random = seeded(1).next
@@ -142,8 +165,11 @@ async function withServers(
   })
   const servers: RateServer[] = []
   try {
-    for (const which of ['coredns-ts', 'CoreDNS'] as const)
-      servers.push(await startServer(which, platform, upstream.address, scene))
+    for (const which of ['coredns-ts', 'CoreDNS'] as const) {
+      const server = await startServer(which, platform, upstream.address, scene)
+      servers.push(server)
+      await onReady?.(server)
+    }
     await use(servers, behaviour)
   } finally {
     for (const server of servers) await server.stop()
@@ -193,11 +219,7 @@ async function measureRow(row: Row, servers: readonly RateServer[], scene: RateS
   }
   const [own = 0, peer = 0] = results.map(({ microseconds }) => microseconds)
   const goal = row.goal === undefined ? '' : `${row.goal} ${peer / own >= row.goal ? 'ok' : 'MISSED'}`
-  const cell = (key: keyof RateResult, digits = 0): string =>
-    pair(
-      results.map((result) => result[key]),
-      digits,
-    )
+  const cell = cellsOf(results)
   const cells = [
     cell('microseconds', 1),
     (peer / own).toFixed(2),
