@@ -5,12 +5,14 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { printFlags } from '@kubewire/daemon-kit'
 import { pluginRegistry } from '@kubewire/dns-core'
 import { createDaemonLog, type DaemonLog } from './daemon-log.ts'
+import { delayOptimization } from './delay-optimization.ts'
 import { loadExtension } from './extension-file.ts'
 import { type CorednsFlags, flagTable, readFlags } from './flags.ts'
 import { handleSignals, type Running } from './handle-signals.ts'
 import { limitHeapGrowth } from './process-memory.ts'
 import { type Serving, serve } from './serve.ts'
 import { versionText } from './version.ts'
+import { warmUp } from './warm-up.ts'
 import { type Group, joinGroup } from './workers/join-group.ts'
 import { runWorkers, workerNumberVariable } from './workers/run-workers.ts'
 
@@ -59,7 +61,11 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
       ...flags,
       log,
       fatal,
-      onLoaded: limitHeapGrowth,
+      async onLoaded() {
+        limitHeapGrowth()
+        delayOptimization()
+        await warmUp()
+      },
       ...(group === undefined ? {} : { group }),
     })
     const { startText, reload, boundary } = serving
