@@ -40,7 +40,7 @@ export interface EndpointOptions {
   readonly isIpv6Only?: boolean
   readonly routes: { readonly [path: string]: EndpointHandler }
   readonly log?: Pick<Log, 'warn' | 'error'>
-  /** PEM texts; plain HTTP without. */
+  /** PEM texts; plain HTTP without. Other options of a secure context are passed on to Node, also by `setTls`. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca?: string }
   /** Default 256; more are closed at once. */
   readonly maxConnections?: number

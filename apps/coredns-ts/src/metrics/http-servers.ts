@@ -3,9 +3,9 @@
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
-import { canonicalAddress, type HttpSite, httpSitesOf } from './http-sites.ts'
+import { canonicalAddress, failAs, type HttpSite, httpSitesOf } from './http-sites.ts'
 import { probeHealth } from './probe-health.ts'
-import { followWebConfig, readWebConfig } from './web-config.ts'
+import { readWebConfig } from './web-config.ts'
 
 /** The open servers. */
 export interface HttpServers {
@@ -19,10 +19,13 @@ export interface HttpServers {
 
 interface OpenSite {
   site: HttpSite
-  /** Serves the routes of a reloaded configuration, and its certificate. */
+  /** Serves the routes of a reloaded configuration, and its web configuration. */
   update(site: HttpSite): void
   close(): Promise<void>
 }
+
+// CoreDNS reads the web configuration for every connection.
+const followMs = 1000
 
 /** No servers yet. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
@@ -78,31 +81,33 @@ function isInTheWay(open: HttpSite, wanted: HttpSite): boolean {
 }
 
 async function openSite(site: HttpSite, routes: readonly HttpRoute[], log: Log): Promise<OpenSite> {
+  const { address, port, tlsConfig } = site
+  const web = tlsConfig === undefined ? undefined : readWebConfig(tlsConfig)
   const handlerOf =
     ({ plugin, answer }: HttpRoute): EndpointHandler =>
     ({ localAddress = '' }) => {
       const addresses = ['', opened.site.address, canonicalAddress(localAddress)]
       const isServed = opened.site.routes.some((route) => route.plugin === plugin && addresses.includes(route.address))
-      return isServed ? answer() : { status: 404, body: '404 page not found\n' }
+      if (!isServed) return { status: 404, body: '404 page not found\n' }
+      return web === undefined ? answer() : web.guard(answer)
     }
-  const { address, port, tlsConfig } = site
-  const tls = tlsConfig === undefined ? undefined : readWebConfig(tlsConfig)
   const endpoints = await serveEndpoints({
     address,
     port,
     log,
     routes: Object.fromEntries(routes.map((route) => [route.path, handlerOf(route)])),
-    ...(tls && { tls }),
-  })
-  const certificate = tlsConfig === undefined ? undefined : followWebConfig(tlsConfig, endpoints.setTls, log)
+    ...(web?.tls && { tls: web.tls }),
+  }).catch(failAs(site.routes.map(({ plugin }) => plugin)))
+  const refresh = (): void => web?.refresh(endpoints.setTls, log)
+  const timer = web && setInterval(refresh, followMs)
   const opened: OpenSite = {
     site,
     update(next) {
       opened.site = next
-      certificate?.refresh()
+      refresh()
     },
     close() {
-      certificate?.stop()
+      clearInterval(timer)
       return endpoints.close()
     },
   }

@@ -26,7 +26,7 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
     const plugin = definition.name
     if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
     const { address: text, tlsConfig } = config as PrometheusConfig
-    wanted.push({ plugin, tlsConfig, text, ...(await resolveAddress(text)) } as const)
+    wanted.push({ plugin, tlsConfig, text, ...(await resolveAddress(text).catch(failAs([plugin]))) } as const)
   }
   const sites = new Map<string, HttpSite>()
   const seen = new Set<string>()
@@ -43,6 +43,14 @@ export async function httpSitesOf({ blocks }: DnsServer): Promise<Map<string, Ht
     sites.set(key, site)
   }
   return sites
+}
+
+/** Rethrows an error of an address with the plugins that asked for it. Its `code` and other fields stay. */
+export function failAs(plugins: readonly HttpPlugin[]): (cause: Error) => never {
+  return (cause) => {
+    const names = [...new Set(plugins)].map((plugin) => `plugin/${plugin}`).join(', ')
+    throw Object.assign(new Error(`${names}: ${cause.message}`, { cause }), cause)
+  }
 }
 
 /** `:8080`, `localhost:9153`, `[::1]:8181`. */

@@ -1,81 +1,107 @@
-// The file of `prometheus { tls FILE }`: a web configuration of the Prometheus exporter toolkit, its certificate only.
+// Reads and follows the file of `prometheus { tls FILE }`. While a setting cannot be applied, scrapes are denied.
 
 import { readFileSync } from 'node:fs'
-import { dirname, isAbsolute, join } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { createSecureContext } from 'node:tls'
-import type { Log } from '@kubewire/daemon-kit'
+import type { EndpointReply, Log } from '@kubewire/daemon-kit'
+import { deepEqual } from '@kubewire/kube-model'
 import { parseYaml } from '@kubewire/kube-model/manifest'
+import { monotonicMs } from '../clock.ts'
+import { decodeWebSettings, type PemSource, type WebSettings } from './web-settings.ts'
 
 interface KeyPair {
   readonly cert: string
   readonly key: string
 }
 
-// CoreDNS reads the files for every connection.
-const followMs = 1000
+type ServerTls = KeyPair & WebSettings['handshake']
 
-/** PEM texts of the certificate that a file names. Throws with the reason when it names none that can be used. */
-export function readWebConfig(path: string): KeyPair {
-  return checked(readKeyPair(path), path)
+/** The file as it applies to one socket. */
+export interface WebConfig {
+  /** What to open the socket with; absent for plain HTTP. */
+  readonly tls: ServerTls | undefined
+  /** Reads the file again, and calls `use` if the TLS settings have changed. */
+  refresh(use: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
+  /** Answers a scrape if the file allows it. */
+  guard(answer: () => Promise<EndpointReply>): Promise<EndpointReply>
 }
 
-/** Calls `use` with each renewed certificate, until it is stopped. */
-export function followWebConfig(
-  path: string,
-  use: (pair: KeyPair) => void,
-  log: Pick<Log, 'warn'>,
-): { refresh(): void; stop(): void } {
-  let used = ''
-  let lastError = ''
-  const refresh = (): void => {
-    try {
-      const pair = readKeyPair(path)
-      if (pair.cert + pair.key !== used) use(checked(pair, path))
-      used = pair.cert + pair.key
-      lastError = ''
-    } catch (error) {
-      const { message } = error as Error
-      if (message !== lastError) log.warn(`${message}; keeping the current certificate`)
-      lastError = message
-    }
-  }
-  const timer = setInterval(refresh, followMs)
-  return { refresh, stop: () => clearInterval(timer) }
-}
-
-function checked(pair: KeyPair, path: string): KeyPair {
+/** Throws with the reason if the file, or the certificate that it names, cannot be used. */
+export function readWebConfig(path: string, nowMs: () => number = monotonicMs): WebConfig {
+  const describe = (error: unknown): string => `plugin/prometheus: ${path}: ${(error as Error).message}`
+  let settings: WebSettings
+  let pair: KeyPair | undefined
   try {
-    createSecureContext(pair)
-    return pair
+    settings = readSettings(path)
+    pair = readKeyPair(settings, path)
   } catch (cause) {
-    throw new Error(`plugin/prometheus: ${path}: ${(cause as Error).message}`, { cause })
+    throw new Error(describe(cause), { cause })
+  }
+  let tls = pair && { ...pair, ...settings.handshake }
+  let isDenied = settings.unsupported.length > 0
+  const logged = { warn: '', error: '' }
+  const takeToken = createTokenBucket(nowMs)
+  return {
+    tls,
+    refresh(use, log) {
+      const found = { warn: '', error: '' }
+      try {
+        settings = readSettings(path)
+        if ((settings.keyPair === undefined) !== (tls === undefined))
+          throw new Error('turning TLS on or off needs a restart')
+        try {
+          pair = readKeyPair(settings, path, pair)
+        } catch (error) {
+          found.warn = `${describe(error)}; keeping the current certificate`
+        }
+        const next = pair && { ...pair, ...settings.handshake }
+        if (next !== undefined && !deepEqual(next, tls)) use(next)
+        tls = next
+        if (settings.unsupported.length > 0) throw new Error(`cannot apply ${settings.unsupported.join(', ')}`)
+      } catch (error) {
+        found.error = `${describe(error)}; denying all scrapes`
+      }
+      isDenied = found.error !== ''
+      for (const level of ['warn', 'error'] as const) {
+        if (found[level] !== '' && found[level] !== logged[level]) log[level](found[level])
+        logged[level] = found[level]
+      }
+    },
+    async guard(answer) {
+      if (isDenied) return { status: 403, body: "the web configuration cannot be applied; see the server's log\n" }
+      const { rateLimit, headers } = settings
+      if (rateLimit !== undefined && !takeToken(rateLimit)) return { status: 429, body: 'Too Many Requests\n' }
+      return { ...(await answer()), headers }
+    },
   }
 }
 
-function readKeyPair(path: string): KeyPair {
-  const parsed = parseYaml(readText(path))
-  if ('error' in parsed) throw new Error(`plugin/prometheus: ${path}: ${parsed.error}`)
-  const section = fieldOf(parsed.value, 'tls_server_config')
-  const [cert, key] = ['cert_file', 'key_file'].map((name) => fieldOf(section, name))
-  if (typeof cert !== 'string' || typeof key !== 'string') {
-    throw new Error(`plugin/prometheus: ${path}: missing cert_file or key_file in tls_server_config`)
-  }
-  const clients = fieldOf(section, 'client_auth_type')
-  if (clients !== undefined && clients !== 'NoClientCert') {
-    throw new Error(`plugin/prometheus: ${path}: client_auth_type ${JSON.stringify(clients)} is not supported`)
-  }
-  const near = (file: string): string => (isAbsolute(file) ? file : join(dirname(path), file))
-  return { cert: readText(near(cert)), key: readText(near(key)) }
+function readSettings(path: string): WebSettings {
+  const parsed = parseYaml(readFileSync(path, 'utf8'))
+  if ('error' in parsed) throw new Error(parsed.error)
+  return decodeWebSettings(parsed.value)
 }
 
-function fieldOf(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>)[name] : undefined
+function readKeyPair({ keyPair }: WebSettings, path: string, checked?: KeyPair): KeyPair | undefined {
+  if (keyPair === undefined) return undefined
+  const read = (source: PemSource): string =>
+    'text' in source ? source.text : readFileSync(resolve(dirname(path), source.file), 'utf8')
+  const pair = { cert: read(keyPair.cert), key: read(keyPair.key) }
+  // Node takes an empty text for an absent option.
+  if (pair.cert === '' || pair.key === '') throw new Error('the certificate or its key is empty')
+  if (!deepEqual(pair, checked)) createSecureContext(pair)
+  return pair
 }
 
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (cause) {
-    throw new Error(`plugin/prometheus: open ${path}: no such file or directory`, { cause })
+function createTokenBucket(nowMs: () => number): (limit: NonNullable<WebSettings['rateLimit']>) => boolean {
+  let tokens = Number.POSITIVE_INFINITY
+  let filledMs = nowMs()
+  return ({ intervalMs, burst }) => {
+    const atMs = nowMs()
+    tokens = Math.min(burst, tokens + (atMs - filledMs) / intervalMs)
+    filledMs = atMs
+    if (tokens < 1) return false
+    tokens -= 1
+    return true
   }
 }

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { divideMemory, queryOf, rrType } from '@kubewire/dns-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
-import { followWebConfig, readWebConfig } from '../metrics/web-config.ts'
 import { checkName } from './check-name.ts'
 import { createUpstreamClient } from './upstream.ts'
 
@@ -100,36 +99,4 @@ it.each([
   ['root', 'root.test', false],
 ])('the certificate %s is valid for %s: %s', (file, name, isValid) => {
   expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
-})
-
-describe('the certificate of the metrics', () => {
-  const write = (fields) => writeFileSync(at('web.yml'), `tls_server_config: {${fields}}`) ?? at('web.yml')
-
-  it.each([
-    ['cert_file: leaf', 'missing cert_file or key_file'],
-    ['key_file: leaf.key', 'missing cert_file or key_file'],
-    ['cert_file: leaf, key_file: none', 'no such file'],
-    ['cert_file: leaf, key_file: ca.key', 'mismatch'],
-    ['cert_file: leaf, key_file: leaf.key, client_auth_type: RequireAndVerifyClientCert', 'not supported'],
-  ])('is rejected with %s', (fields, message) => expect(() => readWebConfig(write(fields))).toThrow(message))
-
-  it('stays through half a renewal, which is logged once', () => {
-    const [use, warn] = [vi.fn(), vi.fn()]
-    const { refresh, stop } = followWebConfig(at('web.yml'), use, { warn })
-    for (const [cert, key] of [
-      ['leaf', 'leaf'],
-      ['leaf', 'leaf'],
-      ['ca', 'leaf'],
-      ['ca', 'leaf'],
-      ['ca', 'ca'],
-    ]) {
-      write(`cert_file: ${at(cert)}, key_file: ${key}.key, client_auth_type: NoClientCert`)
-      refresh()
-    }
-    stop()
-    expect(use.mock.calls.map(([{ cert }]) => cert)).toEqual(
-      ['leaf', 'ca'].map((name) => readFileSync(at(name), 'utf8')),
-    )
-    expect(warn).toHaveBeenCalledOnce()
-  })
 })

@@ -1,0 +1,142 @@
+// What a web configuration of the Prometheus exporter toolkit asks for, and which of that cannot be applied.
+// Source: exporter-toolkit web/tls_config.go and web/handler.go.
+
+import type { SecureContextOptions, SecureVersion } from 'node:tls'
+import { parseGoDuration } from '@kubewire/kube-model'
+
+/** A PEM text, or the file that holds it. */
+export type PemSource = { readonly file: string } | { readonly text: string }
+
+/** The settings of one file. */
+export interface WebSettings {
+  /** Absent for plain HTTP. */
+  readonly keyPair: { readonly cert: PemSource; readonly key: PemSource } | undefined
+  readonly handshake: Pick<SecureContextOptions, 'minVersion' | 'maxVersion' | 'ciphers' | 'ecdhCurve'>
+  readonly headers: Readonly<Record<string, string>>
+  readonly rateLimit: { readonly intervalMs: number; readonly burst: number } | undefined
+  /** The keys that cannot be applied. Any of them may be a protection, so no scrape is allowed. */
+  readonly unsupported: readonly string[]
+}
+
+type Mapping = Readonly<Record<string, unknown>>
+
+// Versions before 1.2 stay off.
+const versions = new Map<unknown, SecureVersion>([
+  ['TLS10', 'TLSv1.2'],
+  ['TLS11', 'TLSv1.2'],
+  ['TLS12', 'TLSv1.2'],
+  ['TLS13', 'TLSv1.3'],
+])
+const curves = new Map<unknown, string>([
+  ['CurveP256', 'P-256'],
+  ['CurveP384', 'P-384'],
+  ['CurveP521', 'P-521'],
+  ['X25519', 'X25519'],
+])
+const ciphers = new Map<unknown, string>(
+  ['RSA', 'ECDSA'].flatMap((signature) =>
+    Object.entries({
+      AES_128_GCM_SHA256: 'AES128-GCM-SHA256',
+      AES_256_GCM_SHA384: 'AES256-GCM-SHA384',
+      CHACHA20_POLY1305_SHA256: 'CHACHA20-POLY1305',
+      AES_128_CBC_SHA: 'AES128-SHA',
+      AES_256_CBC_SHA: 'AES256-SHA',
+    }).map(([iana, openssl]) => [`TLS_ECDHE_${signature}_WITH_${iana}`, `ECDHE-${signature}-${openssl}`] as const),
+  ),
+)
+const headerNames = [
+  'Strict-Transport-Security',
+  'X-Content-Type-Options',
+  'X-Frame-Options',
+  'X-XSS-Protection',
+  'Content-Security-Policy',
+]
+
+const always = (): boolean => true
+const isHeaderValue = (value: unknown): boolean => typeof value !== 'object' && /^[ -~]*$/.test(String(value))
+
+interface Supported {
+  readonly [key: string]: Supported | ((value: unknown) => boolean)
+}
+
+// `basic_auth_users` is left out: each wrong password would cost a bcrypt hash on the thread that answers DNS.
+const supported: Supported = {
+  tls_server_config: {
+    cert: always,
+    cert_file: always,
+    key: always,
+    key_file: always,
+    client_auth_type: (value) => value === 'NoClientCert' || value === 'RequestClientCert',
+    min_version: (value) => versions.has(value),
+    max_version: (value) => versions.has(value),
+    cipher_suites: Array.isArray,
+    curve_preferences: (value) => opensslList(value, curves) !== '',
+    prefer_server_cipher_suites: always,
+  },
+  http_server_config: { http2: always, headers: Object.fromEntries(headerNames.map((name) => [name, isHeaderValue])) },
+  rate_limit: { interval: (value) => parseGoDuration(String(value)) !== undefined, burst: Number.isInteger },
+}
+
+/** Decodes the YAML value of a file. Throws if it is no web configuration, or has half a key pair. */
+export function decodeWebSettings(value: unknown): WebSettings {
+  if (!isEmpty(value) && !isMapping(value)) throw new Error('expected a mapping')
+  const file = asMapping(value)
+  const tls = asMapping(file['tls_server_config'])
+  const headers = Object.entries(asMapping(asMapping(file['http_server_config'])['headers']))
+  const { interval, burst } = asMapping(file['rate_limit'])
+  const intervalMs = parseGoDuration(String(interval)) ?? 0
+  return {
+    keyPair: isEmpty(tls) ? undefined : { cert: pemSource(tls, 'cert'), key: pemSource(tls, 'key') },
+    handshake: decodeHandshake(tls),
+    headers: Object.fromEntries(headers.flatMap(([name, text]) => (isEmpty(text) ? [] : [[name, String(text)]]))),
+    rateLimit: intervalMs > 0 ? { intervalMs, burst: Number(burst ?? 0) } : undefined,
+    unsupported: unsupportedKeys(file, supported),
+  }
+}
+
+function pemSource(tls: Mapping, name: string): PemSource {
+  const { [name]: text, [`${name}_file`]: file } = tls
+  if (typeof file === 'string' && file !== '') return { file }
+  if (typeof text === 'string' && text !== '') return { text }
+  throw new Error('missing cert_file or key_file in tls_server_config')
+}
+
+function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
+  const suites = opensslList(tls['cipher_suites'], ciphers)
+  const ecdhCurve = opensslList(tls['curve_preferences'], curves)
+  // As in Go, the list does not restrict TLS 1.3.
+  const allowsTls12 = isEmpty(tls['cipher_suites']) || suites !== ''
+  return {
+    minVersion: allowsTls12 ? (versions.get(tls['min_version']) ?? 'TLSv1.2') : 'TLSv1.3',
+    maxVersion: versions.get(tls['max_version']) ?? 'TLSv1.3',
+    ...(suites && { ciphers: suites }),
+    ...(ecdhCurve && { ecdhCurve }),
+  }
+}
+
+/** Leaves unknown names out, which only allows less. */
+function opensslList(value: unknown, names: ReadonlyMap<unknown, string>): string {
+  return Array.isArray(value) ? value.flatMap((name) => names.get(name) ?? []).join(':') : ''
+}
+
+function unsupportedKeys(mapping: Mapping, known: Supported): readonly string[] {
+  return Object.entries(mapping).flatMap(([key, value]) => {
+    if (isEmpty(value)) return []
+    const rule = Object.hasOwn(known, key) ? known[key] : undefined
+    if (typeof rule === 'function') return rule(value) ? [] : [key]
+    return rule && isMapping(value) ? unsupportedKeys(value, rule).map((inner) => `${key}.${inner}`) : [key]
+  })
+}
+
+function isEmpty(value: unknown): boolean {
+  if (value === undefined || value === null || value === '') return true
+  return typeof value === 'object' && Object.keys(value).length === 0
+}
+
+function isMapping(value: unknown): value is Mapping {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function asMapping(value: unknown): Mapping {
+  return isMapping(value) ? value : {}
+}
