@@ -73,6 +73,15 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     expect(await dial('127.0.0.1')).toBe('127.0.0.1')
   })
 
+  it('gives back the room of each ended connection while the client holds another', async () => {
+    await start(8, 2)
+    await dial('127.0.0.2')
+    for (let round = 0; round < 3; round++) {
+      expect([await dial('127.0.0.2'), await dial('127.0.0.2')]).toEqual(['127.0.0.2', 'closed'])
+      await once([...server.connections].at(-1).destroy(), 'close')
+    }
+  })
+
   it('has room again when a connection ended', async () => {
     await start(8, 1)
     expect(await dial('127.0.0.2')).toBe('127.0.0.2')

@@ -1,0 +1,23 @@
+import { Resolver } from 'node:dns/promises'
+import { expect, it, onTestFinished } from 'vitest'
+import { serveNames } from './serve-names.ts'
+
+const destination = (host, port = 80) => `${host}_.${port}.auth.shop.destination.invalid`
+
+it.each([
+  [destination('a.test'), ['192.0.2.1', '127.0.0.1', '2001:db8::1'], '192.0.2.1'],
+  [destination('a.test'), ['127.0.0.1'], 'EREFUSED'],
+  [destination('a.test', 4180), ['127.0.0.1'], '127.0.0.1'],
+  [destination('127.0.0.1'), ['192.0.2.1'], 'EREFUSED'],
+  [destination('a.test'), [], 'ENOTFOUND'],
+  [destination('a.test'), undefined, 'ESERVFAIL'],
+  ['a.test', ['192.0.2.1'], 'EREFUSED'],
+])('answers %s, which resolves to %j, with %s and only on loopback', async (name, addresses, expected) => {
+  const query = async () => addresses && { addresses, ttlSeconds: 5 }
+  const socket = await serveNames({ query }, { statusPort: 0, allowedLocalPorts: ['4180'] }, console)
+  onTestFinished(() => void socket.close())
+  const { address, port } = socket.address()
+  const resolver = new Resolver()
+  resolver.setServers([`127.0.0.1:${port}`])
+  expect([address, await resolver.resolve4(name).then(String, ({ code }) => code)]).toEqual(['127.0.0.1', expected])
+})

@@ -1,0 +1,73 @@
+// The nginx for streams, with a shell script as its master and this process as its worker.
+
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { systemClock } from '@kubewire/daemon-kit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { withoutConfigId } from './config-id.ts'
+import { createStreamFiles } from './stream-files.ts'
+import { createStreamNginx } from './stream-nginx.ts'
+
+const script = `#!/bin/bash
+if [ "$1" = -t ]; then ! grep -q invalid "$6"; exit; fi
+trap '' HUP QUIT
+echo $$ > "$2/nginx.pid"
+exec sleep 300`
+const config = (port) => `http {\n}\nlisten ${port};\n`
+
+async function start() {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-streams-'))
+  const binary = join(directory, 'nginx')
+  writeFileSync(binary, script, { mode: 0o755 })
+  const files = { ...createStreamFiles(directory), removeSockets: vi.fn() }
+  const written = () => withoutConfigId(readFileSync(files.configFile, 'utf8'))
+  const world = { loads: true, nowMs: 0 }
+  const clock = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => world.nowMs)
+  const worker = createServer((_request, response) => {
+    if (!world.loads) world.nowMs += 60_000
+    response.end(`configuration-${world.loads ? written().id : 0}`)
+  })
+  await once(worker.listen(join(files.runDir, 'control/id.sock')), 'listening')
+  const busy = { has: (port) => port === 'TCP 22', find: vi.fn() }
+  const nginx = createStreamNginx({ binary, onExit() {} }, files, undefined, busy)
+  onTestFinished(async () => {
+    clock.mockRestore()
+    await nginx.quit(0)
+    worker.close()
+    rmSync(directory, { recursive: true })
+  })
+  await nginx.load(config(1))
+  await vi.waitFor(() => statSync(join(files.runDir, 'nginx.pid')), 60_000)
+  return { nginx, files, world, busy, written }
+}
+
+it('starts once, reloads from then on, and keeps its files from other users', async () => {
+  const { nginx, files } = await start()
+  const { pid } = nginx
+  await nginx.load(config(2))
+  expect([nginx.pid, nginx.loaded, await nginx.isAnswering()]).toEqual([pid, config(2), true])
+  expect(files.removeSockets).toHaveBeenCalledOnce()
+  for (const suffix of ['', '.candidate']) expect(statSync(files.configFile + suffix).mode & 0o777).toBe(0o600)
+})
+
+it('keeps the running configuration and its file if nginx rejects the next', async () => {
+  const { nginx, written } = await start()
+  await expect(nginx.load(config('invalid'))).rejects.toThrow('rejects')
+  expect([nginx.loaded, written().text]).toEqual([config(1), config(1)])
+})
+
+it.each([
+  ['does not know what runs after an unconfirmed reload', 2, undefined],
+  ['knows that a reload with a busy port changed nothing', 22, config(1)],
+])('%s, and recovers', async (_name, port, loaded) => {
+  const { nginx, world, busy } = await start()
+  world.loads = false
+  await expect(nginx.load(config(port))).rejects.toThrow('did not load')
+  expect([nginx.loaded, busy.find.mock.calls]).toEqual([loaded, [[config(port), config(1)]]])
+  world.loads = true
+  await nginx.load(config(3))
+  expect(nginx.loaded).toBe(config(3))
+})
