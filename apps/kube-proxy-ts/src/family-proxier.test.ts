@@ -72,11 +72,11 @@ it('syncs in full once an hour, and after a failure', async () => {
   const apply = vi.fn(async () => undefined)
   let minutes = 0
   const proxier = proxierWith(async () => [], apply, { clock: { ...systemClock, nowMs: () => minutes * 60_000 } })
-  for (minutes of [10, 69, 70, 71, 72]) {
+  for (minutes of [10, 69, 70, 71, 72, 73]) {
     if (minutes === 71) apply.mockRejectedValueOnce(new Error('flushed'))
     await proxier.sync()
   }
-  expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, false, true, false, true])
+  expect(apply.mock.calls.map(([, , isFull]) => isFull)).toEqual([true, false, true, false, true, false])
 })
 
 it('tells health checks only of rules that the kernel has accepted', async () => {

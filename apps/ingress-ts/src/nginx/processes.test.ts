@@ -103,3 +103,19 @@ it('old workers stay until the memory limit has no room for them, and then go wi
     [0, 0],
   ])
 })
+
+it('reloads and quits by the signals that let requests finish, and reports a crash after the next start', async () => {
+  const { nginx, file, onExit } = create(
+    `exec >> "$4"\ntrap 'echo HUP' HUP\ntrap 'echo QUIT; exit' QUIT\necho up\nwhile [ -e "$4" ]; do sleep 0.02; done`,
+  )
+  const logged = (text) => vi.waitFor(() => expect(readFileSync(file, 'utf8')).toBe(text), 60_000)
+  await nginx.start(file)
+  await logged('up\n')
+  nginx.reload()
+  await logged('up\nHUP\n')
+  await nginx.quit(60_000)
+  expect(readFileSync(file, 'utf8')).toBe('up\nHUP\nQUIT\n')
+  await nginx.start(file)
+  killGroup(nginx.pid)
+  await vi.waitFor(() => expect(onExit.mock.calls).toEqual([['SIGKILL']]), 60_000)
+})

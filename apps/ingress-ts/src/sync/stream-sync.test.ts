@@ -108,3 +108,18 @@ it('lets the other nginx wait only for a port that it still holds', async () => 
   await vi.advanceTimersByTimeAsync(2000)
   expect(freed).toHaveLength(2)
 })
+
+it('is unhealthy after each crash, until nginx runs again', async () => {
+  const { world, nginx, sync, want } = start()
+  await want('a')
+  for (let crashes = 0; crashes < 2; crashes++) {
+    world.isBroken = true
+    nginx.pid = undefined
+    sync.noteExit()
+    await vi.advanceTimersByTimeAsync(20_000)
+    expect(await sync.whyNotServing()).toMatch(/not running/)
+    world.isBroken = false
+    await vi.advanceTimersByTimeAsync(20_000)
+    expect([await sync.whyNotServing(), sync.isSettled()]).toEqual([undefined, true])
+  }
+})

@@ -32,3 +32,27 @@ onLinux('follows the addresses, and one that cannot be bound leaves the others s
   expect(await sync()).toEqual(['closed', 200, true])
   expect(onListenFailure).toHaveBeenCalledOnce()
 })
+
+it("follows a Service's endpoints, port and deletion, and the proxy's health", async () => {
+  // Below the ephemeral range.
+  const [first, second] = [0, 1].map((at) => 19_000 + (process.pid % 500) * 2 + at)
+  let isHealthy = true
+  const ports = createHealthPorts({ addresses: ['127.0.0.1'], isProxyHealthy: () => isHealthy })
+  onTestFinished(() => ports.close())
+  const status = (port) =>
+    fetch(`http://127.0.0.1:${port}/`).then(
+      (response) => response.status,
+      () => 'closed',
+    )
+  const sync = async (port, count) => {
+    await ports.setServices(new Map(port && [['shop/web', { namespace: 'shop', name: 'web', port }]]))
+    ports.setCounts(new Map(count && [['shop/web', count]]))
+    return [await status(first), await status(second)]
+  }
+  expect(await sync(first, 1)).toEqual([200, 'closed'])
+  expect(await sync(first)).toEqual([503, 'closed'])
+  expect(await sync(second, 1)).toEqual(['closed', 200])
+  isHealthy = false
+  expect(await sync(second, 1)).toEqual(['closed', 503])
+  expect(await sync()).toEqual(['closed', 'closed'])
+})

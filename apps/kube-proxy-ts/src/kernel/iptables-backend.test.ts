@@ -59,6 +59,7 @@ it('assumes nothing after a failed restore', async () => {
   await expect(sync(2)).rejects.toThrow('line 3')
   expect(await backend.audit()).toBeUndefined()
   expect(await sync(1)).toContain('10.244.1.0')
+  expect(await sync(1)).toBe('')
 })
 
 it('writes no later step after one has failed', async () => {

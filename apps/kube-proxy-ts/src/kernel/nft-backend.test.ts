@@ -72,6 +72,18 @@ describe('the back end of nftables mode', () => {
     expect(nft.take()).toContain('delete table ip kube-proxy\n')
   })
 
+  it.each(['refuses', 'isMute'])('replaces the table only once after a failure (%s)', async (fault) => {
+    nft[fault] = true
+    await expect(apply(true, web)).rejects.toThrow()
+    nft[fault] = false
+    const replaced = []
+    for (const isFull of [true, false, true]) {
+      await apply(isFull, web)
+      replaced.push(nft.take().includes('delete table'))
+    }
+    expect(replaced).toEqual([true, false, false])
+  })
+
   it('empties a chain first and deletes it a second later, where the kernel wants that', async () => {
     start(false)
     await apply(true, web, slice('10.244.1.5'))
