@@ -46,7 +46,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     const serving = await serve({ conf, defaultPort: port, extension: '', udpBackend, workers: 1, log, plugins })
     onTestFinished(serving.shutDown)
     const reload = (text) => Object.assign(conf, { text }) && serving.reload()
-    return { own, reload, shutDown: serving.shutDown }
+    return { conf, own, reload, shutDown: serving.shutDown }
   }
 
   it.each([
@@ -67,6 +67,17 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     expect([await reload(next + broken(taken)), await served()]).toEqual([false, before])
     expect([await reload(next), await served()]).toEqual([true, ['192.0.2.2', '192.0.2.3', 200, 200]])
     expect([await reload(own(hosts(1))), await served()]).toEqual([true, before])
+  })
+
+  it('goes on watching the Corefile after a reload, whether that failed or not', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const { conf, own, reload } = await start(`reload\n${hosts(1)}`)
+    expect(await reload(own('nonsense'))).toBe(false)
+    for (const last of [2, 3]) {
+      conf.text = own(`reload\n${hosts(last)}`)
+      await until(async () => vi.advanceTimersByTime(60_000) && (await resolve(port)) === `192.0.2.${last}`)
+    }
   })
 
   it('keeps a TCP connection over a reload, unless the listener then admits other clients', async () => {

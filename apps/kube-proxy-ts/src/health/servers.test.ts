@@ -1,9 +1,9 @@
 import { createLog, fakeClock } from '@kubewire/daemon-kit'
 import { withDefaults } from '@kubewire/iptables-gen/config'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createProxyMetrics } from '../metrics.ts'
 import { initialHealth } from './proxy-health.ts'
-import { serveHealth, serveMetrics, splitHostPort } from './servers.ts'
+import { listenUntilBound, serveHealth, serveMetrics, splitHostPort } from './servers.ts'
 
 const options = (address: string) => ({
   configuration: withDefaults(
@@ -77,4 +77,16 @@ describe('the servers', () => {
     expect([await status('/flagz'), await status('/statusz')]).toEqual([404, 404])
     await server.close()
   })
+})
+
+it.each([
+  ['is tried again until it is free', {}, 'listening', 3],
+  ['ends the start with bindAddressHardFail', { isFatal: true }, 'in use', 1],
+  ['is given up at the shutdown', { shutsDown: true }, undefined, 1],
+])('a port that is taken %s', async (_name, { isFatal = false, shutsDown }, result, attempts) => {
+  const listen = vi.fn().mockRejectedValueOnce('in use').mockRejectedValueOnce('in use').mockResolvedValue('listening')
+  const shutdown = new AbortController()
+  const clock = { sleep: async () => shutsDown && shutdown.abort() }
+  const bound = listenUntilBound('healthz', listen, { clock, log: { error() {} }, isFatal, signal: shutdown.signal })
+  expect([await bound.catch(String), listen.mock.calls.length]).toEqual([result, attempts])
 })
