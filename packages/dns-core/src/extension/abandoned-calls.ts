@@ -11,6 +11,9 @@ const groups = [
   { labels: 0, share: 1 },
 ]
 
+/** Without a memory limit the budget alone would let a stuck plugin keep over 50,000 calls. */
+const maxCalls = 4096
+
 /** The abandoned calls of one plugin. */
 export class AbandonedCalls {
   private readonly limit: number
@@ -19,7 +22,7 @@ export class AbandonedCalls {
   private readonly collected = new FinalizationRegistry<Name>((name) => this.count(name, -1))
 
   constructor(limit: number) {
-    this.limit = limit
+    this.limit = Math.min(limit, maxCalls)
   }
 
   /** Whether the plugin may be called for this name. */
