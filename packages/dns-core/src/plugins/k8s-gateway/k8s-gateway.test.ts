@@ -1,4 +1,4 @@
-// The expected answers follow the README and the source of k8s_gateway 1.8. They were not recorded from the program.
+// The expected answers follow the README and the source of k8s_gateway 1.8. See also recorded-answers.test.ts.
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
