@@ -74,11 +74,13 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
   })
 
   it('gives back the room of each ended connection while the client holds another', async () => {
-    await start(8, 2)
+    const accepted = []
+    const serve = (socket, client) => accepted.push(socket) && socket.write(client)
+    server = await listenBounded({ address: '', port: 0 }, { maxConnections: 8, maxPerClient: 2 }, serve)
     await dial('127.0.0.2')
     for (let round = 0; round < 3; round++) {
       expect([await dial('127.0.0.2'), await dial('127.0.0.2')]).toEqual(['127.0.0.2', 'closed'])
-      await once([...server.connections].at(-1).destroy(), 'close')
+      await once(accepted.at(-1).destroy(), 'close')
     }
   })
 
