@@ -1,0 +1,100 @@
+// One connection, without TLS and without the pool and the client above it.
+
+import { once } from 'node:events'
+import http from 'node:http'
+import http2 from 'node:http2'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createDial } from './dial.ts'
+import { http2Connection } from './http2.ts'
+
+const never = () => new AbortController().signal
+const request = (more) => ({ method: 'GET', path: '/version', headers: {}, signal: never(), ...more })
+const dial = (route) => createDial({ tls: {}, env: {}, ...route })(never())
+const openHttp1 = (server) => dial({ server })
+const openHttp2 = (server) => http2Connection(connect(server.port, server.hostname), server.origin)
+
+async function echo(incoming, response) {
+  const { method, url, headers, authority: host } = incoming
+  response.writeHead(201).end(JSON.stringify({ method, url, host, ...headers, body: await text(incoming) }))
+}
+
+async function start(protocol, open, handle = echo) {
+  const server = protocol.createServer(handle).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const url = new URL(`http://127.0.0.1:${server.address().port}`)
+  const [[socket], connection] = await Promise.all([once(server, 'connection'), open(url)])
+  onTestFinished(() => {
+    connection.destroy()
+    server.close()
+  })
+  return { server, socket, connection, url }
+}
+
+describe.each([
+  ['2', http2, openHttp2],
+  ['1.1', http, openHttp1],
+])('HTTP/%s', (version, protocol, open) => {
+  it('sends the host, the headers and the body', async () => {
+    const { connection, url } = await start(protocol, open)
+    const { statusCode, body } = await connection.send(request({ method: 'PUT', headers: { a: 'b' }, body: 'tea' }))
+    expect(JSON.parse(await text(body))).toMatchObject({ method: 'PUT', host: url.host, a: 'b', body: 'tea' })
+    expect([statusCode, connection.isMultiplexed]).toEqual([201, version === '2'])
+  })
+
+  it('fails a request that gets no data in time', async () => {
+    const { connection } = await start(protocol, open, () => {})
+    const error = { code: 'ETIMEDOUT', message: 'no data for 5 ms' }
+    await expect(connection.send(request({ idleTimeoutMs: 5 }))).rejects.toMatchObject(error)
+  })
+
+  it('closes at once when it is retired while idle', async () => {
+    const { connection } = await start(protocol, open)
+    expect(connection.canSend()).toBe(true)
+    connection.retire()
+    expect(connection.canSend()).toBe(false)
+    await connection.closed
+  })
+
+  it('finishes its request when it is retired', async () => {
+    const { connection } = await start(protocol, open, (_request, response) => response.end('tea'))
+    const sent = connection.send(request())
+    connection.retire()
+    expect([connection.canSend(), await text((await sent).body)]).toEqual([false, 'tea'])
+    await connection.closed
+  })
+
+  it('tells the server when a response is cancelled', async () => {
+    const { connection, server } = await start(protocol, open, (_request, response) => response.write('\n'))
+    const [[, response], { body, cancel }] = await Promise.all([once(server, 'request'), connection.send(request())])
+    cancel()
+    expect(body.destroyed).toBe(true)
+    await once(response, 'close')
+  })
+
+  it('fails its request and takes no other once it is cut', async () => {
+    const { connection, socket } = await start(protocol, open, () => setImmediate(() => socket.destroy()))
+    await expect(connection.send(request())).rejects.toHaveProperty('code', 'ECONNRESET')
+    await connection.closed
+    expect(connection.canSend()).toBe(false)
+  })
+})
+
+it('refuses HTTP/2 push, and gives each stream a window of 1 MiB', async () => {
+  const showSettings = ({ stream }, response) => response.end(JSON.stringify(stream.session.remoteSettings))
+  const { connection } = await start(http2, openHttp2, showSettings)
+  const { body } = await connection.send(request())
+  expect(JSON.parse(await text(body))).toMatchObject({ enablePush: false, initialWindowSize: 1 << 20 })
+})
+
+it('asks an HTTP proxy for the whole URL of a plain HTTP server', async () => {
+  const server = new URL('http://api.invalid:8080')
+  const { connection } = await start(http, ({ host }) => dial({ server, proxy: new URL(`http://ann:secret@${host}`) }))
+  const { body } = await connection.send(request())
+  expect(JSON.parse(await text(body))).toMatchObject({
+    url: 'http://api.invalid:8080/version',
+    host: 'api.invalid:8080',
+    'proxy-authorization': `Basic ${btoa('ann:secret')}`,
+  })
+})
