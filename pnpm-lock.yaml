@@ -45,6 +45,9 @@ catalogs:
     '@valibot/to-json-schema':
       specifier: 1.8.1
       version: 1.8.1
+    bcryptjs:
+      specifier: 3.0.3
+      version: 3.0.3
     buffer:
       specifier: 6.0.3
       version: 6.0.3
@@ -156,6 +159,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
+      bcryptjs:
+        specifier: 'catalog:'
+        version: 3.0.3
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0
@@ -2226,6 +2232,10 @@ packages:
   base64-js@1.5.1:
     resolution: {integrity: sha512-AKpaYlHn8t4SVbOHCy+b5+KKgvR4vrsD8vbvrbiQJps7fKDTkjkDry6ji0rUJjC0kzbNePLwzxq8iypo41qeWA==}
 
+  bcryptjs@3.0.3:
+    resolution: {integrity: sha512-GlF5wPWnSa/X5LKM1o0wz0suXIINz1iHRLvTS+sLyi7XPbe5ycmYI3DlZqVGZZtDgl4DmasFg7gOB3JYbphV5g==}
+    hasBin: true
+
   bintrees@1.0.2:
     resolution: {integrity: sha512-VOMgTMwjAaUG580SXn3LacVgjurrbMme7ZZNYGSSV7mmtY6QQRh0Eg3pwIcntQ77DErK1L0NxkbetjcoXzVwKw==}
 
@@ -4190,6 +4200,8 @@ snapshots:
       bare-path: 3.1.3
 
   base64-js@1.5.1: {}
+
+  bcryptjs@3.0.3: {}
 
   bintrees@1.0.2: {}
 

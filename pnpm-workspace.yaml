@@ -34,6 +34,7 @@ catalog:
   re2js: 2.10.0
   rxjs: 7.8.2
   socks: 2.8.11
+  bcryptjs: 3.0.3
   valibot: 1.6.0
   ignore: 7.0.5
   "@valibot/to-json-schema": 1.8.1

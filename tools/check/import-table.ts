@@ -93,8 +93,8 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   },
   'apps/coredns-ts': {
     ours: ['kube-model', 'dns-core', 'informer', 'daemon-kit'],
-    thirdParty: ['rxjs', 'koffi'],
-    lazy: ['koffi'],
+    thirdParty: ['rxjs', 'bcryptjs', 'koffi'],
+    lazy: ['bcryptjs', 'koffi'],
     node: true,
   },
   'apps/kube-proxy-ts': {

@@ -85,11 +85,11 @@ async function openSite(site: HttpSite, routes: readonly HttpRoute[], log: Log):
   const web = tlsConfig === undefined ? undefined : readWebConfig(tlsConfig)
   const handlerOf =
     ({ plugin, answer }: HttpRoute): EndpointHandler =>
-    ({ localAddress = '' }) => {
+    ({ localAddress = '', headers }) => {
       const addresses = ['', opened.site.address, canonicalAddress(localAddress)]
       const isServed = opened.site.routes.some((route) => route.plugin === plugin && addresses.includes(route.address))
       if (!isServed) return { status: 404, body: '404 page not found\n' }
-      return web === undefined ? answer() : web.guard(answer)
+      return web === undefined ? answer() : web.guard(answer, headers.authorization)
     }
   const endpoints = await serveEndpoints({
     address,

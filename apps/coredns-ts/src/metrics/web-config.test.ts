@@ -107,6 +107,24 @@ it('serves with an inline key pair, headers, and settings that restrict nothing'
   expect([statusCode, headers['x-frame-options']]).toEqual([200, 'deny'])
 })
 
+it('asks for a password, and forgets it when its hash changes', async () => {
+  // From crypt(3).
+  const tea = '$2y$04$abcdefghijklmnopqrstuuPHboQSso93A9LgX56mhJlsAVxcpLvtq'
+  const milk = '$2b$04$abcdefghijklmnopqrstuuMAvqy8bQDqijQ5kH1lf2yD6nlRQxXZC'
+  const { reload } = await startWith(`${tls()}basic_auth_users: {alice: ${tea}, bob: ${tea}}`)
+  expect(await scrape()).toMatchObject({ statusCode: 401, headers: { 'www-authenticate': 'Basic' } })
+  expect([await status({ auth: 'alice:tea' }), await status({ auth: 'bob:milk' })]).toEqual([200, 401])
+  write(`${tls()}basic_auth_users: {alice: ${milk}, bob: ${milk}}`)
+  await reload()
+  expect([await status({ auth: 'alice:tea' }), await status({ auth: 'bob:milk' })]).toEqual([401, 200])
+})
+
+it('answers 429 for a password that it has not checked', async () => {
+  const config = readWebConfig(write(`basic_auth_users: {alice: $2b$04$${'.'.repeat(53)}}`))
+  const replies = ['a', 'b'].map((guess) => config.guard(async () => ({}), `Basic ${btoa(`alice:${guess}`)}`))
+  expect(await Promise.all(replies)).toMatchObject([{ status: 401 }, { status: 429 }])
+})
+
 it('notices new users without a reload', async () => {
   await startWith(tls())
   expect(await status()).toBe(200)

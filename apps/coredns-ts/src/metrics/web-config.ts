@@ -7,6 +7,7 @@ import type { EndpointReply, Log } from '@kubewire/daemon-kit'
 import { deepEqual } from '@kubewire/kube-model'
 import { parseYaml } from '@kubewire/kube-model/manifest'
 import { monotonicMs } from '../clock.ts'
+import { createBasicAuth } from './basic-auth.ts'
 import { decodeWebSettings, type PemSource, type WebSettings } from './web-settings.ts'
 
 interface KeyPair {
@@ -16,6 +17,9 @@ interface KeyPair {
 
 type ServerTls = KeyPair & WebSettings['handshake']
 
+const tooMany: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
+const unauthorized: EndpointReply = { status: 401, headers: { 'WWW-Authenticate': 'Basic' }, body: 'Unauthorized\n' }
+
 /** The file as it applies to one socket. */
 export interface WebConfig {
   /** What to open the socket with; absent for plain HTTP. */
@@ -23,7 +27,7 @@ export interface WebConfig {
   /** Reads the file again, and calls `use` if the TLS settings have changed. */
   refresh(use: (tls: ServerTls) => void, log: Pick<Log, 'warn' | 'error'>): void
   /** Answers a scrape if the file allows it. */
-  guard(answer: () => Promise<EndpointReply>): Promise<EndpointReply>
+  guard(answer: () => Promise<EndpointReply>, authorization: string | undefined): Promise<EndpointReply>
 }
 
 /** Throws with the reason if the file, or the certificate that it names, cannot be used. */
@@ -41,12 +45,15 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   let isDenied = settings.unsupported.length > 0
   const logged = { warn: '', error: '' }
   const takeToken = createTokenBucket(nowMs)
+  let authenticate = createBasicAuth(settings.users, nowMs)
   return {
     tls,
     refresh(use, log) {
       const found = { warn: '', error: '' }
       try {
+        const { users } = settings
         settings = readSettings(path)
+        if (!deepEqual(users, settings.users)) authenticate = createBasicAuth(settings.users, nowMs)
         if ((settings.keyPair === undefined) !== (tls === undefined))
           throw new Error('turning TLS on or off needs a restart')
         try {
@@ -67,10 +74,12 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
         logged[level] = found[level]
       }
     },
-    async guard(answer) {
+    async guard(answer, authorization) {
       if (isDenied) return { status: 403, body: "the web configuration cannot be applied; see the server's log\n" }
       const { rateLimit, headers } = settings
-      if (rateLimit !== undefined && !takeToken(rateLimit)) return { status: 429, body: 'Too Many Requests\n' }
+      if (rateLimit !== undefined && !takeToken(rateLimit)) return tooMany
+      const result = await authenticate(authorization)
+      if (result !== 'accepted') return result === 'busy' ? tooMany : unauthorized
       return { ...(await answer()), headers }
     },
   }

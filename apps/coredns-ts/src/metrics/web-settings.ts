@@ -13,6 +13,8 @@ export interface WebSettings {
   readonly keyPair: { readonly cert: PemSource; readonly key: PemSource } | undefined
   readonly handshake: Pick<SecureContextOptions, 'minVersion' | 'maxVersion' | 'ciphers' | 'ecdhCurve'>
   readonly headers: Readonly<Record<string, string>>
+  /** User name → bcrypt hash. Without any, no password is asked for. */
+  readonly users: Readonly<Record<string, string>>
   readonly rateLimit: { readonly intervalMs: number; readonly burst: number } | undefined
   /** The keys that cannot be applied. Any of them may be a protection, so no scrape is allowed. */
   readonly unsupported: readonly string[]
@@ -53,14 +55,16 @@ const headerNames = [
 ]
 
 const always = (): boolean => true
+const isBcryptHash = (value: unknown): boolean =>
+  /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/.test(String(value))
 const isHeaderValue = (value: unknown): boolean => typeof value !== 'object' && /^[ -~]*$/.test(String(value))
 
 interface Supported {
   readonly [key: string]: Supported | ((value: unknown) => boolean)
 }
 
-// `basic_auth_users` is left out: each wrong password would cost a bcrypt hash on the thread that answers DNS.
 const supported: Supported = {
+  basic_auth_users: (value) => isMapping(value) && Object.values(value).every(isBcryptHash),
   tls_server_config: {
     cert: always,
     cert_file: always,
@@ -83,12 +87,14 @@ export function decodeWebSettings(value: unknown): WebSettings {
   const file = asMapping(value)
   const tls = asMapping(file['tls_server_config'])
   const headers = Object.entries(asMapping(asMapping(file['http_server_config'])['headers']))
+  const users = Object.entries(asMapping(file['basic_auth_users']))
   const { interval, burst } = asMapping(file['rate_limit'])
   const intervalMs = parseGoDuration(String(interval)) ?? 0
   return {
     keyPair: isEmpty(tls) ? undefined : { cert: pemSource(tls, 'cert'), key: pemSource(tls, 'key') },
     handshake: decodeHandshake(tls),
     headers: Object.fromEntries(headers.flatMap(([name, text]) => (isEmpty(text) ? [] : [[name, String(text)]]))),
+    users: Object.fromEntries(users.map(([name, hash]) => [name, String(hash)])),
     rateLimit: intervalMs > 0 ? { intervalMs, burst: Number(burst ?? 0) } : undefined,
     unsupported: unsupportedKeys(file, supported),
   }
