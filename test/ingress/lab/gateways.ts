@@ -87,7 +87,7 @@ export async function udp(port: number): Promise<string> {
 }
 
 /** The backend that gets the ClientHello. None speaks TLS, so the handshake fails. */
-async function tls(port: number, servername: string): Promise<string> {
+export async function tls(port: number, servername: string): Promise<string> {
   received.length = 0
   await once(connectTls({ port, host: '127.0.0.1', servername }), 'error')
   return received.find(([, data]) => data.includes(servername))?.[0] ?? 'closed'

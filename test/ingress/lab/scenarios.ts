@@ -6,12 +6,14 @@ import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
 import { manyRouteScenarios } from './many-routes.ts'
+import { oldWorkerScenarios } from './old-workers.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
 import { upgrade } from './upgrade.ts'
+import { withoutReloadScenarios } from './without-reload.ts'
 
 /** Everything that can run in a lab, by name. */
 export const scenarios = {
@@ -24,6 +26,8 @@ export const scenarios = {
   ...headerMatchScenarios,
   ...manyRouteScenarios,
   ...routeDataScenarios,
+  ...withoutReloadScenarios,
+  ...oldWorkerScenarios,
   prepareDeployments,
   makeEdits,
   addApplications,

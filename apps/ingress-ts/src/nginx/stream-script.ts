@@ -1,4 +1,4 @@
-// The njs module of the nginx for streams, which has no Lua. nginx-gen's `stream-tables.ts` describes its files.
+// The njs module of stream servers, which have no Lua. nginx-gen's `stream-tables.ts` describes its files.
 // njs gives each session a new VM and frees nothing before the session ends, so the script reads single rows.
 
 /** The source, for njs 0.7.7 and later. */
@@ -19,6 +19,46 @@ function withTable(path, use) {
   }
 }
 
+// The fields of the first row that does not sort before this text.
+function firstFrom(wanted, count, row) {
+  let low = 0;
+  for (let high = count; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (row(middle) < wanted) low = middle + 1;
+    else high = middle;
+  }
+  return low < count ? row(low).split(' ') : [];
+}
+
+const portOf = (variables) => variables.protocol.toLowerCase() + '-' + variables.server_port;
+
+// Like nginx, it takes an IPv4-mapped address for the IPv4 one.
+function admits(address, count, row) {
+  const hex = address.replace(/^0{20}ffff/, '');
+  const covers = (verdict) => {
+    const key = verdict + (hex.length === 8 ? '4-' : '6-') + hex;
+    const fields = firstFrom(key, count, row);
+    return fields.length === 2 && fields[1] <= key;
+  };
+  return covers('allow') && !covers('deny');
+}
+
+function access(session) {
+  const port = portOf(session.variables);
+  let isAdmitted = false;
+  try {
+    const address = session.rawVariables.binary_remote_addr.toString('hex');
+    const path = session.variables.stream_tables + '/' + port + '.ranges';
+    isAdmitted = withTable(path, (count, row) => admits(address, count, row));
+    if (!isAdmitted) session.error('access forbidden by rule');
+  } catch (error) {
+    session.error('failed to read the source ranges of ' + port + ': ' + error.message);
+  }
+  // allow() would skip the rules of a snippet.
+  if (isAdmitted) session.decline();
+  else session.deny();
+}
+
 // The name, the wildcards above it, and "*".
 function hostnamesOf(serverName) {
   const name = (serverName || '').toLowerCase().replace(/\\.$/, '');
@@ -30,14 +70,7 @@ function backendOf(hostnames, count, row) {
   const draw = String(Math.floor(Math.random() * 1e9)).padStart(9, '0');
   for (let at = 0; at < hostnames.length; at++) {
     const key = hash(hostnames[at]);
-    const wanted = key + ' ' + draw;
-    let low = 0;
-    for (let high = count; low < high; ) {
-      const middle = (low + high) >> 1;
-      if (row(middle) < wanted) low = middle + 1;
-      else high = middle;
-    }
-    const fields = low < count ? row(low).split(' ') : [];
+    const fields = firstFrom(key + ' ' + draw, count, row);
     if (fields[0] === key) return fields[2];
   }
 }
@@ -46,10 +79,13 @@ function target(session) {
   const variables = session.variables;
   const directory = variables.stream_tables + '/';
   const hostnames = hostnamesOf(variables.ssl_preread_server_name);
-  const port = variables.protocol.toLowerCase() + '-' + variables.server_port;
+  const port = portOf(variables);
   try {
-    const backend = withTable(directory + port, (count, row) => backendOf(hostnames, count, row));
-    if (backend) return withTable(directory + backend, (count, row) => row(Math.floor(Math.random() * count)));
+    const backend =
+      variables.stream_backend || withTable(directory + port, (count, row) => backendOf(hostnames, count, row));
+    const pick = (count, row) => count && row(Math.floor(Math.random() * count));
+    const endpoint = backend && withTable(directory + backend, pick);
+    if (endpoint) return endpoint;
   } catch (error) {
     session.error('failed to read the endpoints of ' + port + ': ' + error.message);
   }
@@ -76,5 +112,5 @@ function readQuery(session) {
   });
 }
 
-export default { target, readQuery };
+export default { access, target, readQuery };
 `

@@ -102,7 +102,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   })
   const tableLoop = loopOf(async () => {
     const next = wanted()
-    if (next.hasStreams || nginx.pid !== undefined) {
+    if (next.hasStreams || next.hasPassthrough || nginx.pid !== undefined) {
       await requireOwnership()
       nginx.files.writeTables(next.tables)
     }

@@ -20,6 +20,7 @@ local route_data = require("kubewire.route_data")
 local route_tables = require("kubewire.route_tables")
 local routes = require("kubewire.routes")
 local ssl = require("ngx.ssl")
+local substitute = require("kubewire.substitute")
 local tracing = require("kubewire.tracing")
 
 local _M = {}
@@ -58,7 +59,7 @@ function _M.rewrite()
   hops.count()
   local version = backends.version()
   redirect.to_https(version)
-  local main = backends.of_request(version)
+  local main = backends.of_request(version) or substitute.take_over(version)
   if not main then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
@@ -69,8 +70,11 @@ function _M.rewrite()
   route_data.apply(ctx)
 end
 
--- rewrite of an error page.
-_M.count_hop = hops.count
+-- rewrite of an error page; it also picks the page's backend.
+function _M.count_hop()
+  hops.count()
+  substitute.choose_error_backend()
+end
 
 -- rewrite of a mirror.
 function _M.mirror()

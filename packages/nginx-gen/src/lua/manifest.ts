@@ -40,6 +40,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/stage_routes.lua',
   'kubewire/sticky_balanced.lua',
   'kubewire/sticky_persistent.lua',
+  'kubewire/substitute.lua',
   'kubewire/template.lua',
   'kubewire/tracing.lua',
 ]

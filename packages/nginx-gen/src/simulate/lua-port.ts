@@ -2,7 +2,7 @@
 // nginx's rules do not say what Lua does; whoever wrote the code must.
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
-import { qualifiedBackendName } from '../read/model/backend.ts'
+import { backendLabel, defaultBackendName, qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
 import { applyRouteData } from './route-data.ts'
 import type { TraceStep } from './trace.ts'
@@ -41,13 +41,16 @@ export interface DataPlaneFacts {
 
 /** The twin of our rewrite steps: the router; the redirect to https, and 503 for a backend without endpoints. */
 export function kubewireLua(facts: DataPlaneFacts): LuaPort {
+  const hasEndpoints = (backend: string): boolean => (facts.endpointCount(backend) ?? 0) > 0
   return (code, state) => {
+    const { values } = state
     // `simulateGateway` traces the requests that a Gateway takes.
     if (/^kubewire\.route(_shared)?\(\)$/.test(code.trim())) return enterRoute(facts.routes ?? (() => undefined), state)
+    if (code.trim() === 'kubewire.count_hop()' && facts.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
+      values.set('proxy_upstream_name', defaultBackendName)
     if (code.trim() !== 'kubewire.rewrite()') return undefined
     const redirect = httpsRedirect(facts, state)
     if (redirect !== undefined) return redirect
-    const { values } = state
     const qualified = qualifiedBackendName(
       values.get('proxy_upstream_name') ?? '',
       values.get('namespace') ?? '',
@@ -55,7 +58,12 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
     )
     if (facts.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
     const backend = variable('proxy_upstream_name', state)
-    if (backend === '' || (facts.endpointCount(backend) ?? 0) > 0) return undefined
+    if (backend === '' || hasEndpoints(backend)) return undefined
+    const substitute = values.get('substitute_backend') ?? ''
+    if (values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
+      values.set('proxy_upstream_name', substitute)
+      return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
+    }
     return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints`, fact: 'no-endpoints' }
   }
 }

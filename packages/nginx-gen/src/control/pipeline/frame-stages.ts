@@ -1,9 +1,10 @@
 // The last stages: each backend with its endpoints, and nginx.conf without its settings classes.
 
 import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
-import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
+import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
-import type { StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
+import { type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
+import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderFrame, withClasses } from '../../generate/routing/frame.ts'
 import { routingOf } from '../../generate/routing/routing.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
@@ -100,6 +101,13 @@ export function addFrameStages(
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
+  const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
+    const { script, directory } = options.streamNginx ?? {}
+    if (script === undefined || headlessBackends(model).length === 0) return {}
+    const name = scriptName(script)
+    outputs.files.put(name, { name, content: script, isSecret: false })
+    return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
+  }
   const frameStage = graph.stage('frame', () => {
     const { isRouted, extension, model: base } = settings()
     const gateways = gateway.gateways.get('')
@@ -113,7 +121,7 @@ export function addFrameStages(
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
     const own = { filesDir, sharedDicts: options.sharedDicts(), defaultCertificate: `${filesDir}/${certificate.name}` }
-    const paths = { ...defaultConfigPaths, ...options.paths, ...own }
+    const paths = { ...defaultConfigPaths, ...options.paths, ...own, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
     const frame = isRouted ? renderFrame(routingOf(model, paths, settings().routingOf(base))) : undefined
@@ -130,6 +138,7 @@ export function addFrameStages(
   const apart = addStreamStage(
     parts,
     () => withStreams((frames.get('') as WantedFrame).model, areStreamsApart()),
+    () => frames.committed('')?.model,
     options,
   )
   return {

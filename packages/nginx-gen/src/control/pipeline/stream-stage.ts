@@ -3,6 +3,7 @@
 import type { ObjectRef, Problem, WithProblems } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { renderStreamNginx, type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
+import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderStreamTables, type StreamTables } from '../../generate/nginx-conf/stream-tables.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
@@ -15,15 +16,18 @@ export interface WantedStreams {
   /** Without streams it has no port, and nginx need not run. */
   readonly text: string
   readonly hasStreams: boolean
+  /** Whether the first nginx reads some of the tables. */
+  readonly hasPassthrough: boolean
   readonly tables: StreamTables
   /** What it was rendered from. */
   readonly model: Model
 }
 
-/** Adds the stage to the graph. `modelOf` gives the streams that the frame has left out. */
+/** Adds the stage to the graph. `modelOf` gives the streams that the frame has left out, and `runningModel` the frame that nginx has. */
 export function addStreamStage(
   { graph, view, outputs, settings }: StageParts,
   modelOf: () => Model,
+  runningModel: () => Model | undefined,
   options: { readonly paths: Partial<ConfigPaths>; readonly streamNginx?: StreamNginxOptions | undefined },
 ): { readonly stage: Stage; readonly wanted: Table<WantedStreams> } {
   const wanted = graph.table<WantedStreams>()
@@ -52,11 +56,14 @@ export function addStreamStage(
       textOf(withRemoved(model, last.streams)) !== last.text
     )
       last = { text: textOf(streams), streams }
+    // A backend that was replaced gets connections until the reload.
+    const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
     wanted.put('', {
       text: last.text,
       hasStreams,
+      hasPassthrough: headless.length > 0,
       tables: new Map(
-        script === undefined ? [] : [[scriptName(script), script], ...renderStreamTables(model, resolve)],
+        script === undefined ? [] : [[scriptName(script), script], ...renderStreamTables(model, resolve, headless)],
       ),
       model,
     })

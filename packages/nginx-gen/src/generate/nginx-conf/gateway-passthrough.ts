@@ -6,10 +6,13 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { behindPassthrough, type GatewayPassthrough } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
+import type { StreamTarget } from '../../read/model/stream.ts'
 import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
+import type { ConfigPaths } from './paths.ts'
 import { gatewaySource, renderHopSource } from './real-ip.ts'
-import { renderChoice, renderPass } from './stream-target.ts'
+import { renderHeadlessPass, tableName } from './stream-script.ts'
+import { type Hop, renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
 /** A first hop keeps a half-closed connection for days, so the kernel must find the clients that are gone. */
@@ -25,10 +28,10 @@ function idOf({ gateway, port }: GatewayPassthrough): string {
 }
 
 /** The maps and servers, for the `stream` block. Some are repeated. On the shared address, the first hop is that of passthrough.ts. */
-export function renderGatewayPassthrough(model: Model, streamDir: string): readonly ConfigNode[] {
+export function renderGatewayPassthrough(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   return (model.gateway?.passthrough ?? []).flatMap((one) => [
-    ...renderFirstHop(one, model, streamDir),
-    ...renderSecondHop(one, model, streamDir),
+    ...renderFirstHop(one, model, paths.streamDir),
+    ...renderSecondHop(one, model, paths),
   ])
 }
 
@@ -62,13 +65,16 @@ function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string
   return [renderNameMap(variable, targets), ...source.stream, block('server', [], server)]
 }
 
-function renderSecondHop(one: GatewayPassthrough, model: Model, streamDir: string): readonly ConfigNode[] {
+function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const { settings, options, gateway } = model
   const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? one.hosts : [])]
-  const choices = hosts.map(({ hostname, targets }) => ({ hostname, ...renderChoice(targets, options) }))
+  const choices = hosts.map(({ hostname, targets }) => ({
+    hostname,
+    ...renderChoice(targets, options, (target) => headlessHop(target, model, paths)),
+  }))
   const variable = `$second_hop_${idOf(one)}`
   const server = [
-    directive('listen', secondHop(one, streamDir), 'proxy_protocol'),
+    directive('listen', secondHop(one, paths.streamDir), 'proxy_protocol'),
     directive('set_real_ip_from', 'unix:'),
     ...renderSourceRanges(one, model),
     directive('ssl_preread', 'on'),
@@ -82,6 +88,23 @@ function renderSecondHop(one: GatewayPassthrough, model: Model, streamDir: strin
     renderNameMap(variable, new Map(choices.map(({ hostname, value }) => [hostname, value]))),
     block('server', [], server),
   ]
+}
+
+/** A server has one resolver, and that of the second hop is for ExternalNames. So the script runs in a third. */
+function headlessHop({ backend }: StreamTarget, { settings, options }: Model, paths: ConfigPaths): Hop | undefined {
+  if (!backend?.isHeadless || paths.streamScript === undefined) return undefined
+  const address = `unix:${paths.streamDir}/${tableName(backend).slice(0, 16)}.sock`
+  const server = [
+    directive('listen', literal(address)),
+    // The second hop has checked and logged the client.
+    directive('allow', 'all'),
+    directive('access_log', 'off'),
+    directive('proxy_half_close', 'on'),
+    connectTimeout,
+    directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
+    ...renderHeadlessPass(backend, options),
+  ]
+  return { address, upstream: block('server', [], server) }
 }
 
 function renderNameMap(variable: string, values: ReadonlyMap<string, Argument>): ConfigNode {

@@ -5,7 +5,8 @@ import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { renderSessionLimits } from './connections.ts'
 import { listenAddresses, listenArgument } from './listeners.ts'
-import { renderChoice, renderPass, renderScriptedPass, type StreamMode } from './stream-target.ts'
+import { renderScriptedPass } from './stream-script.ts'
+import { renderChoice, renderPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
 /** Not `proxy-connect-timeout`: that is a setting of HTTP, and a change of it must not reload the nginx for streams. */
@@ -30,7 +31,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
-    ...renderSourceRanges(stream, model),
+    ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
     ...renderSessionLimits(protocol === 'UDP', model, mode.isAlone),
     ...(protocol === 'UDP' ? [] : [directive('proxy_half_close', 'on')]),
@@ -66,15 +67,21 @@ function renderTargets(
   return { nodes: [...nodes, byName], pass: renderPass(interpolated(variable), options) }
 }
 
-/** The access rules of a port: those of its Gateway, or else of the ConfigMap. */
-export function renderSourceRanges(
+/** The access rules of a port: those of its Gateway, or else of the ConfigMap. An empty `allowed` bars nobody. */
+export function rangesOf(
   { sourceRanges }: Pick<GatewayStream, 'sourceRanges'>,
   { settings }: Model,
-): readonly ConfigNode[] {
+): Readonly<Record<'allowed' | 'denied', readonly string[]>> {
   const { allowed = settings['whitelist-source-range'], denied = settings['denylist-source-range'] } =
     sourceRanges ?? {}
+  return { allowed, denied: [...settings['block-cidrs'], ...denied] }
+}
+
+/** The same as directives. */
+export function renderSourceRanges(stream: Pick<GatewayStream, 'sourceRanges'>, model: Model): readonly ConfigNode[] {
+  const { allowed, denied } = rangesOf(stream, model)
   return [
-    ...[...settings['block-cidrs'], ...denied].map((range) => directive('deny', literal(range))),
+    ...denied.map((range) => directive('deny', literal(range))),
     ...allowed.map((range) => directive('allow', literal(range))),
     ...(allowed.length > 0 ? [directive('deny', 'all')] : []),
   ]

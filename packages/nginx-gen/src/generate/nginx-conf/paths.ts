@@ -16,6 +16,8 @@ export interface ConfigPaths {
   readonly tempDir: string
   /** Folder of the sockets between stream servers (SSL passthrough). */
   readonly streamDir: string
+  /** The daemon's njs script and the directory of its tables, while passthrough has a headless Service. */
+  readonly streamScript?: { readonly file: string; readonly tables: string }
   /** Logs, where the settings do not say otherwise. */
   readonly accessLog: string | undefined
   readonly errorLog: string | undefined

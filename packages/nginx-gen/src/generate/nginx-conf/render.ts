@@ -56,6 +56,9 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
     ...(model.options.balancing === 'dynamic' ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
     'ngx_http_headers_more_filter_module',
     'ngx_stream_module',
+    ...(paths.streamScript === undefined || /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])
+      ? []
+      : ['ngx_stream_js_module']),
     ...(options.modules.brotli ? ['ngx_http_brotli_filter_module'] : []),
     ...(usesGeoip2(settings, options) ? ['ngx_http_geoip2_module'] : []),
     ...(options.modules.modsecurity === undefined ? [] : ['ngx_http_modsecurity_module']),

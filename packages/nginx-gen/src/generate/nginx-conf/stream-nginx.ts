@@ -14,7 +14,7 @@ import {
   renderStreamSettings,
   streamSnippetsOf,
 } from './stream.ts'
-import { closingUpstream } from './stream-target.ts'
+import { renderScript } from './stream-script.ts'
 
 /** Where the nginx for streams runs. */
 export interface StreamNginxOptions {
@@ -33,6 +33,7 @@ const mostAutomaticWorkers = 4
 /** The whole file. */
 export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
   const { directory, script } = own
+  const tables = `${directory}/tables`
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
   const modules = ['ngx_stream_module', ...(hasNjs ? ['ngx_stream_js_module'] : [])]
@@ -58,7 +59,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
       [
         ...renderStreamSettings(model, paths),
         ...(model.stream.some(({ acceptsProxyProtocol }) => acceptsProxyProtocol) ? renderStreamRealIp(model) : []),
-        ...(hasNjs ? renderScript(model, `${directory}/tables`, script) : []),
+        ...(hasNjs ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort) : []),
         ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
         ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),
         ...defaults.map(({ text }) => raw(text)),
@@ -82,28 +83,6 @@ function renderStatus(directory: string): ConfigNode {
       block('server', [], server),
     ],
   )
-}
-
-function renderScript({ options }: Model, tables: string, script: string): readonly ConfigNode[] {
-  return [
-    directive('js_import', 'streams', 'from', literal(`${tables}/${scriptName(script)}`)),
-    directive('js_var', '$stream_tables', literal(tables)),
-    directive('js_set', '$stream_target', 'streams.target'),
-    directive('js_var', '$stream_dns_response'),
-    closingUpstream,
-    block(
-      'server',
-      [],
-      [
-        directive('listen', `127.0.0.1:${options.streamPort}`, 'udp'),
-        // A snippet may restrict all servers.
-        directive('allow', 'all'),
-        directive('access_log', 'off'),
-        directive('js_preread', 'streams.readQuery'),
-        directive('return', '$stream_dns_response'),
-      ],
-    ),
-  ]
 }
 
 /** The outermost statements of a snippet, as they are written. */

@@ -3,15 +3,17 @@
 //
 //   tcp-5432   HOSTNAME-HASH LAST-DRAW BACKEND   sorted; a session draws a number below 10⁹ and takes the first row at or after it
 //   BACKEND    TARGET                            one row for each endpoint
+//   tcp-5432.ranges   allow4-LAST allow4-FIRST   also allow6, deny4 and deny6; sorted, disjoint and in hexadecimal
 
-import { groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { compareText, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { whyForbidden } from '../../read/destinations/policy.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { StreamBackend } from '../../read/model/stream.ts'
-import { servedHosts } from './gateway-streams.ts'
+import { rangesOf, servedHosts } from './gateway-streams.ts'
+import { tableName } from './stream-script.ts'
 
 /** File name → content. A backend comes before the ports that name it. */
 export type StreamTables = ReadonlyMap<string, string>
@@ -27,11 +29,14 @@ const groupSize = 6
 /** With a name for each of more endpoints, the queries of a burst of connections could overflow a socket's buffer. */
 const mostOwnNames = 64
 
-/** The tables of all streams. `resolve` gives the addresses of an ExternalName. */
-export function renderStreamTables(model: Model, resolve: (name: string) => readonly string[]): StreamTables {
+/** The tables of all streams, and of the `headless` backends of passthrough. `resolve` gives the addresses of an ExternalName. */
+export function renderStreamTables(
+  model: Model,
+  resolve: (name: string) => readonly string[],
+  headless: readonly StreamBackend[],
+): StreamTables {
   const tables = new Map<string, string>()
-  const addBackend = (identity: readonly unknown[], isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
-    const name = hashText(JSON.stringify(identity))
+  const addBackend = (name: string, isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
     if (tables.has(name)) return name
     const endpoints = listed
       .flatMap(({ address, port }) =>
@@ -46,12 +51,12 @@ export function renderStreamTables(model: Model, resolve: (name: string) => read
     return name
   }
   for (const { protocol, port, endpoints } of model.stream) {
-    const backend = addBackend([protocol, port], protocol === 'UDP', endpoints)
+    const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol === 'UDP', endpoints)
     tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
   }
   // The hostnames of a route share its backends.
-  const nameOf = oncePerObject(({ service, protocol, port, endpoints }: StreamBackend) =>
-    addBackend([service.namespace, service.name, protocol, port], protocol === 'UDP', endpoints),
+  const nameOf = oncePerObject((one: StreamBackend) =>
+    addBackend(tableName(one), one.protocol === 'UDP', one.endpoints),
   )
   for (const stream of model.gateway?.streams ?? []) {
     const rows = servedHosts(stream, model).flatMap(({ hostname, targets }) =>
@@ -60,9 +65,37 @@ export function renderStreamTables(model: Model, resolve: (name: string) => read
         targets.map(({ weight, backend }) => ({ weight, backend: backend ? nameOf(backend) : '' })),
       ),
     )
-    tables.set(`${stream.protocol === 'UDP' ? 'udp' : 'tcp'}-${stream.localPort}`, printRows(rows.sort()))
+    const port = `${stream.protocol === 'UDP' ? 'udp' : 'tcp'}-${stream.localPort}`
+    const { allowed, denied } = rangesOf(stream, model)
+    const ranges = [
+      ...rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0']),
+      ...rangeRows('deny', denied),
+    ]
+    tables.set(`${port}.ranges`, printRows(ranges))
+    tables.set(port, printRows(rows.sort()))
   }
+  // nginx.conf names these files, so one without endpoints must be emptied.
+  for (const backend of headless) if (nameOf(backend) === '') tables.set(tableName(backend), '')
   return tables
+}
+
+/** Valid CIDRs and addresses, without those that another one covers. */
+function rangeRows(verdict: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
+  const spans = ranges.map((range) => {
+    const [address = '', length] = range.split('/')
+    const [family, bits] = address.includes(':') ? [6, 128] : [4, 32]
+    const [value, hosts] = [BigInt(`0x${hexOf(address)}`), (1n << BigInt(bits - Number(length ?? bits))) - 1n]
+    const keyOf = (end: bigint): string => `${verdict}${family}-${end.toString(16).padStart(bits / 4, '0')}`
+    return { first: keyOf(value & ~hosts), last: keyOf(value | hosts) }
+  })
+  let covered = ''
+  return spans
+    .sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
+    .flatMap(({ first, last }) => {
+      if (last <= covered) return []
+      covered = last
+      return `${last} ${first}`
+    })
 }
 
 /** A row without a backend closes the connection. */

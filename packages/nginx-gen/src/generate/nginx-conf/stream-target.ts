@@ -21,12 +21,10 @@ export interface StreamMode {
   readonly isScripted: boolean
 }
 
-/** Passes to what the script picks. */
-export function renderScriptedPass({ streamPort, ipv6 }: ControllerOptions): readonly ConfigNode[] {
-  return [
-    directive('resolver', `127.0.0.1:${streamPort}`, ...(ipv6 ? [] : ['ipv6=off'])),
-    directive('proxy_pass', '$stream_target'),
-  ]
+/** Where `proxy_pass` sends a connection, and the block that takes it there. */
+export interface Hop {
+  readonly address: string
+  readonly upstream?: ConfigNode
 }
 
 /** An `upstream` block. Without endpoints it closes connections. */
@@ -59,8 +57,9 @@ export function renderPass(value: ReturnType<typeof literal>, options: Controlle
 export function renderChoice(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
+  hopOf: (target: StreamTarget) => Hop | undefined = () => undefined,
 ): { readonly value: ReturnType<typeof literal>; readonly nodes: readonly ConfigNode[] } {
-  const picked = targets.map((one) => ({ ...targetOf(one, options), weight: one.weight }))
+  const picked = targets.map((one) => ({ ...(hopOf(one) ?? targetOf(one, options)), weight: one.weight }))
   const shares = picked.map(({ address, weight }) => ({ address, weight }))
   const upstreams = picked.flatMap(({ upstream }) => upstream ?? [])
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
@@ -83,10 +82,7 @@ export function renderChoice(
   }
 }
 
-function targetOf(
-  { backend }: StreamTarget,
-  options: ControllerOptions,
-): { readonly address: string; readonly upstream?: ConfigNode } {
+function targetOf({ backend }: StreamTarget, options: ControllerOptions): Hop {
   const [first, second] = backend?.endpoints ?? []
   if (backend === undefined || first === undefined) return { address: noEndpoints, upstream: closingUpstream }
   if (second === undefined) return { address: addressOf(first, backend.service.namespace ?? 'default', options) }

@@ -15,7 +15,8 @@ import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
 import { unique } from './server.ts'
-import { renderNamedTarget, renderScriptedPass, renderUpstream, type StreamMode } from './stream-target.ts'
+import { renderScript, renderScriptedPass } from './stream-script.ts'
+import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
 
 /** The whole block; nothing when no port is exposed. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
@@ -38,9 +39,10 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         ...(hasMaps ? renderMapSizes(names) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
-          ...renderGatewayPassthrough(model, paths.streamDir),
+          ...(paths.streamScript === undefined ? [] : renderScript(paths.streamScript, options.defaultServerPort)),
+          ...renderGatewayPassthrough(model, paths),
+          ...(options.sslPassthrough ? renderPassthrough(model, paths) : []),
         ]),
-        ...(options.sslPassthrough ? renderPassthrough(model, paths.streamDir) : []),
         ...snippets.map((text) => raw(text)),
       ],
     ),

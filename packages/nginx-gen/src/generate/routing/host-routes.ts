@@ -1,13 +1,8 @@
 // A server of the model as the data of its host.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { errorHandling, substitutePrefix } from '../../read/annotations/default-backend.ts'
 import type { HostRedirect } from '../../read/model/annotation.ts'
-import { featureOf } from '../../read/model/annotation.ts'
-import { defaultBackendName } from '../../read/model/backend.ts'
-import type { Location } from '../../read/model/location.ts'
 import type { Server, WwwRedirect } from '../../read/model/server.ts'
-import { locationSettings } from '../nginx-conf/location.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type IndexedPath, indexPaths } from './path-index.ts'
 import type { HostMoved, HostRoutes, RouteEntry } from './route.ts'
@@ -43,13 +38,10 @@ export function hostRoutes(
     const route = numbers[at] ?? 0
     return match === 'regex' ? patternOf(location, route) : { match, path, route }
   })
-  const standby = server.locations
-    .flatMap(withOtherEndpoints)
-    .map((location) => splitLocation(location, locationSettings(location, server, render), server, render, splitOnce))
   const challenges = solverPaths(server)
   return {
     locations,
-    classes: [...new Set([...locations, ...standby].map(({ settingsClass }) => settingsClass))],
+    classes: [...new Set(locations.map(({ settingsClass }) => settingsClass))],
     entry: {
       kind: 'host',
       name: server.host,
@@ -59,20 +51,6 @@ export function hostRoutes(
       ...(challenges && { challenges }),
     },
   }
-}
-
-/** What a location with `default-backend` becomes when either Service scales to zero or back. nginx has those classes in advance. */
-function withOtherEndpoints(location: Location): readonly Location[] {
-  const { route, features } = location
-  const errors = featureOf(features, errorHandling)
-  if (errors.service === undefined || route.backend === defaultBackendName) return []
-  const substitute = errors.backend ?? `${substitutePrefix}${route.ingress?.namespace}-${errors.service}`
-  const variant = (backend: string, ofErrors: string | undefined): Location => ({
-    ...location,
-    route: { ...route, backend },
-    features: { ...features, [errorHandling.name]: { ...errors, backend: ofErrors } },
-  })
-  return [variant('own', undefined), variant('own', substitute), variant(substitute, substitute)]
 }
 
 /** A host that only redirects. The port is always written, a slash at the end never. */

@@ -1,9 +1,9 @@
 // default-backend, custom-http-errors, disable-proxy-intercept-errors: who answers for an empty backend, and whose page
 // replaces an error of the backend. Which backend it is, is decided in read/translate/default-backend.ts.
 
-import { directive, word } from '../../language/syntax/node.ts'
+import { directive, literal, word } from '../../language/syntax/node.ts'
 import { flag, textOf, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, inServer, type Placed, requestHeader } from '../model/annotation.ts'
+import { at, defineAnnotation, inServer, type Placed, perRoute, requestHeader } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { errorLocation, errorLocationName } from './error-pages.ts'
@@ -15,8 +15,10 @@ export const substitutePrefix = 'custom-default-backend-'
 export interface ErrorHandling {
   /** Service of the Ingress's namespace. */
   readonly service: string | undefined
-  /** Its backend, once it is known to have endpoints. */
+  /** Its backend, once it is known to have endpoints, or with `isStandby`. */
   readonly backend: string | undefined
+  /** Whether lua/kubewire/substitute.lua looks at the endpoints for each request, so that the text does not depend on them. */
+  readonly isStandby?: boolean
   /** Status codes that are replaced; `undefined`: those of the ConfigMap. */
   readonly codes: readonly number[] | undefined
   readonly keepsUpstreamErrors: boolean
@@ -95,7 +97,15 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
   render: (value, { location, settings, options }) => {
     const placed: Placed[] = []
     const backend = value.backend ?? defaultBackendName
-    if (location.route.backend.startsWith(substitutePrefix)) {
+    if (value.isStandby) {
+      placed.push(
+        at(
+          'variables',
+          directive('set', '$substitute_backend', perRoute('route_substitute', literal(backend))),
+          directive('set', '$substitute_for', '$proxy_upstream_name'),
+        ),
+      )
+    } else if (location.route.backend.startsWith(substitutePrefix)) {
       placed.push(...substituteHeaders.map(([name, text]) => requestHeader(name, word(text))))
     }
     const codes = value.codes ?? []

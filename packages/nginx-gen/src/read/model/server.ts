@@ -2,6 +2,7 @@
 
 import type { BackendEndpoint } from './backend.ts'
 import type { Location } from './location.ts'
+import type { StreamBackend } from './stream.ts'
 
 /** Name of the server that answers for hosts no rule names. */
 export const catchAllHost = '_'
@@ -24,6 +25,8 @@ export interface Server {
   readonly snippet: string | undefined
   /** TLS is handed through to this address by SNI. */
   readonly passthrough: BackendEndpoint | undefined
+  /** Set by the daemon if the Service is headless. `passthrough` then only names it. */
+  readonly passthroughBackend?: StreamBackend
   readonly redirectsFromWww: boolean
 }
 

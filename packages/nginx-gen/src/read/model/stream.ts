@@ -31,6 +31,8 @@ export interface StreamBackend {
   readonly service: ObjectRef
   readonly protocol: 'TCP' | 'UDP'
   readonly port: number
+  /** Set for passthrough on an HTTPS port, where other Services have one fixed address. */
+  readonly isHeadless?: boolean
   /** The ports of its endpoints, sorted. */
   readonly targetPorts: readonly number[]
   readonly endpoints: readonly BackendEndpoint[]

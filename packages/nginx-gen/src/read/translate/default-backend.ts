@@ -38,11 +38,12 @@ function attach(
   if (value.service === undefined || main === undefined || namespace === undefined) return location
   // COMPAT: what the default backend answers is its own affair (controller.go, getBackendServers).
   if (location.backend === defaultBackendName) return location
-  const isEmpty = main.endpoints.length === 0
-  if (!isEmpty && (value.codes ?? []).length === 0) return location
+  const isStandby = context.options.routeData === true && context.options.balancing === 'dynamic'
+  const isReplaced = !isStandby && main.endpoints.length === 0
+  if (!isStandby && !isReplaced && (value.codes ?? []).length === 0) return location
   const service = context.snapshot.services.get(value.service, namespace)
   const endpoints = firstPortEndpoints(service, slicesOf, context.options)
-  if (service === undefined || endpoints.length === 0) return location
+  if (!isStandby && endpoints.length === 0) return location
   const usual = `${substitutePrefix}${namespace}-${value.service}`
   const holder = backends.get(usual)
   const isTaken =
@@ -55,7 +56,7 @@ function attach(
       ...main,
       name,
       service: { kind: 'Service', namespace, name: value.service },
-      port: String(service.spec?.ports?.[0]?.port ?? ''),
+      port: String(service?.spec?.ports?.[0]?.port ?? ''),
       endpoints,
       affinity: undefined,
       affinityMode: undefined,
@@ -64,6 +65,9 @@ function attach(
       isOrdinary: true,
     })
   }
-  const features = { ...location.features, [errorHandling.name]: { ...value, backend: name } }
-  return { ...location, features, backend: isEmpty ? name : location.backend }
+  const features = {
+    ...location.features,
+    [errorHandling.name]: { ...value, backend: name, ...(isStandby && { isStandby }) },
+  }
+  return { ...location, features, backend: isReplaced ? name : location.backend }
 }

@@ -1,7 +1,6 @@
 // A server of the model from its draft: settings of a whole host, of which the first Ingress that sets one wins.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
-import type { BackendEndpoint } from '../model/backend.ts'
 import { catchAllHost, type Server } from '../model/server.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
@@ -42,7 +41,8 @@ export function finishServer(
     prefersServerCiphers: wishes.prefersServerCiphers,
     proxyTls: context.settings['proxy-ssl-location-only'] ? undefined : wishes.proxyTls,
     snippet: wishes.snippet,
-    passthrough: isPassthrough ? passthroughTarget(draft, backends, context) : undefined,
+    passthrough: undefined,
+    ...(isPassthrough && passthroughTarget(draft, backends, context)),
     redirectsFromWww: draft.redirectsFromWww,
   }
   return { server, certificate: host === catchAllHost ? (certificate ?? 'default') : certificate }
@@ -66,12 +66,12 @@ function lostAliases(
   })
 }
 
-/** The cluster IP behind the `/` of a host, so that kube-proxy balances; an endpoint where the Service has none. */
+/** The cluster IP behind the `/` of a host, so that kube-proxy balances; the endpoints where the Service has none. */
 function passthroughTarget(
   draft: ServerDraft,
   backends: ReadonlyMap<string, BackendDraft>,
-  { snapshot }: ReadContext,
-): BackendEndpoint | undefined {
+  { snapshot, options }: ReadContext,
+): Pick<Server, 'passthrough' | 'passthroughBackend'> | undefined {
   const root = draft.locations.find(({ path, isDefaultBackend }) => path === '/' && !isDefaultBackend)
   const backend = backends.get(root?.backend ?? '')
   if (backend?.service === undefined) return undefined
@@ -79,5 +79,12 @@ function passthroughTarget(
   const address = service?.spec?.clusterIP
   const port = service === undefined ? undefined : findServicePort(service, backend.port)?.port
   const hasAddress = address !== undefined && address !== '' && address !== 'None' && port !== undefined
-  return hasAddress ? { address, port } : backend.endpoints[0]
+  if (hasAddress) return { passthrough: { address, port } }
+  const { service: ref, endpoints } = backend
+  if (options.host === undefined || port === undefined || service?.spec?.type === 'ExternalName')
+    return { passthrough: endpoints[0] }
+  return {
+    passthrough: { address: `${ref.name}.${ref.namespace}.svc`, port },
+    passthroughBackend: { service: ref, protocol: 'TCP', port, isHeadless: true, targetPorts: [], endpoints },
+  }
 }

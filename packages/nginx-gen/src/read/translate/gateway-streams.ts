@@ -71,14 +71,22 @@ export function gatewayPassthrough(
   isTaken: (hostname: string) => boolean,
 ): readonly GatewayPassthrough[] {
   const { snapshot, options } = base.context
-  // The addresses stand in nginx.conf, and a cluster IP does not change with the endpoints.
+  // A cluster IP can stand in nginx.conf, since it does not change with the endpoints.
   const backendOf = ({ service, port }: ServiceBackend): StreamBackend => {
-    const { clusterIP = '' } = service.spec ?? {}
+    const { clusterIP = '', type } = service.spec ?? {}
     const endpoints =
       parseIp(clusterIP) === undefined
         ? endpointsOf(service, port, 'TCP', slicesOf, options)
         : [{ address: clusterIP, port: port.port }]
-    return { service: refOf(service, 'Service'), protocol: 'TCP', port: port.port, targetPorts: [], endpoints }
+    const isHeadless = parseIp(clusterIP) === undefined && type !== 'ExternalName'
+    return {
+      service: refOf(service, 'Service'),
+      protocol: 'TCP',
+      port: port.port,
+      targetPorts: [],
+      endpoints,
+      ...(isHeadless && { isHeadless }),
+    }
   }
   const all = placedSockets(gateways, snapshot, options.gateway as GatewayOptions)
   return all.filter(isPassthrough).flatMap((placed) => {
