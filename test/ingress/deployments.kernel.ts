@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { whyNoNetns } from '../harness/netns.ts'
+import { oldWorkerScenarios } from './lab/old-workers.ts'
 import { openLab } from './lab/open-lab.ts'
 import { routeDataScenarios } from './lab/route-data.ts'
 
@@ -34,5 +35,5 @@ describe.skipIf(whyNoNetns() !== undefined)('deployments', () => {
     expect(await lab.run('addApplications', 10)).toBe(1)
   })
 
-  it.each(Object.keys(routeDataScenarios))('%s', (name) => lab.run(name))
+  it.each(Object.keys({ ...oldWorkerScenarios, ...routeDataScenarios }))('%s', (name) => lab.run(name))
 })

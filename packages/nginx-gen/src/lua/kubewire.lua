@@ -12,6 +12,7 @@ local drain = require("kubewire.drain")
 local external_auth = require("kubewire.external_auth")
 local gateway_action = require("kubewire.gateway_action")
 local hops = require("kubewire.hops")
+local late_http2 = require("kubewire.late_http2")
 local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
 local request_headers = require("kubewire.request_headers")
@@ -56,6 +57,9 @@ end
 
 -- rewrite: 508 for a loop, TLS redirect, then 503 for a backend without endpoints, then the choice between main and canary.
 function _M.rewrite()
+  if ngx.worker.exiting() then
+    late_http2.send_away()
+  end
   hops.count()
   local version = backends.version()
   redirect.to_https(version)
@@ -88,6 +92,7 @@ local function draining(router)
   return function(drops_underscores, limits_size)
     backends.version()
     if ngx.worker.exiting() then
+      late_http2.send_away()
       routes.compare_with(route_tables.successor())
     end
     if drain.must_restart() then

@@ -26,6 +26,7 @@ export const luaFiles: readonly string[] = [
   'kubewire/hash_subset.lua',
   'kubewire/hops.lua',
   'kubewire/hostnames.lua',
+  'kubewire/late_http2.lua',
   'kubewire/match.lua',
   'kubewire/metrics.lua',
   'kubewire/ocsp.lua',
