@@ -1,0 +1,285 @@
+// The annotations of one Ingress while its families read them: finding and parsing each value, the checks of the ConfigMap,
+// and the problems found.
+
+import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
+import { hashText } from '../../language/encoding/hash.ts'
+import { parseValue } from '../../language/values/values.ts'
+import type { NginxProblemCode } from '../../problem-codes.ts'
+import { captureNames, withCaptureVariables } from '../annotations/captures.ts'
+import { usesGlobalAuth } from '../annotations/external-auth.ts'
+import { exceededLimit } from '../annotations/limits.ts'
+import { families } from '../annotations/registry.ts'
+import { retiredAnnotations } from '../annotations/retired.ts'
+import type { RiskLevel } from '../config-map/security.ts'
+import { budgets } from '../flags/budgets.ts'
+import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
+import { oncePerObject } from '../model/once-per-object.ts'
+import type { ConfigFile } from '../model/tls.ts'
+import { denialIn } from './denial.ts'
+import type { ReadContext } from './drafts.ts'
+import { whyIngressTooLarge } from './expanded-size.ts'
+
+/** Families and annotations by annotation name, aliases included. */
+interface Known {
+  readonly all: readonly Family<unknown>[]
+  readonly families: ReadonlyMap<string, Family<unknown>>
+  readonly annotations: ReadonlyMap<string, Annotation<unknown>>
+}
+
+const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
+  const all = [...families, ...extra]
+  const named = all.flatMap((family) =>
+    family.annotations.flatMap((annotation) => annotation.names.map((name) => ({ name, family, annotation }))),
+  )
+  return {
+    all,
+    families: new Map(named.map(({ name, family }) => [name, family])),
+    annotations: new Map(named.map(({ name, annotation }) => [name, annotation])),
+  }
+})
+
+const rejected = 'the Ingress is rejected; other Ingresses are not affected'
+
+/** Collects what is found while one Ingress is read. */
+export class Reading {
+  readonly problems: Problem[] = []
+  readonly files: ConfigFile[] = []
+  denied: string | undefined
+  isRefused = false
+  readonly context: ResolveContext
+  readonly #ingress: Ingress | undefined
+  readonly #values: { readonly [name: string]: string }
+  readonly #prefix: string
+  readonly #known: Known
+  /** Names of our annotations in the Ingress, without prefix, sorted. */
+  readonly #names: readonly string[]
+  readonly #captures: ReadonlySet<string>
+  readonly #seen = new Set<Annotation<unknown>>()
+  #looksAtIngress = false
+
+  constructor(ingress: Ingress | undefined, { snapshot, settings, options }: ReadContext) {
+    this.#ingress = ingress
+    this.#values = ingress?.metadata?.annotations ?? {}
+    this.#prefix = `${options.annotationsPrefix}/`
+    this.#captures = captureNames(ingress ?? {}, options.annotationsPrefix)
+    this.#known = knownWith(options.extraFamilies)
+    this.#names = Object.keys(this.#values)
+      .filter((name) => name.startsWith(this.#prefix))
+      .map((name) => name.slice(this.#prefix.length))
+      .sort()
+    const namespace = namespaceOf(ingress)
+    const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
+    const asked = (): void => {
+      this.#looksAtIngress = true
+    }
+    this.context = {
+      get ingress() {
+        asked()
+        return ingress
+      },
+      get namespace() {
+        asked()
+        return namespace
+      },
+      get key() {
+        asked()
+        return key
+      },
+      isBuiltIn: ingress === undefined,
+      get snapshot() {
+        asked()
+        return snapshot
+      },
+      settings,
+      options,
+      isBlank: (annotation) =>
+        this.#find(annotation) === undefined && this.#values[this.#prefix + annotation.names[0]] !== undefined,
+      has: (annotation) => this.#find(annotation) !== undefined,
+      warn: (annotation, message, fallback) =>
+        this.#report('NGX_ANNOTATION_VALUE', 'ignored', annotation, message, fallback),
+      unavailable: (annotation, fallback) => {
+        const missing = 'the nginx module this needs is not available'
+        this.#report('NGX_ANNOTATION_UNAVAILABLE', 'ignored', annotation, missing, fallback)
+      },
+      deny: (annotation, reason, effect) => this.#deny('NGX_ANNOTATION_REFERENCE', annotation, reason, effect),
+      refuse: (annotation, reason) => this.#refuse('NGX_ANNOTATION_VALUE', annotation, reason),
+      addFile: (kind, content) => this.#addFile(kind, content),
+    }
+  }
+
+  readonly reader: AnnotationReader = (annotation) => {
+    const found = this.#find(annotation)
+    if (found === undefined) return undefined
+    const text = withCaptureVariables(found.text, this.#captures)
+    const value = parseValue(annotation.value, text, this.context.options.validatesAnnotations)
+    if (value === undefined) this.#invalid(annotation, found.text.trim())
+    const limit = exceededLimit(annotation.names[0], value)
+    if (limit !== undefined)
+      this.context.warn(annotation, `expected at most ${limit}, got ${value}`, `${limit} is used`)
+    return limit ?? value
+  }
+
+  /** Whether the same annotations would say the same in every other Ingress. */
+  isTextAlone(): boolean {
+    const isClean = this.problems.length === 0 && this.files.length === 0 && !this.isRefused
+    return isClean && this.denied === undefined && !this.#looksAtIngress
+  }
+
+  get allFamilies(): readonly Family<unknown>[] {
+    return this.#known.all
+  }
+
+  /** Families with an annotation in the Ingress, in registry order. */
+  families(): readonly Family<unknown>[] {
+    const present = new Set(this.#names.map((name) => this.#known.families.get(name)))
+    return present.size === 0 ? [] : this.#known.all.filter((family) => present.has(family))
+  }
+
+  resolve<V>(family: Family<V>): V {
+    return family.resolve(this.reader, this.context)
+  }
+
+  checkRisks(): void {
+    const { settings } = this.context
+    for (const name of this.#names) {
+      const annotation = this.#known.annotations.get(name)
+      if (annotation !== undefined && rank(annotation.risk) > rank(settings['annotations-risk-level'])) {
+        const level = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
+        this.#refuse('NGX_ANNOTATION_RISK', annotation, { message: level, needsSetting: 'annotations-risk-level' })
+      }
+      if (!retiredAnnotations.includes(name)) continue
+      this.#report(
+        'NGX_ANNOTATION_UNAVAILABLE',
+        'ignored',
+        { names: [name] },
+        'ingress-nginx has removed this annotation',
+        'it is ignored',
+      )
+    }
+  }
+
+  /** Denies where a protection of the ConfigMap is missing; the problem is reported once, on the ConfigMap. */
+  checkUnapplied(keys: readonly string[]): void {
+    const key = keys.find((one) => !one.startsWith('global-auth-') || usesGlobalAuth(this.reader))
+    if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
+  }
+
+  checkSize(annotationBytes: number): void {
+    // A denial has no settings to copy, so it grows only with the object, which the API server limits.
+    if (denialIn(this.#ingress ?? {}) !== undefined) return
+    const message =
+      this.#captures.size > budgets.captureNames
+        ? `expected at most ${budgets.captureNames} names of capture groups, got ${this.#captures.size}`
+        : whyIngressTooLarge(this.#ingress ?? {}, annotationBytes)
+    if (message === undefined) return
+    this.isRefused = true
+    const object = refOf(this.#ingress ?? {}, 'Ingress')
+    this.problems.push({
+      code: 'NGX_BUDGET',
+      severity: 'error',
+      object,
+      path: 'spec',
+      message,
+      fallback: rejected,
+      effect: 'rejects',
+    })
+  }
+
+  checkBlockedWords(): void {
+    const words = this.context.settings['annotation-value-word-blocklist']
+    for (const [name, value] of Object.entries(this.#values)) {
+      if (!name.startsWith(this.#prefix)) continue
+      const word = words.find((text) => value.includes(text))
+      if (word === undefined) continue
+      const names = [name.slice(this.#prefix.length)] as const
+      this.#refuse('NGX_ANNOTATION_BLOCKED', { names }, `the value contains the forbidden word ${quoteFound(word)}`)
+    }
+  }
+
+  #find(annotation: Pick<Annotation<unknown>, 'names'>): { readonly name: string; readonly text: string } | undefined {
+    for (const name of annotation.names) {
+      const text = this.#values[this.#prefix + name]
+      if (text !== undefined && text.trim() !== '') return { name, text }
+    }
+    return undefined
+  }
+
+  #invalid(annotation: Annotation<unknown>, text: string): void {
+    if (this.#seen.has(annotation)) return
+    this.#seen.add(annotation)
+    const remedy =
+      parseValue(annotation.value, text, false) === undefined
+        ? ''
+        : ' (accepted with --enable-annotation-validation=false)'
+    const message = `expected ${annotation.value.expected}, got ${quoteFound(text)}${remedy}`
+    // COMPAT: without validation ingress-nginx ignores what it cannot parse.
+    if (annotation.invalid === 'refuse' && (this.context.options.validatesAnnotations || annotation.protective))
+      this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
+    else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
+    else
+      this.#report(
+        'NGX_ANNOTATION_VALUE',
+        'ignored',
+        annotation,
+        message,
+        `the value is ignored (fallback: ${annotation.fallback})`,
+      )
+  }
+
+  #deny(
+    code: NginxProblemCode,
+    annotation: Pick<Annotation<unknown>, 'names'>,
+    reason: string | AnnotationFault,
+    effect = 'the locations of the Ingress answer 503',
+  ): void {
+    this.denied ??= typeof reason === 'string' ? reason : reason.message
+    this.#report(code, 'denies', annotation, reason, effect)
+  }
+
+  #refuse(
+    code: NginxProblemCode,
+    annotation: Pick<Annotation<unknown>, 'names'>,
+    reason: string | AnnotationFault,
+  ): void {
+    this.isRefused = true
+    this.#report(code, 'rejects', annotation, reason, rejected)
+  }
+
+  #report(
+    code: NginxProblemCode,
+    effect: NonNullable<Problem['effect']>,
+    annotation: Pick<Annotation<unknown>, 'names'>,
+    fault: string | AnnotationFault,
+    fallback: string,
+  ): void {
+    const name = this.#find(annotation)?.name ?? annotation.names[0]
+    const path = `metadata.annotations["${this.#prefix}${name}"]`
+    const severity = effect === 'ignored' ? 'warning' : 'error'
+    const facts = typeof fault === 'string' ? { message: fault } : fault
+    this.problems.push({
+      code,
+      severity,
+      object: refOf(this.#ingress ?? {}, 'Ingress'),
+      path,
+      ...facts,
+      fallback,
+      effect,
+    })
+  }
+
+  #addFile(kind: string, content: string): string {
+    const ending = kind === 'passwd' ? '' : '.pem'
+    const name = `${kind}-${hashText(`${this.context.key}\0${kind}\0${content}`)}${ending}`
+    this.files.push({ name, content, isSecret: kind === 'passwd' || kind === 'pair' })
+    return name
+  }
+}
+
+/** Its namespace, or `default`. */
+export function namespaceOf(ingress: Ingress | undefined): string {
+  return ingress?.metadata?.namespace ?? 'default'
+}
+
+function rank(level: RiskLevel): number {
+  return ['Low', 'Medium', 'High', 'Critical'].indexOf(level)
+}
