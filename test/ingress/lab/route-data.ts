@@ -1,12 +1,18 @@
 // Route data against nginx's own directives, which a host with a server block has; and the order of filters.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
+import { text } from 'node:stream/consumers'
 import { createDataPush } from '../../../apps/ingress-ts/src/nginx/data-push.ts'
+import { makePair } from '../../deploy/canaries.ts'
 import { createRandom } from '../random-world.ts'
+import { podPort } from './gateways.ts'
 import { settle } from './isolation.ts'
-import { get, type Lab, until } from './lab.ts'
-import { addresses, configMap, ingress, route, service, times } from './objects.ts'
+import { ask, get, type Lab, until } from './lab.ts'
+import { addresses, configMap, gateway, ingress, route, service, times } from './objects.ts'
+import { pairSecret } from './victim.ts'
 
 const to = (name) => [{ name, port: 80 }]
 
@@ -124,6 +130,60 @@ export const routeDataScenarios = {
       [url, headers['x-app'], headers.cookie, headers.referer, served.headers['x-app']],
       ['/new', 'before', 'a=1', undefined, 'after'],
     )
+  },
+
+  'a request keeps its body when the answer to ExternalAuth has one, also over HTTP/2': async (lab: Lab) => {
+    createServer(({ url }, response) => {
+      response.statusCode = url === '/denied' ? 401 : 200
+      if (url === '/chunked') response.write('x'.repeat(200_000))
+      else response.setHeader('content-length', 2)
+      response.end('ok')
+    }).listen(8095, addresses.victim)
+    createServer(async (request, response) => response.end(await text(request))).listen(8096, addresses.victim)
+    const filters = [{ type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef: to('wordy')[0], http: {} } }]
+    const host = 'wordy.victim.test'
+    lab.apply(
+      ...service('victim', 'wordy', [addresses.victim], 8095),
+      ...service('victim', 'parrot', [addresses.victim], 8096),
+      pairSecret('victim', 'wordy', makePair(host)),
+      gateway('victim', 'wordy', [{}, { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'wordy' }] } }]),
+      route('victim', 'wordy', { parentRefs: [{ name: 'wordy' }], rules: [{ filters, backendRefs: to('parrot') }] }),
+    )
+    const [port, tlsPort] = [await podPort(lab, 'wordy', 'http-80'), await podPort(lab, 'wordy', 'https-443')]
+    await settle(lab)
+    await lab.synced()
+    const client = connectHttp2(`https://127.0.0.1:${tlsPort}`, { servername: host, rejectUnauthorized: false })
+    for (const [path, status, body] of [
+      ['/', 200, 'order'],
+      ['/denied', 401, ''],
+      ['/chunked', 200, 'order'],
+    ]) {
+      assert.equal(await ask({ port, path, method: 'POST', headers: { host } }, 'order'), `${status} ${body}`.trim())
+      const stream = client.request({ ':method': 'POST', ':path': path, ':authority': host }).end('order')
+      assert.deepEqual([(await once(stream, 'response'))[0][':status'], await text(stream)], [status, body])
+    }
+    client.destroy()
+    assert.equal(await ask({ port, method: 'HEAD', headers: { host } }), '200')
+  },
+
+  'a rejected snippet gets one warning, which says what its paths answer': async (lab: Lab) => {
+    const allowed = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+    for (const [name, settings, wanted] of [
+      ['forbidden', {}, /annotations-risk-level.*allow-snippet-annotations.*rejected.*503/],
+      ['broken', allowed, /nginx rejected.*503/s],
+    ]) {
+      const one = ingress('victim', name, { 'configuration-snippet': 'deny nobody;' })
+      const warnings = () =>
+        lab.api.list('Event').filter(({ involvedObject, type }) => involvedObject.name === name && type === 'Warning')
+      lab.configure(settings)
+      await lab.synced()
+      await settle(lab, one)
+      await until(() => warnings().length > 0)
+      assert.deepEqual([await get(`${name}.victim.test`), warnings().length], ['503', 1])
+      assert.match(warnings()[0].message, wanted)
+      lab.remove(one)
+    }
+    await settle(lab)
   },
 
   'a route whose data is missing denies': async (lab: Lab) => {

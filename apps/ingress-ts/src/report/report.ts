@@ -1,7 +1,7 @@
 // Turns the reports of the synchronizer into log lines, Events and metrics.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import { type KubeObject, keyOf, type Problem, printProblem } from '@kubewire/kube-model'
+import { type KubeObject, type Problem, printProblem } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/nginx-gen/internal'
 import { createExpiryReport } from '../certificates/expiry-report.ts'
@@ -9,6 +9,7 @@ import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
 import type { EventWriter } from './events.ts'
 import { certificateFact, certificateFacts, orphansOf, servedSeries } from './model-facts.ts'
+import { deniedPaths, withOutcomes } from './rejections.ts'
 
 interface Base {
   readonly flags: IngressFlags
@@ -44,7 +45,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     isStale = true
     metrics.accepted()
     expiries(certificates.map(certificateFact), systemClock.nowMs(), true)
-    for (const problem of problems) tellProblem(base, pipeline, problem)
+    for (const problem of withOutcomes(problems, pipeline)) tellProblem(base, pipeline, problem)
     // COMPAT: an Event for each Ingress that was taken over, new or changed (ingress-nginx 1.15 store.go).
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
       events.tell({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
@@ -127,9 +128,13 @@ function tellQuarantine({ log, events, flags }: Base, entry: Quarantined): void 
       message: `nginx rejected the resulting configuration: ${why}`,
     })
   if (entry.kind === 'ingress') {
-    const what = entry.servesLastGood ? 'its last good version is served' : 'it is not served'
+    const what = entry.servesLastGood
+      ? 'its last good version is served'
+      : entry.isDenied
+        ? deniedPaths
+        : 'it is not served'
     log.error(`Ingress is quarantined until it or one of its inputs changes, ${what}`, { ingress: key, message })
-    tell(entry.ingress, message)
+    tell(entry.ingress, `${message}; ${what}`)
   } else if (entry.kind === 'setting') {
     const [namespace = '', name = ''] = flags.configmap.split('/')
     log.error('nginx rejected a ConfigMap value, it is not applied until the ConfigMap changes', { key, message })
@@ -137,7 +142,7 @@ function tellQuarantine({ log, events, flags }: Base, entry: Quarantined): void 
   }
 }
 
-function tellProblem({ log, events }: Base, { view, outputs }: Pipeline, problem: Problem): void {
+function tellProblem({ log, events }: Base, { view }: Pipeline, problem: Problem): void {
   const { object: ref, severity } = problem
   log[severity === 'error' ? 'error' : 'warn'](printProblem(problem))
   const reason = eventReason(problem)
@@ -145,13 +150,11 @@ function tellProblem({ log, events }: Base, { view, outputs }: Pipeline, problem
   const { ingresses, services } = view.snapshot()
   const objects = ref.kind === 'Ingress' ? ingresses : ref.kind === 'Service' ? services : undefined
   const object = objects?.get(ref.name, ref.namespace) ?? refObject(ref)
-  const served = ref.kind === 'Ingress' && severity === 'error' ? outputs.served.get(keyOf(object)) : undefined
-  const kept = served?.ingress === served?.wanted ? '' : '; its last good version is served'
   events.tell({
     object,
     type: 'Warning',
     reason,
-    message: `${problem.path}: ${problem.message}; ${problem.fallback}${kept}`,
+    message: `${problem.path}: ${problem.message}; ${problem.fallback}`,
   })
 }
 

@@ -15,6 +15,7 @@ import { whyNotAdmitted } from '../../read/claims/ownership.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
+import { denialOf } from '../../read/translate/denial.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
 import { createSelector } from '../../read/translate/select.ts'
 import { Graph, type Stage, type Table } from '../graph/graph.ts'
@@ -161,6 +162,7 @@ export class Pipeline {
           rejected,
           neighbours,
           servesLastGood,
+          isDenied: version !== 'prefix-denial' && denialOf(wanted, this.settings.context) !== undefined,
         },
       ]
     }

@@ -19,6 +19,8 @@ export interface QuarantinedIngress {
   /** In the order of their rejection. */
   readonly rejected: readonly { readonly version: IngressVersion; readonly reading: ReadIngress }[]
   readonly servesLastGood: boolean
+  /** Whether a denial stands in for it where no last good version does. */
+  readonly isDenied?: boolean
   /** The other Ingresses of its hosts. */
   readonly neighbours: readonly Ingress[]
 }
