@@ -114,25 +114,11 @@ function isPreflight({ method, headers }: FullRequest): boolean {
 function corsHeaders(cors: CorsEntry, request: FullRequest): Record<string, string> {
   const origin = request.headers.get('origin')
   if (origin === undefined || !compilePattern(cors.origins, false)?.test(origin)) return { vary: 'Origin' }
-  const allowed = (list: string, asked: string): string =>
-    list === '*' ? (request.headers.get(`access-control-request-${asked}`) ?? '') : list
-  const preflight = {
-    'allow-methods': allowed(cors.methods, 'method'),
-    'allow-headers': allowed(cors.headers, 'headers'),
-    'max-age': String(cors.maxAge),
-  }
-  const headers = {
-    'allow-origin': origin,
-    'allow-credentials': cors.credentials ? 'true' : '',
-    'expose-headers': cors.expose,
-    ...(isPreflight(request) ? preflight : {}),
-  }
-  return {
-    vary: 'Origin',
-    ...Object.fromEntries(
-      Object.entries(headers)
-        .filter(([, value]) => value !== '')
-        .map(([name, value]) => [`access-control-${name}`, value]),
-    ),
-  }
+  const headers = cors.response
+    .filter(({ isForPreflight }) => !isForPreflight || isPreflight(request))
+    .map(({ name, value }) => [
+      name.toLowerCase(),
+      typeof value === 'string' ? value : request.headers.get(value.echoes),
+    ])
+  return { vary: 'Origin', ...Object.fromEntries(headers.filter(([, text]) => text)) }
 }

@@ -3,6 +3,7 @@
 import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
+import { corsHeaders, type Echo, originsRegex } from '../../read/model/cors-policy.ts'
 import { gatewayBackendName, wholeMatch } from '../../read/model/gateway.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { headerVariable } from '../nginx-conf/request-headers.ts'
@@ -82,11 +83,6 @@ export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list
 }
 
-/** A regex that matches this text. */
-export function quoteRegex(text: string): string {
-  return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-}
-
 /** nginx cannot disable a timeout, and counts milliseconds in 31 bits. */
 const longestTimeoutMs = 2 ** 31 - 1000
 
@@ -111,22 +107,20 @@ function corsOf({
   allowCredentials = false,
   maxAge = 5,
 }: CorsFilter): CorsEntry {
-  const patternOf = (origin: string): string =>
-    // Browsers omit the default port.
-    origin === '*'
-      ? '.+'
-      : origin
-          .toLowerCase()
-          .replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2')
-          .split('*')
-          .map(quoteRegex)
-          .join('[\\w.-]+')
+  // Browsers omit the default port.
+  const origins = allowOrigins.map((origin) => origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'))
+  // Browsers take "*" literally in a request with credentials, so it is answered with what was asked for.
+  const listOr = (list: readonly string[], echoes: string): string | Echo =>
+    list.join() === '*' ? { echoes } : list.join(', ')
   return {
-    origins: wholeMatch(allowOrigins.map(patternOf).join('|')),
-    credentials: allowCredentials,
-    methods: allowMethods.join(', '),
-    headers: allowHeaders.join(', '),
-    expose: exposeHeaders.filter((name) => name !== '*' || !allowCredentials).join(', '),
-    maxAge,
+    origins: wholeMatch(originsRegex(origins, 'many-labels')),
+    response: corsHeaders({
+      origin: { echoes: 'origin' },
+      credentials: allowCredentials,
+      methods: listOr(allowMethods, 'access-control-request-method'),
+      headers: listOr(allowHeaders, 'access-control-request-headers'),
+      exposeHeaders: exposeHeaders.filter((name) => name !== '*' || !allowCredentials).join(', '),
+      maxAgeSeconds: maxAge,
+    }),
   }
 }

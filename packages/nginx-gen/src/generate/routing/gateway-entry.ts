@@ -4,6 +4,7 @@
 import { groupBy } from '@kubewire/kube-model'
 import type { HeaderChange, RequestRedirect } from '@kubewire/kube-model/gateway'
 import { hashText } from '../../language/encoding/hash.ts'
+import type { CorsHeader } from '../../read/model/cors-policy.ts'
 import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from './path-index.ts'
 import type { RouteEntry } from './route.ts'
 import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
@@ -124,15 +125,11 @@ export interface AuthEntry {
   readonly variables: { readonly [header: string]: string }
 }
 
-/** A CORS filter; lists are header values. */
+/** A CORS filter. */
 export interface CorsEntry {
   /** A regex. */
   readonly origins: string
-  readonly credentials: boolean
-  readonly methods: string
-  readonly headers: string
-  readonly expose: string
-  readonly maxAge: number
+  readonly response: readonly CorsHeader[]
 }
 
 /** The key of an action, or of the targets of a rule. Entries name them by it, so the table holds each once. */

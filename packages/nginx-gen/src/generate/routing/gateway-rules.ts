@@ -2,6 +2,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
+import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
@@ -15,7 +16,7 @@ import {
 } from '../../read/model/gateway.ts'
 import type { FeatureValues, Route } from '../../read/model/location.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
-import { actionOf, quoteRegex, unlessEmpty } from './gateway-action.ts'
+import { actionOf, unlessEmpty } from './gateway-action.ts'
 import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
 import {
   type ActionEntry,

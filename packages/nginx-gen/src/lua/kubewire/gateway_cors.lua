@@ -1,4 +1,4 @@
--- The CORS filter of Gateway API. Its rules differ from those of the enable-cors annotation.
+-- Sends the headers that read/model/cors-policy.ts has listed for a CORS filter.
 
 local _M = {}
 
@@ -7,28 +7,23 @@ function _M.is_preflight()
   return var.request_method == "OPTIONS" and var.http_origin and var.http_access_control_request_method
 end
 
-local function set(name, value)
-  ngx.header["Access-Control-" .. name] = value and value ~= "" and value or nil
-end
-
--- Browsers take "*" literally in a request with credentials, so it is answered with what was asked for.
-local function allowed(list, asked)
-  if list == "*" then
-    return asked
+-- `origin` is the client's, from before any filter.
+local function text_of(value, origin)
+  if type(value) == "string" then
+    return value
   end
-  return list
+  return value.echoes == "origin" and origin or ngx.var["http_" .. value.echoes:gsub("-", "_")]
 end
 
 -- Replaces the CORS headers of the response.
 function _M.answer(cors, origin)
   local is_allowed = origin and ngx.re.find(origin, cors.origins, "jo")
-  set("Allow-Origin", is_allowed and origin)
-  set("Allow-Credentials", is_allowed and cors.credentials and "true")
-  set("Expose-Headers", is_allowed and cors.expose)
-  if is_allowed and _M.is_preflight() then
-    set("Allow-Methods", allowed(cors.methods, ngx.var.http_access_control_request_method))
-    set("Allow-Headers", allowed(cors.headers, ngx.var.http_access_control_request_headers))
-    set("Max-Age", cors.maxAge)
+  local is_preflight = is_allowed and _M.is_preflight()
+  for _, header in ipairs(cors.response) do
+    if is_preflight or not header.isForPreflight then
+      local text = is_allowed and text_of(header.value, origin)
+      ngx.header[header.name] = text ~= "" and text or nil
+    end
   end
 end
 

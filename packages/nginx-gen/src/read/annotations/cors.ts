@@ -23,6 +23,7 @@ import {
   type RenderContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { corsHeaders, originsRegex } from '../model/cors-policy.ts'
 import { snippets } from './snippets.ts'
 import { unknownVariable } from './variables.ts'
 
@@ -188,13 +189,13 @@ export function renderCors(
   readonly http: readonly ConfigNode[]
 } {
   if (value.origins === '*') {
-    const headers = renderHeaders(value, literal('Access-Control-Allow-Origin: *'), context)
+    const headers = renderHeaders(value, context)
     return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
   }
   if (value.origins.length === 0) return { location: [], http: [] }
   const isAllowed = originVariable(value.origins, context)
   const isPreflight = isAllowed.replace('cors', 'cors_preflight')
-  const headers = renderHeaders(value, interpolated('Access-Control-Allow-Origin: $http_origin'), context)
+  const headers = renderHeaders(value, context)
   const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
   return {
     location: [renderPreflight([isPreflight], headers), block('if', [isAllowed], headers)],
@@ -215,7 +216,7 @@ function originVariable(origins: readonly string[], { hasRouteData }: RenderCont
 }
 
 function originsPattern(origins: readonly string[]): string {
-  return `^(?:${origins.map(originPattern).join('|')})$`
+  return `^(?:${originsRegex(origins, 'one-label')})$`
 }
 
 function renderPreflight(condition: readonly (Argument | string)[], headers: readonly ConfigNode[]): ConfigNode {
@@ -227,36 +228,33 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
   ])
 }
 
-function renderHeaders(value: Cors, allowOrigin: Argument, { hasRouteData }: RenderContext): readonly ConfigNode[] {
-  const set = (name: string, text: string, variable?: `route_${string}`): ConfigNode => {
-    const fixed = unknownVariable(text) === undefined ? interpolated(text) : literal(text)
-    const isCarried = hasRouteData && variable !== undefined && !text.includes('$')
+/** The headers whose values differ for each application. */
+const carriers: Readonly<Record<string, `route_${string}`>> = {
+  'Access-Control-Allow-Methods': 'route_cors_methods',
+  'Access-Control-Allow-Headers': 'route_cors_headers',
+  'Access-Control-Expose-Headers': 'route_cors_expose',
+  'Access-Control-Max-Age': 'route_cors_age',
+}
+
+/** COMPAT: every response gets the headers of a preflight. */
+function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly ConfigNode[] {
+  const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
+  return headers.flatMap(({ name, value }) => {
+    if (value === '') return []
+    if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
+    const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
+    const carrier = hasRouteData && !value.includes('$') ? carriers[name] : undefined
     return directive(
       'more_set_headers',
-      list('', literal(`${name}: `), isCarried ? perRoute(variable, literal(text)) : fixed),
+      list('', literal(`${name}: `), carrier ? perRoute(carrier, literal(value)) : fixed),
     )
-  }
-  return [
-    directive('more_set_headers', allowOrigin),
-    ...(value.credentials ? [set('Access-Control-Allow-Credentials', 'true')] : []),
-    set('Access-Control-Allow-Methods', value.methods, 'route_cors_methods'),
-    set('Access-Control-Allow-Headers', value.headers, 'route_cors_headers'),
-    ...(value.exposeHeaders === undefined
-      ? []
-      : [set('Access-Control-Expose-Headers', value.exposeHeaders, 'route_cors_expose')]),
-    set('Access-Control-Max-Age', String(value.maxAgeSeconds), 'route_cors_age'),
-  ]
+  })
 }
 
 function originsOf(items: readonly string[] | undefined, isGiven: boolean): readonly string[] | '*' {
   if (!isGiven) return '*'
   const good = (items ?? []).filter((item) => origin.test(item))
   return good.includes('*') ? '*' : good
-}
-
-/** Escaped, with `*.` as one label; the original leaves the start unanchored. */
-function originPattern(text: string): string {
-  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replace('\\*', '[A-Za-z0-9-]+')
 }
 
 /** COMPAT: the template of ingress-nginx leaves `$cors` behind, and for `*` it overwrites `$http_origin`; snippets read both. */

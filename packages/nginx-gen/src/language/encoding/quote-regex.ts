@@ -1,0 +1,6 @@
+// Text inside a regex.
+
+/** A regex that matches this text. */
+export function quoteRegex(text: string): string {
+  return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+}
