@@ -20,7 +20,12 @@ describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
 
   it.each(releases)(
     'from %s loses no request or TCP session, and closes the control socket',
-    async (commit) => lab.run('upgrade', { file: await bundleRelease(commit), hasGateways: commit !== 'cafb2d5' }),
+    async (commit) =>
+      lab.run('upgrade', {
+        file: await bundleRelease(commit),
+        hasGateways: commit !== 'cafb2d5',
+        hasStreamNginx: commit === 'a6ea4c83',
+      }),
     200_000,
   )
 })
