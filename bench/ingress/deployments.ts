@@ -3,9 +3,10 @@
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun } from '../../test/harness/process.ts'
 import { bundleRelease } from '../../test/ingress/bundle-release.ts'
+import { chartDefaults } from '../../test/ingress/chart-defaults.ts'
 import { addresses } from '../../test/ingress/lab/addresses.ts'
 
-/** `sessions` runs under a memory limit in MiB, and keeps its sessions for five minutes. `cpu` needs wrk and the repository's history. */
+/** `sessions` runs the chart's defaults under a memory limit in MiB, and keeps its sessions for five minutes. `cpu` needs wrk and the repository's history. */
 export async function measureDeployments(what: 'sessions' | 'cpu', limitMiB: number): Promise<unknown> {
   const local = Object.values(addresses).map((address) => `ip address add ${address} dev lo`)
   const command = [
@@ -15,7 +16,7 @@ export async function measureDeployments(what: 'sessions' | 'cpu', limitMiB: num
       what,
       await bundleDaemon('ingress-ts'),
     ],
-    what === 'cpu' ? await bundleRelease('a6ea4c83') : String(limitMiB),
+    ...(what === 'cpu' ? [await bundleRelease('a6ea4c83')] : [String(limitMiB), JSON.stringify(await chartDefaults())]),
   ]
   // `ip netns exec` would hide the cgroups.
   const args = ['--net', 'sh', '-ec', ['ip link set lo up', ...local, 'exec "$@"'].join(';'), 'sh', ...command]

@@ -4,21 +4,38 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { createMemoryCgroup } from '../../../bench/dns/memory-cgroup.ts'
 import { cpuPerRequest, median, startBackend } from '../../../bench/ingress/peer-measures.ts'
+import { makePair } from '../../deploy/canaries.ts'
 import { addApplications, makeEdits, openWebSocket, ownSettings, prepareDeployments } from './deployments.ts'
 import { exchange } from './gateways.ts'
 import { ask, startLab, until } from './lab.ts'
 import { addresses, ingress, service } from './objects.ts'
 
-const [what, controllerFile, argument] = process.argv.slice(2)
-const lab = await startLab(controllerFile)
+const [what, controllerFile, argument, chartText] = process.argv.slice(2)
+const chart = chartText && JSON.parse(chartText)
+const lab = await startLab(controllerFile, [], chart?.settings)
 await lab.controller.stop()
+
+/** Of the lab's flags, those stay that replace the Pod, and that turn on the Gateways and TCP ports which the edits need. */
+function startAsChart() {
+  const pair = makePair('webhook.test')
+  for (const name of ['cert', 'key']) writeFileSync(`${lab.runDir}/${name}`, pair[name])
+  const flags = chart.flags.map((flag) => flag.replace('/usr/local/certificates', lab.runDir))
+  const needed = /^--(?:apiserver-host|run-directory|nginx-user|post-shutdown|tcp-services|[\w-]*gateway)/
+  lab.apply(...chart.services)
+  process.env['NODE_OPTIONS'] = chart.nodeOptions
+  return lab.start(
+    controllerFile,
+    (word) => word === controllerFile || needed.test(word) || flags.includes(word),
+    flags,
+  )
+}
 
 async function measureSessions(limitMiB: number) {
   const cgroup = createMemoryCgroup(`kubewire-deployments-${process.pid}`, limitMiB)
   const members = cgroup.prefix.at(-1)
   const read = (...names) => readFileSync(names.map((name) => `${dirname(members)}/${name}`).find(existsSync), 'utf8')
   const sessions = []
-  lab.controller = lab.start()
+  lab.controller = startAsChart()
   try {
     writeFileSync(members, String(lab.controller.pid))
     await prepareDeployments(lab)
@@ -31,6 +48,7 @@ async function measureSessions(limitMiB: number) {
     }
     const answers = await Promise.all(sessions.map(exchange))
     return {
+      workers: lab.workerCount(),
       'of 25 edits, those that end a session': ending.length,
       'those that reload': reloading.length,
       'of 3 sessions, open five minutes later': stillOpen,

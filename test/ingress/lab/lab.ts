@@ -65,10 +65,13 @@ function acceptWebSocket({ headers }, socket) {
   socket.on('error', () => {}).end(`HTTP/1.1 101 Switching Protocols\r\n${fields}\r\n\r\n`)
 }
 
+/** The main ConfigMap, before `configure` adds to it. */
+const oneWorker = { name: 'settings', data: { 'worker-processes': '1' } }
+
 export type Lab = Awaited<ReturnType<typeof startLab>>
 
 /** Starts it. `shop.victim.test` is an Ingress, and `menu.victim.test` a route of the shared Gateway. */
-export async function startLab(controllerFile: string, flags: readonly string[] = []) {
+export async function startLab(controllerFile: string, flags: readonly string[] = [], settings = oneWorker) {
   const runDir = mkdtempSync(join(tmpdir(), 'kw-lab-'))
   /** The latest requests that each backend got. `sidecar` listens on loopback. */
   const seen = { victim: [], tenant: [], sidecar: [] }
@@ -84,7 +87,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
   const apply = (...objects) => {
     for (const object of objects) api.apply(object)
   }
-  const configure = (data) => apply(configMap('ingress', 'settings', { 'worker-processes': '1', ...data }))
+  const configure = (data) => apply(configMap('ingress', settings.name, { ...settings.data, ...data }))
   apply(
     ...gatewayApiDefinitions(),
     ...['ingress', 'victim', 'tenant'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
@@ -107,7 +110,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       args: [
         file,
         ...ingressArgs(api.url, runDir),
-        '--configmap=ingress/settings',
+        `--configmap=ingress/${settings.name}`,
         ...['--nginx-user=root', '--enable-metrics'],
         ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
         ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
@@ -148,8 +151,9 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       }
       const master = Number(readFileSync(join(runDir, 'nginx.pid'), 'utf8'))
       // Old workers accept connections until the master tells them to exit.
-      await until(() => workersOf(master).filter(({ isExiting }) => !isExiting).length, 1)
+      await until(() => workersOf(master).filter(({ isExiting }) => !isExiting).length, lab.workerCount())
     },
+    workerCount: () => Number(/^worker_processes "?(\d+)/m.exec(readFileSync(join(runDir, 'nginx.conf'), 'utf8'))[1]),
     /** A field of the controller's /proc/PID/status, in MiB. */
     memory: (field = 'VmRSS') =>
       Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${lab.controller.pid}/status`, 'utf8'))[1]) /
