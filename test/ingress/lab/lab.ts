@@ -5,7 +5,7 @@ import { hash } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, request } from 'node:http'
-import { tmpdir } from 'node:os'
+import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -153,7 +153,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       // Old workers accept connections until the master tells them to exit.
       await until(() => workersOf(master).filter(({ isExiting }) => !isExiting).length, lab.workerCount())
     },
-    workerCount: () => Number(/^worker_processes "?(\d+)/m.exec(readFileSync(join(runDir, 'nginx.conf'), 'utf8'))[1]),
+    workerCount: () => Number(settings.data['worker-processes'] ?? cpus().length),
     /** A field of the controller's /proc/PID/status, in MiB. */
     memory: (field = 'VmRSS') =>
       Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${lab.controller.pid}/status`, 'utf8'))[1]) /

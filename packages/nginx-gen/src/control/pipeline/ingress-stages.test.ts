@@ -91,15 +91,15 @@ it.each([
   expect(placesOf(started([a, ...objects], {}, more))).toEqual({ routed: '', inText: 'a.test' })
 })
 
-it('a default backend takes over while the Service has no endpoints, under any prefix of annotations', () => {
+it('a default backend stands by with its own endpoints, under any prefix of annotations', () => {
   const annotations = { 'own.example/default-backend': 'milk', 'own.example/server-alias': 'b.test' }
   const cluster = started([...backend('shop/milk', '10.20.3.6'), named('a.test', annotations), named('b.test')], {
     annotationsPrefix: 'own.example',
   })
   const { data } = cluster.pipeline.outputs
-  expect([data.routes.all('b.test').length, data.routes.get('a.test').includes('milk')]).toEqual([1, false])
-  cluster.put(backend('shop/tea')[1]).updated()
-  expect(data.routes.get('a.test')).toContain('milk')
+  expect([data.routes.all('b.test').length, data.routes.get('a.test').includes('milk')]).toEqual([1, true])
+  cluster.put(backend('shop/milk', '10.20.3.7')[1]).updated()
+  expect(data.backends.get('custom-default-backend-shop-milk')).toContain('10.20.3.7')
 })
 
 it('the regexes of paths are left for nginx to compile, each with its field', () => {

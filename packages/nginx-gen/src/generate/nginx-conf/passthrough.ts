@@ -14,28 +14,39 @@ import { renderHeadlessPass } from './stream-script.ts'
 import { renderChoice, renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
 
+interface PassedHost {
+  readonly host: string
+  readonly target: string
+  /** For its second hop. */
+  readonly pass: readonly ConfigNode[]
+  /** For the `stream` block. */
+  readonly nodes: readonly ConfigNode[]
+}
+
 /** The map and the servers, for the `stream` block. */
 export function renderPassthrough(model: Model, { streamDir, streamScript }: ConfigPaths): readonly ConfigNode[] {
   const { options, settings, servers } = model
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
   // Named by target: workers of the previous configuration must keep reaching the same backend.
   const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
-  const hosts = servers.flatMap(({ host, passthrough, passthroughBackend: backend, locations }) => {
-    if (passthrough === undefined) return []
-    const target = joinHostPort(passthrough.address, passthrough.port)
-    if (backend !== undefined) {
-      if (streamScript !== undefined)
-        return [{ host, target, pass: [connectTimeout, ...renderHeadlessPass(backend, options)], nodes: [] }]
-      const { value, nodes } = renderChoice([{ weight: 1, backend }], options)
-      return [{ host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }]
-    }
-    const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
-    const pass =
-      parseIp(passthrough.address) === undefined
-        ? renderNamedTarget(passthrough, namespace, options)
-        : [directive('proxy_pass', literal(target))]
-    return [{ host, target, pass, nodes: [] }]
-  })
+  const hosts = servers.flatMap(
+    ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassedHost[] => {
+      if (passthrough === undefined) return []
+      const target = joinHostPort(passthrough.address, passthrough.port)
+      if (backend !== undefined) {
+        if (streamScript !== undefined)
+          return [{ host, target, pass: [connectTimeout, ...renderHeadlessPass(backend, options)], nodes: [] }]
+        const { value, nodes } = renderChoice([{ weight: 1, backend }], options)
+        return [{ host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }]
+      }
+      const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
+      const pass =
+        parseIp(passthrough.address) === undefined
+          ? renderNamedTarget(passthrough, namespace, options)
+          : [directive('proxy_pass', literal(target))]
+      return [{ host, target, pass, nodes: [] }]
+    },
+  )
   const entries = new Map(hosts.map(({ host, target }) => [host, socketOf(target)]))
   for (const name of namesUnderWildcards(
     model,

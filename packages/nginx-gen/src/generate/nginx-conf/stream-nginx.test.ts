@@ -31,15 +31,15 @@ function another(value) {
   return Array.isArray(value) ? [...value, '192.0.2.1'] : typeof value === 'string' ? `${value}1` : value
 }
 
-it('is reloaded only for settings of streams, listeners, source ranges, logs and workers', () => {
+it('is reloaded only for settings of streams, listeners, logs and workers', () => {
   const model = modelOf('shop/tea:80')
   const text = textOf(model)
   const reloading = Object.entries(model.settings)
     .filter(([key, value]) => textOf({ ...model, settings: { ...model.settings, [key]: another(value) } }) !== text)
     .map(([key]) => key)
-  expect(reloading).toContain('denylist-source-range')
+  expect(reloading).toContain('proxy-stream-timeout')
   const shared =
-    /stream|^bind-address|^disable-ipv6|^use-proxy-protocol$|source-range$|^block-cidrs$|(access|error)-log|syslog|worker|^enable-multi-accept$|^debug-connections$/
+    /stream|^bind-address|^disable-ipv6|^use-proxy-protocol$|(access|error)-log|syslog|worker|^enable-multi-accept$|^debug-connections$/
   expect(reloading.filter((key) => !shared.test(key))).toEqual([])
 })
 
