@@ -1,5 +1,6 @@
--- nginx sends GOAWAY once, when a worker begins to exit. A connection whose TLS handshake ends after that gets none, and could
--- send requests under the old rules for an hour. No directive or Lua API sends one, so the worker repeats its graceful shutdown.
+-- nginx sends GOAWAY once, when a worker begins to exit. A connection whose TLS handshake ends after that gets none,
+-- and could send requests under the old rules for an hour. No directive or Lua API sends one, so the worker repeats its
+-- graceful shutdown.
 -- Source: nginx, ngx_worker_process_cycle, which acts on ngx_quit only while ngx_exiting is 0.
 
 local ffi = require("ffi")

@@ -1,5 +1,5 @@
--- The Service of the default-backend annotation. It answers for a backend without endpoints, and serves error pages while it
--- has endpoints itself. read/annotations/default-backend.ts sets the variables.
+-- The Service of the default-backend annotation. It answers for a backend without endpoints, and serves error pages
+-- while it has endpoints itself. read/annotations/default-backend.ts sets the variables.
 
 local backends = require("kubewire.backends")
 
