@@ -60,9 +60,12 @@ async function measureSessions(limitMiB: number) {
       'peak, MiB': Math.round(Number(read('memory.peak', 'memory.max_usage_in_bytes')) / 2 ** 20),
       'OOM kills': Number(/oom_kill (\d+)/.exec(read('memory.events', 'memory.oom_control'))[1]),
     }
+  } catch (error) {
+    console.error(error, lab.controller.output().slice(-6000))
+    throw error
   } finally {
     for (const socket of sessions) socket.destroy()
-    await lab.controller.stop()
+    await lab.controller.stop('SIGTERM', 60_000)
     cgroup.remove()
   }
 }
