@@ -274,6 +274,14 @@ describe('a repeated search', () => {
     expect((await (await repeatSearch(searching.hosts, upper)).ask({ name })).alias).toBe(name)
   })
 
+  it('is not pre-encoded if it takes two lookups', async () => {
+    // Because shop/a exists, the first name has to be looked up.
+    const { server, ask } = await repeatSearch(searching.hosts, `x.${nameOf('shop/a')}`)
+    server.apply('Service', 'shop/a', undefined)
+    expect((await ask()).records[0]).toHaveLength(4)
+    expect(server.shortcuts).toBe(0)
+  })
+
   it('passes an acl each time', async () => {
     const acl = 'acl example {\nblock net 192.0.2.0/24\n}'
     const { server } = await repeatSearch(`${searching['a cache']}\n${acl}`, nameOf('shop/a'))
