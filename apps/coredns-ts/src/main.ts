@@ -12,7 +12,6 @@ import { handleSignals, type Running } from './handle-signals.ts'
 import { limitHeapGrowth } from './process-memory.ts'
 import { type Serving, serve } from './serve.ts'
 import { versionText } from './version.ts'
-import { warmUp } from './warm-up.ts'
 import { type Group, joinGroup } from './workers/join-group.ts'
 import { runWorkers, workerNumberVariable } from './workers/run-workers.ts'
 
@@ -61,10 +60,9 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
       ...flags,
       log,
       fatal,
-      async onLoaded() {
+      onLoaded() {
         limitHeapGrowth()
         delayOptimization()
-        await warmUp()
       },
       ...(group === undefined ? {} : { group }),
     })

@@ -58,7 +58,7 @@ export interface ServeOptions {
   /** Fails if a port is in use. A daemon shares its ports, as CoreDNS does. */
   readonly isExclusive?: boolean
   /** Called once the plugins have started, before their first lists arrive. */
-  onLoaded?(): Promise<void>
+  onLoaded?(): void
   /** Called when the process has to end at once. */
   fatal(message: string): void
 }
@@ -133,7 +133,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     metricsText: group === undefined ? metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
   }
-  await options.onLoaded?.()
+  options.onLoaded?.()
   const ways = { backend, checksPorts: group === undefined || group.isFirst }
   const inFlight = new InFlight(limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({ ...shared, ways, inFlight, count: createRequestCounter(metrics) })
