@@ -13,3 +13,11 @@ it('admits one transfer of any size, and more while they fit', () => {
 it('stops waiting for a query at the limit', async () => {
   await expect(Object.assign(new InFlight(), { queries: 1 }).drain(1)).resolves.toBeUndefined()
 })
+
+it('waits for a query until it is answered', async () => {
+  const inFlight = new InFlight()
+  let looks = 5
+  vi.spyOn(inFlight, 'queries', 'get').mockImplementation(() => --looks)
+  await inFlight.drain(600_000)
+  expect(looks).toBe(0)
+})

@@ -65,3 +65,13 @@ it('drops a configuration that waits for data at the next reload, even one that 
   await vi.advanceTimersByTimeAsync(60_000)
   expect([steps.retry, next.close].map(({ mock }) => mock.calls.length)).toEqual([0, 1])
 })
+
+it('waits for the first lists of one reload before it begins the next', async () => {
+  const { state, reloadTo } = serving(configuration())
+  const [slow, last] = [configuration(false), configuration()]
+  slow.waitForClusters = () =>
+    new Promise((done) => setTimeout(() => done(Object.assign(slow, { isSynced: true })), 1000))
+  const both = Promise.all([reloadTo(slow), reloadTo(last)])
+  await vi.advanceTimersByTimeAsync(1000)
+  expect([await both, state.running === last]).toEqual([[true, true], true])
+})

@@ -130,3 +130,15 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
     expect(answer).toBe('192.0.2.1')
   })
 })
+
+it("gives each cache its part of one worker's memory", async () => {
+  const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(4e7)
+  onTestFinished(() => limit.mockRestore())
+  const create = vi.fn(() => ({}))
+  const plugins = [{ ...definePlugin({ name: 'own', create }), create }]
+  const conf = { text: block('a.test', 'cache\nown') + block('b.test', 'cache'), fileName: 'Corefile' }
+  const log = createDaemonLog(false, () => {})
+  const serving = await serve({ conf, defaultPort: port, extension: '', udpBackend: 'dgram', workers: 2, log, plugins })
+  onTestFinished(serving.shutDown)
+  expect(create.mock.lastCall[1].cacheBytes).toBe(1e6)
+})

@@ -56,17 +56,49 @@ it.each([
   expect(open).toEqual({ connections, watches: 2 })
 })
 
-it.each(['kubeconfig', 'client.crt'])('connects again after %s has changed', async (changed) => {
+it.each(['kubeconfig', 'client.crt', 'client.key', 'ca.crt'])(
+  'connects again after %s has changed',
+  async (changed) => {
+    const directory = mkdtempSync(join(tmpdir(), 'kwtest-shared-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const file = join(directory, 'kubeconfig')
+    writeFileSync(
+      file,
+      'users:\n- user:\n    client-certificate: client.crt\n    client-key: client.key\nclusters:\n- cluster:\n    certificate-authority: ca.crt\n',
+    )
+    const { open, load } = daemon()
+    const viaFile = { ...request, access: { kubeconfig: { file } } }
+    await load(viaFile)
+    await load(viaFile)
+    expect(open.connections).toBe(1)
+    writeFileSync(join(directory, changed), 'renewed')
+    await load(viaFile)
+    expect(open.connections).toBe(2)
+  },
+)
+
+it('connects again after a file of the tls property has changed', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-shared-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const file = join(directory, 'kubeconfig')
-  writeFileSync(file, 'users:\n- user:\n    client-certificate: client.crt\n')
-  const { open, load } = daemon()
-  const viaFile = { ...request, access: { kubeconfig: { file } } }
-  await load(viaFile)
-  await load(viaFile)
-  expect(open.connections).toBe(1)
-  writeFileSync(join(directory, changed), 'renewed')
-  await load(viaFile)
+  const [{ open, load }, ca] = [daemon(), join(directory, 'ca')]
+  for (const text of ['first', 'first', 'renewed']) {
+    writeFileSync(ca, text)
+    await load({ ...request, access: { ...request.access, tls: { ca } } })
+  }
   expect(open.connections).toBe(2)
+})
+
+it('shares the watch of a resource among plugins, and ends it with the last', async () => {
+  const [sinks, close] = [new Set(), vi.fn()]
+  const watchObjects = vi.fn(() => ({
+    sinks,
+    close,
+    subscribe: (sink) => sinks.add(sink) && (() => sinks.delete(sink)),
+  }))
+  const lease = shareClusters({ connect: async () => ({}), watchObjects })()
+  await lease.connect(request.access)
+  const use = (namespace) => lease.watchObjects(request.access, { kind: 'Service', namespace }, {})
+  expect([use('a'), use('a')].map((user) => user.close() ?? close.mock.calls.length)).toEqual([0, 1])
+  for (const namespace of ['a', 'b']) use(namespace)
+  expect(watchObjects).toHaveBeenCalledTimes(3)
 })

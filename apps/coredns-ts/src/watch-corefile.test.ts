@@ -69,3 +69,20 @@ describe('a watched Corefile', () => {
     expect(lines.join('')).toMatch(/^\[INFO\] plugin\/reload: Running configuration SHA512 = [0-9a-f]{128}\n$/)
   })
 })
+
+it.each([true, false])(
+  'only the first worker (%s) reports a changed extension, and a missing file is no change',
+  (isFirst) => {
+    const [conf, extension] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
+    const [group, changed] = [{ isFirst, reportChange: vi.fn() }, vi.fn()]
+    const { value: plans } = planCorefile(conf, 53)
+    createCorefileWatch({ conf, defaultPort: 53, extension, group, log: { info() {} } }, changed).enter({
+      plans,
+      hash: hashPlans(plans),
+    })
+    vi.advanceTimersByTime(10_000)
+    writeFileSync(extension, 'new')
+    vi.advanceTimersByTime(10_000)
+    expect([group.reportChange, changed].map(({ mock }) => mock.calls.length)).toEqual([Number(isFirst), 0])
+  },
+)

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { DescriptorSocket } from './descriptor-socket.ts'
 import { linux } from './libc.ts'
 
@@ -61,4 +61,26 @@ it.each([
   expect(socket.destroyed).toBe(true)
   socket.destroy()
   expect(kernel.log).toEqual(['closed'])
+})
+
+it('times out when nothing was read or written for a while, but not after its end', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const [{ kernel, socket }, onTimeout] = [start(), vi.fn()]
+  Object.assign(kernel, { room: 99, received: ['query'] })
+  socket.on('timeout', onTimeout)
+  const steps = [
+    () => socket.setTimeout(10),
+    () => kernel.wake(linux.EPOLLIN),
+    () => socket.write(Buffer.of(1)),
+    () => {},
+    () => socket.setTimeout(10),
+    () => socket.destroy(),
+  ]
+  const timeouts = steps.map((step) => {
+    step()
+    vi.advanceTimersByTime(9)
+    return onTimeout.mock.calls.length
+  })
+  expect(timeouts).toEqual([0, 0, 0, 1, 1, 1])
 })

@@ -95,3 +95,14 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
     expect(await dial('127.0.0.2')).toBe('127.0.0.2')
   })
 })
+
+it.each([
+  ['', 'EAFNOSUPPORT', ['::', '0.0.0.0']],
+  ['', 'EADDRINUSE', ['::']],
+  ['192.0.2.1', 'EADDRNOTAVAIL', ['192.0.2.1']],
+])('for the address %j, which fails with %s, tries %j', async (address, code, expected) => {
+  const tried = []
+  const listenStreams = (where) => tried.push(where.address) && Promise.reject({ code })
+  await expect(listenBounded({ address, port: 53, listenStreams }, boundsOf(1))).rejects.toEqual({ code })
+  expect(tried).toEqual(expected)
+})

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHostResolver } from './resolve-hosts.ts'
 
 it('shares a lookup among concurrent calls, and keeps no result', async () => {
@@ -17,4 +18,12 @@ it('shares a lookup among concurrent calls, and keeps no result', async () => {
   expect(first).toEqual(['192.0.2.7'])
   expect(second).toBe(first)
   expect(await resolve('lb.test.')).not.toBe(first)
+})
+
+it('has 256 lookups in flight at most', async () => {
+  for (const method of ['resolve4', 'resolve6']) vi.spyOn(Resolver.prototype, method).mockResolvedValue([method])
+  onTestFinished(() => void vi.restoreAllMocks())
+  const resolve = createHostResolver()
+  const found = await Promise.all(Array.from({ length: 257 }, (_, at) => resolve(`${at}.test.`)))
+  expect(found.slice(-2)).toEqual([['resolve4', 'resolve6'], []])
 })

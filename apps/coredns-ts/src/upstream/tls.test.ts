@@ -1,14 +1,19 @@
 // Whom the server trusts over TLS, on real sockets: its upstream is a second server.
 
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createSecureServer } from 'node:http2'
+import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { divideMemory, queryOf, rrType } from '@kubewire/dns-core'
+import { divideMemory, emptyReply, encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
 import { checkName } from './check-name.ts'
+import { systemRoots } from './system-roots.ts'
 import { createUpstreamClient } from './upstream.ts'
+import { UpstreamTls } from './upstream-tls.ts'
 
 // Below the ephemeral range.
 const port = 14_000 + (process.pid % 500)
@@ -99,4 +104,76 @@ it.each([
   ['root', 'root.test', false],
 ])('the certificate %s is valid for %s: %s', (file, name, isValid) => {
   expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
+})
+
+it("trusts none of Node's authorities once SSL_CERT_FILE is set, even if that file is missing", () => {
+  createClient()
+  expect(systemRoots()).toEqual([])
+})
+
+it('shares no client certificate between directives that have the same CA', () => {
+  const tls = new UpstreamTls()
+  const contextOf = (pair) => tls.contextOf(paths({ ca: 'ca', ...pair }))
+  expect(new Set([{}, { cert: 'leaf', key: 'leaf.key' }, {}].map(contextOf)).size).toBe(2)
+})
+
+describe.each([
+  ['HTTP/2', createSecureServer],
+  ['HTTP/1.1', createServer],
+])('an upstream that speaks %s', (_, create) => {
+  const query = queryOf('a.test.', rrType.A)
+  const reply = Buffer.from(encodeReply(query, emptyReply))
+
+  async function start() {
+    const [cert, key] = ['leaf', 'leaf.key'].map((name) => readFileSync(at(name)))
+    const [server, sockets, client] = [create({ cert, key }), [], createClient()]
+    await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => {
+      server.close()
+      for (const socket of sockets) socket.destroy()
+    })
+    const upstream = { ...server.address(), transport: 'https', serverName: 'dns.test' }
+    /** `onRequest` plays the upstream. */
+    const ask = async (onRequest = (response) => response.end(reply), more = {}) => {
+      server
+        .removeAllListeners('request')
+        .on('request', (request, response) => request.resume().on('end', () => onRequest(response, request)))
+      const result = await client.exchange(upstream, query, {
+        tls: paths({ ca: 'ca' }),
+        timeoutMs: 60_000,
+        expireMs: 60_000,
+        ...more,
+      })
+      return result.isTimeout ? 'timeout' : (result.error ?? result.kind)
+    }
+    return { ask, sockets, abandon: () => client.abandonExchange(upstream, query) }
+  }
+
+  it('is dialled again after a failed handshake, and then keeps its connection', async () => {
+    const { ask, sockets } = await start()
+    expect([await ask(undefined, { tls: paths({ ca: 'other' }) }), await ask()]).toEqual([
+      expect.stringContaining('certificate'),
+      'reply',
+    ])
+    const { length } = sockets
+    const onlyGet = (response, { method, url }) =>
+      response.end(method === 'GET' && url.startsWith('/dns-query?dns=AAA') ? reply : '')
+    expect([await ask(onlyGet, { method: 'GET' }), sockets.length]).toEqual(['reply', length])
+  })
+
+  it('is not believed with another status than 200, or with more than a message', async () => {
+    const { ask } = await start()
+    expect(await ask((response) => response.writeHead(302).end(reply))).toContain('302')
+    expect(await ask((response) => response.end(Buffer.concat([reply], 65_536)))).toContain('larger')
+  })
+
+  it('is given up at the timeout or when the query is abandoned, and asked again afterwards', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const { ask, abandon } = await start()
+    const duringHandshake = ask()
+    vi.advanceTimersByTime(60_000)
+    expect([await duringHandshake, await ask(() => vi.advanceTimersByTime(60_000))]).toEqual(['timeout', 'timeout'])
+    expect([await ask(abandon), await ask()]).toEqual([expect.stringContaining('abort'), 'reply'])
+  })
 })

@@ -1,6 +1,6 @@
 import cluster from 'node:cluster'
 import { EventEmitter } from 'node:events'
-import { afterEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { runWorkers, workerNumberVariable } from './run-workers.ts'
 
 afterEach(() => void vi.restoreAllMocks())
@@ -57,4 +57,16 @@ it('reports a worker that was killed, but none that it has ended', async () => {
   workers[1].emit('exit', null)
   await new Promise(setImmediate)
   expect([await group.shutDown(), lost.mock.calls]).toEqual([3, [[2, 1]]])
+})
+
+it('answers a probe without a worker that hangs, and takes its silence for a failed reload', async () => {
+  const { group, log, workers } = await start()
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  workers[1].send = () => {}
+  workers[0].emit('message', { kind: 'gather', fact: 'waiting' })
+  await vi.advanceTimersByTimeAsync(2000)
+  expect(log.splice(0).at(-1)).toBe('gathered 1,3')
+  await Promise.all([group.reload(), vi.advanceTimersByTimeAsync(61_000)])
+  expect(log).toEqual(['reload 1'])
 })

@@ -1,0 +1,213 @@
+// The sockets of a Corefile on loopback: whom they admit, how many, and for how long.
+
+import { execFileSync } from 'node:child_process'
+import { Resolver } from 'node:dns/promises'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { request } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { connect as connectTls } from 'node:tls'
+import {
+  ByteBudget,
+  createDnsServer,
+  createErrorBoundary,
+  divideMemory,
+  encodeQuery,
+  metricDefinitions,
+  plainPorts,
+  queryOf,
+  rrType,
+} from '@kubewire/dns-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { InFlight } from './in-flight.ts'
+import { planCorefile } from './instance.ts'
+import { createRequestCounter } from './metrics/count-requests.ts'
+import { createMetricStore } from './metrics/metric-store.ts'
+import { checkAddresses, createOpenListeners } from './open-listeners.ts'
+import { chooseUdpBackend } from './udp/choose-udp-backend.ts'
+
+// Below the ephemeral range.
+const port = 24_000 + (process.pid % 500)
+const host = '127.0.0.1'
+let directory = ''
+
+beforeAll(() => {
+  directory = mkdtempSync(join(tmpdir(), 'kwtest-listeners-'))
+  const line = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -out cert -keyout key'
+  execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' })
+})
+afterAll(() => rmSync(directory, { recursive: true }))
+
+const tls = (line = '') => `tls ${directory}/cert ${directory}/key ${directory}/cert {\n${line}\n}\n`
+const block = (scheme, lines = '', last = 1, bind = `bind ${host}`) =>
+  `${scheme}://.:${port} {\n${bind}\ntimeouts {\nidle 10m\n}\n${lines}\nhosts /dev/null {\n192.0.2.${last} a.test\nttl 7\n}\n}\n`
+const query = Buffer.from(encodeQuery(queryOf('a.test.', rrType.A)))
+
+function serverOf(text) {
+  const { value, problems } = planCorefile({ text, fileName: 'Corefile' }, port)
+  expect(problems).toEqual([])
+  return createDnsServer(value, plainPorts())
+}
+
+async function listen(text, limits = {}, backend = 'auto') {
+  const metrics = createMetricStore(metricDefinitions)
+  const listeners = createOpenListeners({
+    ways: { backend: chooseUdpBackend(backend), checksPorts: true },
+    metrics,
+    count: createRequestCounter(metrics),
+    boundary: createErrorBoundary(plainPorts()),
+    limits: { ...divideMemory(), ...limits },
+    inFlight: new InFlight(),
+  })
+  onTestFinished(listeners.close)
+  const reload = (next) => listeners.switchTo(serverOf(next))
+  await reload(text)
+  return { reload, metrics, close: listeners.close }
+}
+
+/** Returns a function that asks over the socket, and resolves to the last byte of the address. */
+function asking(socket) {
+  const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', () => resolve('closed')))
+  return () => {
+    socket.write(Buffer.from([0, query.length, ...query]))
+    return Promise.race([closed, new Promise((resolve) => socket.once('data', (bytes) => resolve(bytes.at(-1))))])
+  }
+}
+
+function askUdp(address, from = host) {
+  const resolver = new Resolver()
+  resolver.setServers([`${address}:${port}`])
+  resolver.setLocalAddress(from)
+  return resolver.resolve4('a.test').then(
+    ([found]) => Number(found.at(-1)),
+    ({ code }) => code,
+  )
+}
+
+const dialTls = () => connectTls({ host, port, rejectUnauthorized: false, ALPNProtocols: ['dot'] })
+
+// Only Linux has all of 127.0.0.0/8 on its loopback interface.
+describe.runIf(process.platform === 'linux').each(['auto', 'dgram'])('with the backend %s', (backend) => {
+  it('answers on each address from its own block, and on no other', async () => {
+    const own = block('dns', '', 2, 'bind 127.0.0.2')
+    const { reload } = await listen(own, {}, backend)
+    const answers = () => Promise.all([host, '127.0.0.2'].flatMap((to) => [askUdp(to), asking(connect(port, to))()]))
+    expect(await answers()).toEqual(['ECONNREFUSED', 'closed', 2, 2])
+    await reload(own + block('dns', '', 1, '').replace('//.', '//test'))
+    expect(await answers()).toEqual([1, 1, 2, 2])
+    await expect(reload(block('dns') + block('tls'))).rejects.toThrow('already in use')
+    await reload(own)
+    expect(await answers()).toEqual(['ECONNREFUSED', 'closed', 2, 2])
+  })
+
+  it("applies acl to each datagram's own sender", async () => {
+    await listen(block('dns', 'acl {\nblock net 127.0.0.3\n}'), {}, backend)
+    for (let round = 0; round < 4; round++)
+      expect(await Promise.all([askUdp(host), askUdp(host, '127.0.0.3')])).toEqual([1, 'EREFUSED'])
+  })
+
+  it('has one limit for TCP and another for TLS, and ends its connections with itself', async () => {
+    const { reload, metrics, close } = await listen(block('dns'), { clientConnections: 2, tlsConnections: 1 }, backend)
+    const first = asking(connect(port, host))
+    const another = () => asking(connect(port, host))()
+    expect([await first(), await another(), await another()]).toEqual([1, 1, 'closed'])
+    await reload(block('tls', tls()))
+    expect(await first()).toBe('closed')
+    const secure = asking(dialTls())
+    expect([await secure(), await asking(dialTls())()]).toEqual([1, 'closed'])
+    expect(metrics.text()).toMatch(/connections_refused_total{.*tls:.*"listener"} 1/)
+    await close()
+    expect(await secure()).toBe('closed')
+  })
+})
+
+it('closes a TLS connection without a certificate once one is required', async () => {
+  const { reload } = await listen(block('tls', tls(`keylog ${directory}/keys`)))
+  const socket = dialTls()
+  const ask = asking(socket)
+  expect([await ask(), socket.alpnProtocol]).toEqual([1, 'dot'])
+  expect(readFileSync(`${directory}/keys`, 'utf8')).toContain('SECRET')
+  await reload(block('tls', tls(), 2))
+  expect(await ask()).toBe(2)
+  await reload(block('tls', tls('client_auth require_and_verify')))
+  expect([await ask(), await asking(dialTls())()]).toEqual(['closed', 'closed'])
+})
+
+it('finds an address that the machine lacks before a reload touches a socket', async () => {
+  await expect(checkAddresses(serverOf(block('dns', '', 1, 'bind 198.51.100.77')))).rejects.toThrow('EADDRNOTAVAIL')
+})
+
+describe('DNS over HTTP', () => {
+  const padded = (bytes) => Buffer.concat([query], bytes)
+  function send(body, options = {}) {
+    const headers = { 'content-type': 'application/dns-message' }
+    const sent = request({ host, port, path: '/dns-query', method: 'POST', headers, agent: false, ...options })
+    return once(sent.on('error', () => {}).end(body), 'response').then(
+      ([response]) => response.resume().headers['cache-control'] ?? response.statusCode,
+      () => 'closed',
+    )
+  }
+  const inUrl = `/dns-query?dns=${query.toString('base64url')}`
+
+  it.each([
+    ['a GET', '', { method: 'GET', path: inUrl }, 'max-age=7'],
+    ['the largest message', padded(65_535), {}, 'max-age=7'],
+    ['a larger one', padded(65_536), {}, expect.toBeOneOf([400, 'closed'])],
+    ['two queries', '', { method: 'GET', path: `${inUrl}&dns=a` }, 400],
+    ['another path', query, { path: '/' }, 404],
+    ['another method', query, { method: 'PUT' }, 400],
+    ['another content type', query, { headers: {} }, 400],
+    ['no message', 'text', {}, 400],
+  ])('answers %s', async (_, body, options, expected) => {
+    await listen(block('https'))
+    expect(await send(body, options)).toEqual(expected)
+  })
+
+  it('sheds a body that does not fit, and gives back the memory of each', async () => {
+    const { metrics } = await listen(block('https'), { streamBuffers: new ByteBudget(100) })
+    expect([await send(padded(100)), await send(padded(101)), await send(padded(100))]).toEqual([
+      'max-age=7',
+      'closed',
+      'max-age=7',
+    ])
+    expect(metrics.text()).toMatch(/shed_total{.*"connection"} 1/)
+  })
+
+  async function openSession() {
+    const session = connectHttp2(`https://${host}:${port}`, { rejectUnauthorized: false }).on('error', () => {})
+    await once(session, 'remoteSettings')
+    return session
+  }
+
+  it.each([
+    ['', 250],
+    ['max_streams 3', 3],
+  ])('limits its connections, and with "%s" their streams to %i', async (line, streams) => {
+    await listen(block('https', `${tls()}https {\nmax_connections 1\n${line}\n}`))
+    expect((await openSession()).remoteSettings.maxConcurrentStreams).toBe(streams)
+    await expect(openSession()).rejects.toThrow()
+  })
+
+  it('keeps a connection over a reload and while it is used, and closes it when it is idle', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const { reload } = await listen(block('https', tls()))
+    const session = await openSession()
+    const closed = new Promise((resolve) => session.on('close', () => resolve('closed')))
+    const askAfter = (ms) => {
+      vi.advanceTimersByTime(ms)
+      return Promise.race([
+        closed,
+        once(session.request({ ':path': inUrl }), 'data').then(
+          ([bytes]) => bytes.at(-1),
+          () => 'closed',
+        ),
+      ])
+    }
+    await reload(block('https', tls(), 2))
+    expect([await askAfter(599_000), await askAfter(599_000), await askAfter(600_000)]).toEqual([2, 2, 'closed'])
+  })
+})

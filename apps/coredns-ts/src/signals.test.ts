@@ -1,0 +1,9 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+
+it('listens from its first moment to the signals that would end it or open the debugger', async () => {
+  const on = vi.spyOn(process, 'on').mockReturnThis()
+  onTestFinished(() => on.mockRestore())
+  const fresh = './signals.ts?again'
+  await import(fresh)
+  expect(on.mock.calls.map(([signal]) => signal).sort()).toEqual(['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'])
+})

@@ -1,0 +1,154 @@
+// The limits of one connection, on a scripted socket in virtual time.
+
+import { EventEmitter } from 'node:events'
+import { ByteBudget, emptyReply, encodeQuery, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { InFlight } from '../in-flight.ts'
+import { acceptTcp } from './listen-tcp.ts'
+
+beforeEach(() => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+})
+
+const query = encodeQuery(queryOf('a.test.', rrType.A))
+const frames = (count) => Buffer.alloc(count * (query.length + 2), Buffer.from([0, query.length, ...query]))
+const reply = { ...emptyReply, answer: [pluginKit.addressRecord('a.test.', 5, '192.0.2.1')] }
+const answered = { kind: 'reply', reply }
+const slowly = () => new Promise((resolve) => setTimeout(resolve, 60_000, answered))
+const after = (ms) => vi.advanceTimersByTimeAsync(ms)
+
+function connect({
+  answer = () => answered,
+  timeouts = {},
+  buffers = new ByteBudget(1e6),
+  inFlight = new InFlight(0, () => {}),
+} = {}) {
+  const [codes, asked, onShed, report] = [[], vi.fn(answer), vi.fn(), vi.fn()]
+  const enter = (state) => () => Object.assign(socket, { state })
+  const socket = Object.assign(new EventEmitter(), {
+    remoteAddress: '::ffff:192.0.2.9',
+    writable: true,
+    writableLength: 0,
+    setTimeout: (ms) => setTimeout(() => socket.emit('timeout'), ms),
+    write(bytes) {
+      for (let at = 0; at < bytes.length; at += 2 + bytes.readUInt16BE(at)) codes.push(bytes[at + 5] & 15)
+    },
+    pause: enter('paused'),
+    resume: enter('reading'),
+    end: enter('ended'),
+    destroy: () => Object.assign(socket, { state: 'closed', destroyed: true, writable: false }).emit('close'),
+  })
+  const answering = {
+    listener: { answer: asked },
+    hot: { answer: () => 0, learn() {} },
+    count: { finished() {} },
+    boundary: { guard: (_, call) => call, report },
+    inFlight,
+  }
+  acceptTcp({ answering, answeringAt() {}, timeouts, buffers, onShed })(socket)
+  return { socket, codes, asked, onShed, report, inFlight, send: (bytes) => socket.emit('data', bytes) }
+}
+
+it.each([
+  ['is idle', {}, 0, 10_000],
+  ['is idle', { idleMs: 2000 }, 0, 2000],
+  ['sends byte by byte', {}, 1, 3000],
+  ['sends byte by byte', { readMs: 500 }, 1, 500],
+])('closes a connection that %s, with the timeouts %j', async (_, timeouts, bytes, limitMs) => {
+  const { socket, send } = connect({ timeouts })
+  send(frames(1).subarray(0, bytes))
+  await after(limitMs - 1)
+  send(frames(1).subarray(bytes, 2 * bytes))
+  expect(socket.state).toBe('reading')
+  await after(1)
+  expect(socket.state).toBe('closed')
+})
+
+it('answers a slow query that came in pieces, also to a client that has closed its sending side', async () => {
+  const { socket, send, codes, asked } = connect({ answer: slowly })
+  for (const piece of [frames(1).subarray(0, 5), frames(1).subarray(5)]) send(piece)
+  Object.assign(socket, { readableEnded: true }).emit('end')
+  await after(59_999)
+  expect(socket).toMatchObject({ state: 'reading', allowHalfOpen: true })
+  await after(1)
+  expect([codes, asked.mock.lastCall[0].client.address]).toEqual([[0], '192.0.2.9'])
+})
+
+it('ends with its client, or after the last query that is allowed', () => {
+  const [limited, leaving] = [connect({ timeouts: { maxQueries: 2 } }), connect()]
+  limited.send(frames(3))
+  Object.assign(leaving.socket, { readableEnded: true }).emit('end')
+  expect([limited.codes, limited.socket.state, leaving.socket.state]).toEqual([[0, 0], 'ended', 'ended'])
+})
+
+it('has 32 queries in flight at most, and reads the others when they are done', async () => {
+  const { socket, send, codes, inFlight } = connect({ answer: slowly })
+  send(frames(40))
+  expect([inFlight.queries, socket.state]).toEqual([32, 'paused'])
+  await after(120_000)
+  expect([inFlight.queries, codes.length]).toEqual([0, 40])
+})
+
+it('answers nothing more while the client does not read, and closes if it never does', async () => {
+  const { socket, send, asked } = connect({ answer: slowly })
+  socket.writableLength = 65_537
+  send(frames(1))
+  expect([asked.mock.calls.length, socket.state]).toEqual([0, 'paused'])
+  Object.assign(socket, { writableLength: 1 }).emit('drain')
+  await after(10_000)
+  expect([asked.mock.calls.length, socket.state]).toEqual([1, 'closed'])
+})
+
+it.each([
+  [600, 0],
+  [1, 600],
+])('sheds a connection whose %i unread and %i unsent bytes do not fit, until another ends', (unread, unsent) => {
+  const buffers = new ByteBudget(1000)
+  const hold = () => {
+    const one = connect({ buffers })
+    one.socket.writableLength = unsent
+    one.send(Buffer.alloc(unread, 255))
+    return one
+  }
+  const [first, second] = [hold(), hold()]
+  expect([first.socket.state, second.socket.state, second.onShed.mock.calls.length]).toEqual(['reading', 'closed', 1])
+  first.socket.emit('error')
+  expect(hold().socket.state).toBe('reading')
+})
+
+it.each([
+  ['throws', () => JSON.parse('{')],
+  ['rejects', () => Promise.reject(new Error('bug'))],
+  ['cannot be encoded', () => ({ kind: 'reply', reply: {} })],
+])('sends SERVFAIL for an answer that %s', async (_, answer) => {
+  const { send, codes, report, inFlight } = connect({ answer })
+  send(frames(1))
+  await after(0)
+  expect([codes, report.mock.calls.length, inFlight.queries]).toEqual([[rcode.SERVFAIL], 1, 0])
+})
+
+it('keeps no place for messages that are no queries', () => {
+  const { send, codes } = connect()
+  for (let count = 0; count < 40; count++) send(Buffer.of(0, 1, 7))
+  send(frames(1))
+  expect(codes).toEqual([0])
+})
+
+it.each([
+  ['reads on', (socket) => Object.assign(socket, { writableLength: 0 }).emit('drain'), [0, 0]],
+  ['leaves', (socket) => socket.destroy(), [0]],
+])('holds a zone transfer and its memory until the client %s', async (_, act, codes) => {
+  const answer = () => ({ kind: 'stream', replies: [reply, reply], facts: {} })
+  const first = connect({ answer })
+  const second = connect({ answer, inFlight: first.inFlight })
+  for (const { send } of [first, second]) send(frames(1))
+  first.socket.writableLength = 65_537
+  await after(10)
+  expect([first.codes, second.codes.splice(0)]).toEqual([[0], [rcode.SERVFAIL]])
+  act(first.socket)
+  await after(10)
+  second.send(frames(1))
+  await after(10)
+  expect([first.codes, second.codes, first.inFlight.queries]).toEqual([codes, [0, 0], 0])
+})
