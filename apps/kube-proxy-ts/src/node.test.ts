@@ -65,3 +65,19 @@ it('names --hostname-override when the Node does not exist', async () => {
   await awaitNode(informer, { nodeName: 'a', clock, log, signal: new AbortController().signal })
   expect(errors).toEqual([expect.stringContaining('--hostname-override')])
 })
+
+it.each([
+  [299_000, /^10.1.0.0/],
+  [301_000, /timeout waiting for PodCIDR/],
+])('with a Pod CIDR after %i ms, the start gets %s', async (atMs, expected) => {
+  let nowMs = 0
+  const clock = { nowMs: () => nowMs, sleep: async (ms) => (nowMs += ms) }
+  const informer = { synced: async () => {}, store: { getByKey: () => withCidrs(nowMs < atMs ? [] : ['10.1.0.0/24']) } }
+  const waiting = awaitNode(informer, {
+    nodeName: 'a',
+    usesPodCidrs: true,
+    clock,
+    signal: new AbortController().signal,
+  })
+  expect(await waiting.then(({ spec }) => spec.podCIDRs.join(), String)).toMatch(expected)
+})

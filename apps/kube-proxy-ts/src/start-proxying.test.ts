@@ -1,10 +1,12 @@
 // The running proxy in virtual time, with scripted informers and a kernel that can be broken and repaired.
 
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { createInformer } from '@kubewire/informer'
 import { fakeClock, scriptedSource } from '@kubewire/informer/testing'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { initialHealth, isHealthy } from './health/proxy-health.ts'
 import { IptablesError, unprintable } from './kernel/iptables.ts'
 import { createProxyMetrics } from './metrics.ts'
@@ -13,6 +15,8 @@ import { startProxying } from './start-proxying.ts'
 const periodMs = 30_000
 const tea = service('shop/tea', { clusterIP: '10.96.4.4' })
 const teaAt = (address) => endpointSlice('shop/tea', [address])
+
+afterAll(() => void vi.unstubAllEnvs())
 
 function fakeKernel(family) {
   const kernel = { written: '', reads: 0, isBroken: false, hasCanary: false, hasRules: true }
@@ -176,4 +180,69 @@ it.each([
   Object.assign(kernel, damage)
   await clock.advance(afterMs)
   expect(kernel).toMatchObject({ reads, hasRules: true, hasCanary: true })
+})
+
+it('opens a health check port once it is free, fails it while the rules are overdue, and closes it at the end', async () => {
+  // Below the ephemeral range.
+  const port = 23_500 + (process.pid % 500)
+  const holder = createServer()
+  await once(holder.listen(port, '127.0.0.1'), 'listening')
+  onTestFinished(() => void holder.close())
+  const status = () =>
+    fetch(`http://127.0.0.1:${port}/`).then(
+      (response) => response.status,
+      () => 'closed',
+    )
+  const { services, slices, kernels, clock, events, closers } = await running()
+  const afterSomePeriods = (read) =>
+    expect.poll(() => clock.advance(periodMs).then(read), { timeout: 60_000, interval: 5 })
+  const localAt = (address) => endpointSlice('shop/tea', [{ addresses: [address], nodeName: 'edge' }])
+  slices.modify(localAt('10.244.1.5'))
+  services.modify({
+    ...tea,
+    spec: { ...tea.spec, type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: port },
+  })
+  await afterSomePeriods(() => events).toContain('FailedToStartServiceHealthcheck')
+  holder.close()
+  const freedAtMs = clock.nowMs()
+  await afterSomePeriods(status).toBe(200)
+  expect(clock.nowMs() - freedAtMs).toBeLessThan(20 * periodMs)
+  kernels[0].isBroken = true
+  slices.modify(localAt('10.244.1.6'))
+  await afterSomePeriods(status).toBe(503)
+  for (const close of closers.splice(0).reverse()) await close()
+  kernels[0].isBroken = false
+  await clock.advance(periodMs)
+  expect([await status(), kernels[0].written.includes('10.244.1.6')]).toEqual(['closed', false])
+})
+
+it('becomes unhealthy while a sync hangs, and starts no second one for a flush', async () => {
+  const {
+    slices,
+    kernels: [kernel],
+    clock,
+    isHealthy,
+  } = await running()
+  const restore = vi.spyOn(kernel.usable.iptables, 'restore').mockImplementationOnce(() => clock.sleep(3 * periodMs))
+  slices.modify(teaAt('10.244.1.6'))
+  kernel.hasCanary = false
+  await clock.advance(2 * periodMs)
+  const whileHanging = [isHealthy(), restore.mock.calls.length]
+  await clock.advance(2 * periodMs)
+  expect([whileHanging, isHealthy()]).toEqual([[false, 1], true])
+})
+
+it('keeps minSyncPeriod between syncs, and reads the kernel every hour', async () => {
+  const {
+    slices,
+    kernels: [kernel],
+    clock,
+  } = await running()
+  for (const address of ['10.244.1.6', '10.244.1.7']) {
+    slices.modify(teaAt(address))
+    await clock.advance(400)
+  }
+  expect(kernel.written).not.toContain('10.244.1.7')
+  await clock.advance(3_602_000)
+  expect(kernel.reads).toBe(2)
 })

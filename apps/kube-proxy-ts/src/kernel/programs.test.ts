@@ -3,12 +3,16 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { invalidCounter } from '@kubewire/iptables-gen'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { restartObstacles } from '../restart-obstacles.ts'
 import { cleanUpEverything, cleanUpIptables, cleanUpNftables, cleanUpOtherModes } from './cleanup.ts'
+import { createConntrackProgram } from './conntrack-program.ts'
 import { createIptables, unprintable } from './iptables.ts'
 import { hintedVariant } from './iptables-variant.ts'
+import { createNfacct } from './nfacct.ts'
+import { createNft } from './nft.ts'
 import { usableFamilies } from './platform.ts'
 
 /** Returns a function that gives the command lines so far, with the input of those that read one. */
@@ -192,4 +196,95 @@ it.each([
   const loadText = async () => ({ configuration: values && withDefaults(new Map(Object.entries(values))), problems })
   const running = { configuration: withDefaults(new Map()), loadText, master: 'http://api.invalid' }
   expect(String(await restartObstacles('', running, node).catch((error) => error))).toMatch(expected)
+})
+
+describe('nft', () => {
+  const missing = failing(1, 'No such file or directory')
+  const crashing = 'ulimit -c 0; kill -SEGV $$'
+
+  it.each([
+    ['load', failing(1), 'IPT_NFT'],
+    ['load', 'kill -9 $$', 'IPT_NFT'],
+    ['listTable', 'echo table', 'table\n'],
+    ['listTable', missing, undefined],
+    ['listTable', failing(1, 'Operation not permitted'), 'IPT_NFT'],
+    ['deleteTable', missing, undefined],
+    ['takesRulesInChains', '', false],
+    ['takesRulesInChains', failing(1), false],
+    ['takesRulesInChains', 'read a; read b; case "$1 $b" in -c*accept*) ;; *) exit 1;; esac', true],
+  ])('%s after %j gives %j', async (method, nft, expected) => {
+    install({ nft, 'nft-fallback': '' })
+    expect(
+      await createNft()
+        [method](method === 'load' ? 'rules\n' : 4)
+        .catch(({ code }) => code),
+    ).toBe(expected)
+  })
+
+  it('loads one transaction at a time, and none whose predecessor failed', async () => {
+    const calls = install({ nft: reading })
+    const nft = createNft()
+    await expect(nft.load('step 0\n', Promise.reject(new Error('refused')))).rejects.toThrow()
+    const bothRun = vi.waitUntil(() => calls().match(/^nft/gm)?.length >= 2, 60_000)
+    await Promise.all([nft.load('step 1\n', bothRun), nft.load('step 2\n'), nft.listTable(4)])
+    expect(calls().match(/step \d|list/g)).toEqual(['step 1', 'step 2', 'list'])
+  })
+
+  it('is replaced for good by the fallback after a crash', async () => {
+    const calls = install({ nft: crashing, 'nft-fallback': reading })
+    const nft = createNft()
+    for (const text of ['one\n', 'two\n']) await nft.load(text)
+    expect(calls().match(/^\S+/gm)).toEqual(['nft', 'nft-fallback', 'one', 'nft-fallback', 'two'])
+    install({ nft: crashing })
+    await expect(createNft().load('one\n')).rejects.toThrow('upgrade nft')
+  })
+
+  it('takes small changes of elements in a session, and leaves its errors and all else to nft -f', async () => {
+    const described = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
+    const calls = install({
+      sh: 'exec /bin/sh "$@"',
+      nft: `[ $1 = -f ] && exit 1
+        while read -r line; do case $line in
+          describe*) echo '${described}';; *bad*) echo Error >&2;; *quit*) exit;; *) echo "$line" >> $calls;;
+        esac; done`,
+    })
+    const nft = createNft(undefined, { hasSession: true })
+    await vi.waitFor(() => nft.load('add element a\ndelete element b\n'), 60_000)
+    await expect(nft.load('add element c\n', Promise.reject(new Error('refused')))).rejects.toThrow()
+    for (const text of [
+      'add element bad',
+      'add element a\nadd rule b',
+      `add element ${'a'.repeat(4000)}`,
+      'add element quit',
+    ])
+      await expect(nft.load(`${text}\n`)).rejects.toThrow('nft -f')
+    expect(calls().match(/^add.*/gm)).toEqual(['add element a; delete element b'])
+  })
+})
+
+it.each([
+  [{}, false, undefined],
+  [{ nfacct: failing(1) }, false, undefined],
+  [{ nfacct: `echo '{ pkts = 012, bytes = 840 } = ${invalidCounter};'; [ "$2" != ${invalidCounter} ]` }, true, 12],
+])('with %j, rules may name counters: %s', async (scripts, isUsable, packets) => {
+  install(scripts)
+  const nfacct = createNfacct()
+  expect([await nfacct.ensure(), await nfacct.packets(invalidCounter)]).toEqual([isUsable, packets])
+})
+
+it.each([
+  ['0 flow entries have been deleted', 'done'],
+  ['Operation not permitted', 'IPT_CONNTRACK'],
+])('conntrack failing with "%s" is %s', async (text, expected) => {
+  const calls = install({ conntrack: failing(1, text) })
+  const conntrack = createConntrackProgram()
+  const flow = { destination: 'fd00::1', destinationPort: 53, replySource: 'fd00::2', replySourcePort: 53 }
+  for (const call of [() => conntrack.list(6, () => true), () => conntrack.remove(6, [flow])])
+    expect(
+      await call().then(
+        () => 'done',
+        ({ code }) => code,
+      ),
+    ).toBe(expected)
+  expect(calls().match(/-p udp -f ipv6/g)).toHaveLength(2)
 })
