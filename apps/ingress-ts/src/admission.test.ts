@@ -1,18 +1,19 @@
 // Over TLS on the loopback: what the webhook answers, what it refuses unread, and that it shows a renewed certificate.
 
-import { createHash } from 'node:crypto'
+import { createHash, generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLog } from '@kubewire/daemon-kit'
-import { emptySnapshot } from '@kubewire/kube-model'
+import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { serveAdmission } from './admission.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 
 describe('the admission webhook', () => {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-admission-'))
+  const [snapshot, settle, warn] = [vi.fn(() => emptySnapshot), vi.fn(async () => false), vi.fn()]
   const answered: string[] = []
   let open: Awaited<ReturnType<typeof serveAdmission>>
   /** Writes a new pair; gives the fingerprint of its certificate. */
@@ -30,11 +31,11 @@ describe('the admission webhook', () => {
       listen: '127.0.0.1:0',
       certificateFile: join(dir, 'cert.pem'),
       keyFile: join(dir, 'key.pem'),
-      snapshot: () => emptySnapshot,
-      settle: async () => false,
+      snapshot,
+      settle,
       options: { watchWithoutClass: true },
       onAnswer: (outcome, namespace, name) => void answered.push(`${outcome} ${namespace}/${name}`),
-      log: createLog({ format: 'json', write: () => {} }),
+      log: { ...createLog({ format: 'json', write: () => {} }), warn },
     })
   })
   afterAll(async () => {
@@ -97,5 +98,26 @@ describe('the admission webhook', () => {
   it('shows a renewed certificate to the next connection', async () => {
     const fingerprint = await renew()
     await vi.waitFor(async () => expect((await ask('{}')).fingerprint).toBe(fingerprint), 10_000)
+  })
+
+  it('keeps its certificate while the key is that of another', async () => {
+    const { fingerprint } = await ask('{}')
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    warn.mockClear()
+    writeFileSync(join(dir, 'key.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
+    await vi.waitFor(() => expect(warn).toHaveBeenCalled(), 60_000)
+    expect((await ask('{}')).fingerprint).toBe(fingerprint)
+  })
+
+  it('decides again with what was read meanwhile', async () => {
+    const asked = JSON.parse(review('shop.example.org'))
+    const { object } = asked.request
+    const backend = { service: { name: 'tea', port: { number: 80 } } }
+    object.spec.rules[0].http = { paths: [{ path: '/', pathType: 'Prefix', backend }] }
+    const rival = { ...object, metadata: { namespace: 'shop', name: 'earlier' } }
+    settle.mockImplementationOnce(async () => Boolean(snapshot.mockReturnValueOnce(snapshotOf([rival]))))
+    const isAllowed = async () => JSON.parse((await ask(JSON.stringify(asked))).text).response.allowed
+    expect([await isAllowed(), await isAllowed()]).toEqual([false, true])
+    expect(answered.slice(-2)).toEqual(['error shop/front', 'success shop/front'])
   })
 })

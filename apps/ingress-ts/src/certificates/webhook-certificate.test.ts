@@ -1,5 +1,6 @@
 // The chart's Job, against a scripted API server on loopback.
 
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -54,4 +55,13 @@ it('creates the Secret once, and has every webhook trust it if it is for their S
 it.each(['POST', 'GET', 'PATCH'])('fails if %s is denied', async (denied) => {
   Object.assign(await startApi(), { denied })
   expect(await run('--service hook --webhook w')).toBe(1)
+})
+
+it('makes a certificate for the name that the API server dials, which a slow clock accepts and which needs no renewal', async () => {
+  const api = await startApi()
+  await run('--service hook')
+  const { subjectAltName, validFrom, validTo } = new X509Certificate(atob(api.secret.data['tls.crt']))
+  expect([subjectAltName, api.secret.type]).toEqual(['DNS:hook.edge.svc', 'kubernetes.io/tls'])
+  expect(Date.now() - Date.parse(validFrom)).toBeGreaterThanOrEqual(3_600_000)
+  expect(new Date(validTo).getFullYear() - new Date().getFullYear()).toBeGreaterThan(90)
 })

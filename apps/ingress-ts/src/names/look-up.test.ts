@@ -20,3 +20,13 @@ it.each([
   })
   expect(await createLookUp(search)('sso', false)).toMatchObject(answer)
 })
+
+it.each([
+  [true, '192.0.2.1'],
+  [false, '10.96.0.7'],
+])('with the absolute name first (%s), finds %s', async (isAbsoluteFirst, address) => {
+  vi.spyOn(Resolver.prototype, 'resolve4').mockImplementation(async (name) => [
+    { address: name.includes('example') ? '10.96.0.7' : '192.0.2.1', ttl: 5 },
+  ])
+  expect((await createLookUp(search)('sso.test', isAbsoluteFirst)).addresses).toEqual([address])
+})

@@ -48,3 +48,32 @@ it("keeps 1,000 names of a namespace, and evicts no other namespace's", async ()
   for (const at of [1, 0]) await query(`${at}.test`, 'tenant')
   expect(state.asked).toEqual(['0.test'])
 })
+
+it.each([
+  [0, 1],
+  [86_400, 300],
+])('keeps a name with a TTL of %i s for %i s', async (ttlSeconds, kept) => {
+  const { state, resolver } = open()
+  state.answer.ttlSeconds = ttlSeconds
+  for (let round = 0; round < 2; round++) expect((await resolver.query({ host: 'a.test' })).ttlSeconds).toBe(kept)
+  expect(state.asked).toHaveLength(1)
+})
+
+it('does not let the search list answer first for an auth URL, even through the cache', async () => {
+  const lookUp = async (_, isAbsoluteFirst) => ({ addresses: [isAbsoluteFirst ? 'public' : 'Service'], ttlSeconds: 30 })
+  const resolver = createNameResolver(lookUp, () => {}, fakeClock())
+  const ask = async (use) => (await resolver.query({ host: 'sso.test', use, namespace: 'shop' })).addresses[0]
+  expect([await ask('mirror'), await ask('auth')]).toEqual(['Service', 'public'])
+})
+
+it('waits only so long for a silent name server, and asks nothing after its end', async () => {
+  const { clock, state, resolver } = open()
+  await resolver.query({ host: 'a.test' })
+  await Promise.all([resolver.follow(['silent.test', 'b.test']), clock.advance(2000)])
+  resolver.close()
+  await clock.advance(60_000)
+  expect(state.asked).toEqual(['a.test', 'silent.test', 'b.test'])
+  state.answer = new Promise(() => {})
+  const [stale] = await Promise.all([resolver.query({ host: 'a.test' }), clock.advance(500)])
+  expect(stale).toEqual({ addresses: ['192.0.2.1'], ttlSeconds: 1 })
+})

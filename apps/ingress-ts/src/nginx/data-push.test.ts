@@ -92,4 +92,20 @@ describe('the control socket', () => {
   it('a socket that does not answer is an error', async () => {
     await expect(createDataPush(join(dir, 'no.sock')).status()).rejects.toThrow('does not answer')
   })
+
+  it('only a whole push counts as a repair, and a takeover or silence is no rejected push', async () => {
+    const accepted = []
+    const clientOf = (name) => createDataPush({ path: join(dir, name), token: 'secret' }, (kind) => accepted.push(kind))
+    await clientOf('control.sock').pushChange({ ...empty, backends: { a: '{}' } })
+    await clientOf('control.sock').pushAll(empty)
+    status = 409
+    for (const name of ['control.sock', 'no.sock'])
+      await expect(clientOf(name).pushAll(empty)).rejects.toThrow(PushError)
+    expect(accepted).toEqual(['servers', 'routes', 'backends'])
+  })
+
+  it('a drain is asked for in seconds', async () => {
+    await push().drain(1500)
+    expect(seen).toEqual([['/drain', { seconds: 1.5 }]])
+  })
 })

@@ -1,6 +1,6 @@
 // The adapters for nginx's processes, on a shell script that has nginx's titles.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -118,4 +118,18 @@ it('reloads and quits by the signals that let requests finish, and reports a cra
   await nginx.start(file)
   killGroup(nginx.pid)
   await vi.waitFor(() => expect(onExit.mock.calls).toEqual([['SIGKILL']]), 60_000)
+})
+
+it("keeps the output of nginx's test, which quotes the configuration, from other users", async () => {
+  const { nginx, file } = create('')
+  await nginx.test(file)
+  expect(statSync(`${file}.log`).mode & 0o777).toBe(0o600)
+})
+
+it('does not restart an nginx that it has left to another controller', async () => {
+  const { nginx, pid, onExit } = await start()
+  nginx.leave()
+  killGroup(pid)
+  await vi.waitUntil(() => nginx.pid === undefined, 60_000)
+  expect(onExit).not.toHaveBeenCalled()
 })

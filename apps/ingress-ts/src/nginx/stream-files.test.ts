@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -15,4 +15,17 @@ it('removes the table of a port at once, and that of a backend one change later'
   expect(after('a', 'tcp-1')).toEqual(['a', 'tcp-1'])
   expect(after('b', 'tcp-2')).toEqual(['a', 'b', 'tcp-2'])
   expect(after('b', 'tcp-1')).toEqual(['b', 'tcp-1'])
+})
+
+it('writes every table again after another controller had them, and removes stale sockets', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const [files, tables] = [createStreamFiles(dir), new Map([['a', 'row\n']])]
+  files.writeTables(tables)
+  createStreamFiles(dir).writeTables(new Map())
+  writeFileSync(files.statusSocket, '')
+  files.forgetTables()
+  files.writeTables(tables)
+  files.removeSockets()
+  expect(['tables', 'control'].map((name) => readdirSync(join(files.runDir, name)))).toEqual([['a'], []])
 })

@@ -123,3 +123,26 @@ it('is unhealthy after each crash, until nginx runs again', async () => {
     expect([await sync.whyNotServing(), sync.isSettled()]).toEqual([undefined, true])
   }
 })
+
+it.each([
+  [true, undefined],
+  [false, 7],
+])('stops an nginx without streams or sessions if it owns it: %s', async (isOwner, pid) => {
+  const { world, nginx, want } = start()
+  const forget = vi.spyOn(nginx.files, 'forgetTables')
+  await want('a')
+  world.hasOldWorkers = true
+  await want('none')
+  await vi.advanceTimersByTimeAsync(20_000)
+  Object.assign(world, { isOwner, hasOldWorkers: false })
+  await vi.advanceTimersByTimeAsync(1000)
+  expect([nginx.pid, forget.mock.calls.length > 0]).toEqual([pid, !isOwner])
+})
+
+it('drops a reload that waits at the shutdown', async () => {
+  const { nginx, sync, want } = start()
+  await want('a')
+  await want('b')
+  await Promise.all([sync.close(), vi.advanceTimersByTimeAsync(20_000)])
+  expect(nginx.loaded).toBe('a')
+})

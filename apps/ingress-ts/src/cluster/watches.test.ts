@@ -1,0 +1,266 @@
+// What the controller reads of the cluster, in virtual time, under roles that forbid parts of it.
+
+import { errorOfStatus } from '@kubewire/informer'
+import { scriptedSource } from '@kubewire/informer/testing'
+import { endpointSlice, httpRoute, ingress } from '@kubewire/kube-model/testing'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { createClusterState } from './cluster-state.ts'
+import { watchGatewayObjects } from './gateway-objects.ts'
+import { createReferencedSecrets } from './referenced-secrets.ts'
+
+beforeEach(() => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+})
+
+const after = (ms = 10) => vi.advanceTimersByTimeAsync(ms)
+const refuse = (code) => Promise.reject(errorOfStatus({ code }, 'request', 'test'))
+const secret = (data) => ({ metadata: { namespace: 'shop', name: 'tls' }, data })
+
+async function isResolved(promise, ms) {
+  const done = vi.fn()
+  promise.then(done, () => {})
+  await after(ms)
+  return done.mock.calls.length > 0
+}
+
+/** `denied` has a status for a plural, for the `metadata` of all Secrets, or for a `get` or `list` of one. */
+function createCluster(denied = {}) {
+  const [sources, scopes, kinds] = [{}, {}, []]
+  const of = (plural) => (sources[plural] ??= scriptedSource())
+  const source = ({ plural }, scope) => {
+    const name = scope?.metadataOnly ? 'metadata' : plural
+    scopes[name] = scope
+    const call =
+      (verb) =>
+      (...args) =>
+        denied[name] ? refuse(denied[name]) : of(plural)[verb](...args)
+    return { list: call('list'), watch: call('watch') }
+  }
+  const request = vi.fn(async ({ path }) => {
+    if (path.includes('gateway'))
+      return denied.discovery ? refuse(denied.discovery) : { resources: kinds.map((kind) => ({ kind })) }
+    if (path.endsWith('ingressclasses')) return denied.ingressclasses && refuse(denied.ingressclasses)
+    const [namespace, , name] = path.split('/').slice(4)
+    const status = denied[name ? 'get' : 'list']
+    if (status) return refuse(status)
+    const { objects } = of('secrets')
+    return name ? (objects.get(`${namespace}/${name}`) ?? refuse(404)) : { items: [...objects.values()] }
+  })
+  const openWatches = () => Object.values(sources).reduce((sum, one) => sum + one.openWatches, 0)
+  return { source, request, of, denied, scopes, kinds, openWatches }
+}
+
+function recorded(changes$) {
+  const changes = []
+  changes$.subscribe((change) => changes.push(change))
+  return changes
+}
+
+describe('Secrets', () => {
+  async function start(denied, namespace) {
+    const cluster = createCluster(denied)
+    cluster.of('secrets').add({ metadata: { namespace: 'shop', name: 'other' }, data: 'private' })
+    cluster.of('secrets').add(secret('first'))
+    const secrets = createReferencedSecrets({ cluster, namespace, onError() {} })
+    onTestFinished(secrets.close)
+    expect(await isResolved(secrets.synced(), 10)).toBe(true)
+    const read = async (ms) => {
+      secrets.collection.get('tls', 'shop')
+      await after(ms)
+      return secrets.collection.get('tls', 'shop')?.data
+    }
+    return { cluster, secrets, read, stored: cluster.of('secrets') }
+  }
+
+  it.each([{}, { get: 403 }, { metadata: 403 }])(
+    'are followed through a renewal and a deletion with %j',
+    async (denied) => {
+      const { cluster, secrets, read, stored } = await start(denied)
+      const changes = recorded(secrets.changes$)
+      expect(await read()).toBe('first')
+      stored.modify(secret('renewed'))
+      expect(await read()).toBe('renewed')
+      stored.delete(secret())
+      expect([await read(), changes]).toEqual([undefined, Array(3).fill('shop/tls')])
+      await secrets.close()
+      await after(120_000)
+      expect([cluster.openWatches(), vi.getTimerCount()]).toEqual([0, 0])
+    },
+  )
+
+  it('are read only by name, and only in the watched namespace', async () => {
+    const { cluster, secrets, read } = await start({ get: 403, metadata: 403 }, 'shop')
+    secrets.collection.get('tls', 'lab')
+    secrets.collection.get('', 'shop')
+    expect(cluster.request).not.toHaveBeenCalled()
+    await read()
+    expect(cluster.request.mock.lastCall[0].query).toEqual({ fieldSelector: 'metadata.name=tls' })
+    expect(cluster.scopes).toEqual({
+      metadata: { namespace: 'shop', metadataOnly: true, fieldSelector: 'type!=helm.sh/release.v1' },
+      secrets: { namespace: 'shop', fieldSelector: 'metadata.name=tls' },
+    })
+  })
+
+  it('are unread, not missing, during an outage, and keep their last version through the next', async () => {
+    const { cluster, secrets, read, stored } = await start({ get: 500 })
+    expect([await read(200_000), [...secrets.unread()]]).toEqual([undefined, ['shop/tls']])
+    expect(cluster.request.mock.calls.length).toBeLessThan(15)
+    cluster.denied.get = 0
+    expect([await read(30_000), secrets.unread().size]).toEqual(['first', 0])
+    cluster.denied.get = 500
+    stored.modify(secret('renewed'))
+    expect(await read()).toBe('first')
+    cluster.denied.get = 0
+    expect(await read(1000)).toBe('renewed')
+  })
+
+  it('do not hold up the start if the role hides them', async () => {
+    const { secrets, read } = await start({ get: 403, list: 403, metadata: 403, secrets: 403 })
+    const changes = recorded(secrets.changes$)
+    expect([await read(), secrets.unread().size, await read(3000), secrets.unread().size]).toEqual([
+      undefined,
+      1,
+      undefined,
+      0,
+    ])
+    expect(changes).toEqual(['shop/tls'])
+  })
+
+  it('stay in use when the role is taken away, and a deletion meanwhile is noticed', async () => {
+    const { cluster, read, stored } = await start()
+    await read()
+    Object.assign(cluster.denied, { get: 403, list: 403, metadata: 403, secrets: 403 })
+    stored.drop()
+    expect([await read(), cluster.scopes.secrets]).toEqual(['first', undefined])
+    expect([await read(200_000), cluster.scopes.secrets?.namespace]).toEqual(['first', 'shop'])
+    stored.delete(secret())
+    Object.assign(cluster.denied, { get: 0, metadata: 0 })
+    expect([await read(61_000), cluster.openWatches()]).toEqual([undefined, 1])
+  })
+
+  it.each([
+    ['an old version', () => secret('old')],
+    ['a 404', () => refuse(404)],
+  ])('are not replaced by %s that arrives late', async (_, late) => {
+    const { cluster, read, stored } = await start()
+    cluster.request.mockImplementationOnce(() => new Promise((done) => setTimeout(done, 500)).then(late))
+    await read()
+    stored.modify(secret('renewed'))
+    expect(await read(1000)).toBe('renewed')
+  })
+
+  it('are read 16 at a time and 8 of one namespace, and are awaited for two seconds', async () => {
+    const { cluster, secrets } = await start()
+    cluster.request.mockReturnValue(new Promise(() => {}))
+    for (const [namespace, requests] of [
+      ['a', 8],
+      ['b', 16],
+      ['c', 16],
+    ]) {
+      for (let at = 0; at < 20; at++) secrets.collection.get(`tls-${at}`, namespace)
+      await after()
+      expect(cluster.request).toHaveBeenCalledTimes(requests)
+    }
+    const settled = secrets.settle()
+    expect([await isResolved(settled, 1999), await isResolved(settled, 1)]).toEqual([false, true])
+    expect([await settled, await secrets.settle()]).toEqual([true, false])
+  })
+
+  it('are forgotten after two sweeps in a row without a reference', async () => {
+    const { cluster, secrets, read } = await start({ metadata: 403 })
+    await read()
+    const sizes = [false, true, false, false].map((isUsed) => secrets.sweep(() => isUsed) ?? secrets.collection.size)
+    await after()
+    expect([sizes, cluster.openWatches()]).toEqual([[1, 1, 1, 0], 0])
+  })
+})
+
+describe('the state of the cluster', () => {
+  async function start(denied) {
+    const [cluster, onIngressClasses, onError] = [createCluster(denied), vi.fn(), vi.fn()]
+    cluster.kinds.push('Gateway', 'HTTPRoute', 'BackendTLSPolicy', 'TCPRoute')
+    const gateways = watchGatewayObjects(cluster, 'shop', { info() {}, warn() {} })
+    const starting = createClusterState({ cluster, gateways, namespace: 'shop', onError, onIngressClasses })
+    await after(1100)
+    const state = await starting
+    onTestFinished(state.close)
+    return { cluster, state, onIngressClasses }
+  }
+
+  it.each(['ingresses', 'ingressclasses', 'metadata', 'discovery', 'backendtlspolicies'])(
+    'is not synced while %s fail',
+    async (name) => {
+      const { cluster, state } = await start({ [name]: 500 })
+      expect([await isResolved(state.synced(), 10_000), state.hasIngressClasses]).toEqual([false, true])
+      cluster.denied[name] = 0
+      expect(await isResolved(state.synced(), 70_000)).toBe(true)
+      await state.close()
+      await after()
+      expect([cluster.openWatches(), vi.getTimerCount()]).toEqual([0, 0])
+    },
+  )
+
+  it.each([
+    ['backendtlspolicies', false],
+    ['tcproutes', true],
+  ])('is synced if %s are forbidden, and has HTTPRoutes: %s', async (name, hasRoutes) => {
+    const { cluster, state } = await start({ [name]: 403 })
+    expect([await isResolved(state.synced()), state.snapshot().httpRoutes !== undefined]).toEqual([true, hasRoutes])
+    expect([cluster.scopes.httproutes.namespace, cluster.scopes.metadata.namespace]).toEqual(['shop', 'shop'])
+  })
+
+  it('takes up IngressClasses and CRDs that become readable later', async () => {
+    const { cluster, state, onIngressClasses } = await start({ ingressclasses: 403 })
+    const changes = recorded(state.changes$)
+    expect([await isResolved(state.synced(), 5000), state.hasIngressClasses, onIngressClasses.mock.calls]).toEqual([
+      true,
+      false,
+      [],
+    ])
+    cluster.denied.ingressclasses = 0
+    cluster.kinds.push('GRPCRoute')
+    await after(60_000)
+    expect([onIngressClasses.mock.calls.length, state.snapshot().grpcRoutes?.size, changes]).toEqual([
+      1,
+      0,
+      [{ kind: 'kinds', key: '' }],
+    ])
+  })
+
+  it.each(['services', 'configMaps', 'ingressClasses', 'namespaces', 'secrets'])(
+    'announces a change of %s',
+    async (kind) => {
+      const { cluster, state } = await start()
+      state.snapshot().secrets.get('tls', 'shop')
+      await state.settle()
+      const changes = recorded(state.changes$)
+      cluster.of(kind.toLowerCase()).add({ metadata: { namespace: 'shop', name: 'tls' } })
+      await after()
+      expect(changes).toEqual([{ kind, key: 'shop/tls' }])
+    },
+  )
+
+  it.each([
+    ['ingresses', ingress('shop/a', {})],
+    ['httproutes', httpRoute('shop/a', [])],
+  ])('tells a new status of %s from a new spec', async (plural, object) => {
+    const { cluster, state } = await start()
+    const changes = recorded(state.changes$)
+    for (const change of [{}, { status: {} }, { spec: { rules: [{}] } }]) {
+      cluster.of(plural).modify({ ...object, ...change })
+      await after()
+    }
+    expect(changes.map(({ previous }) => previous?.kind)).toEqual([undefined, object.kind, undefined])
+  })
+
+  it('announces both Services of a slice that changes hands', async () => {
+    const { cluster, state } = await start()
+    const changes = recorded(state.changes$)
+    for (const slice of [endpointSlice('shop/a', []), endpointSlice('shop/b', [])]) {
+      cluster.of('endpointslices').modify({ ...slice, metadata: { ...slice.metadata, name: 'slice' } })
+      await after()
+    }
+    expect(changes.map(({ key }) => key)).toEqual(['shop/a', 'shop/b', 'shop/a'])
+  })
+})

@@ -1,0 +1,147 @@
+// What flags and the machine decide before the controller runs.
+
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:https'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { createMetrics, parseFlags } from '@kubewire/daemon-kit'
+import { defaultConfigPaths, ingressFlags } from '@kubewire/nginx-gen'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createBase } from './base.ts'
+import { createSelfSigned } from './certificates/self-signed.ts'
+import { configPaths, controllerOptions, requestMetricsOf, wantedTempDirectory } from './controller-options.ts'
+import { restoreLinks } from './nginx/restore-links.ts'
+import { createStaticPush } from './nginx/static-push.ts'
+import { checkPorts } from './start-checks.ts'
+import { streamNginxOptions } from './start-streams.ts'
+
+const flagsOf = (...argv) => parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
+const pair = await createSelfSigned({
+  subject: [{ name: 'commonName', value: 'api' }],
+  host: 'localhost',
+  notBeforeMs: Date.now() - 3_600_000,
+  notAfterMs: Date.now() + 3_600_000,
+})
+
+function runDirectory() {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-options-'))
+  mkdirSync(join(directory, 'logs'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  return directory
+}
+
+it('trusts the API server by --certificate-authority, and signs in by --kubeconfig', async () => {
+  const server = createServer(pair, ({ headers }, response) =>
+    response
+      .setHeader('content-type', 'application/json')
+      .end(JSON.stringify({ user: headers.authorization ?? 'anonymous' })),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  const [ca, config] = ['ca', 'config'].map((name) => join(runDirectory(), name))
+  writeFileSync(ca, pair.cert)
+  writeFileSync(
+    config,
+    JSON.stringify({
+      'current-context': 'c',
+      clusters: [{ name: 'c', cluster: { server: 'https://api.invalid', 'certificate-authority': ca } }],
+      users: [{ name: 'c', user: { token: 'own' } }],
+      contexts: [{ name: 'c', context: { cluster: 'c', user: 'c' } }],
+    }),
+  )
+  const userWith = async (...argv) => {
+    const flags = flagsOf(`--apiserver-host=https://localhost:${server.address().port}`, ...argv)
+    const { cluster, shutdown } = await createBase(flags, { namespace: 'edge', name: 'edge-0' }, { info() {} })
+    onTestFinished(() => shutdown.begin('test'))
+    return (await cluster.request({ method: 'GET', path: '/version' })).user
+  }
+  await expect(userWith()).rejects.toThrow(/certificate/i)
+  expect([await userWith(`--certificate-authority=${ca}`), await userWith(`--kubeconfig=${config}`)]).toEqual([
+    'anonymous',
+    'Bearer own',
+  ])
+})
+
+it("tells the generator the Pod's own addresses and ports, its limits, and whether a key fits", () => {
+  const options = controllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
+  expect(options).toMatchObject({
+    host: { addresses: expect.arrayContaining(['127.0.0.1']), webhookPort: 8443, hasResolver: true },
+    disableCatchAll: true,
+    hasIngressClasses: false,
+    zone: 'west',
+    openFiles: expect.any(Number),
+  })
+  expect(options.backlog).toBeGreaterThanOrEqual(511)
+  const foreign = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
+  expect([pair.key, foreign].map((key) => options.keyMatches(pair.cert, key))).toEqual([true, false])
+})
+
+it.each([
+  [0, 'www'],
+  [101, undefined],
+])('as user %i, has the workers change to the user %s', (uid, user) => {
+  const getuid = vi.spyOn(process, 'getuid').mockReturnValue(uid)
+  onTestFinished(() => getuid.mockRestore())
+  const paths = { controlSocket: 'socket', tempDir: 'temp', streamDir: 'stream', pidFile: 'pid' }
+  const flags = flagsOf('--nginx-user=www', '--enable-metrics', '--monitor-max-batch-size=7')
+  expect(configPaths(flags, { ...paths, runDir: runDirectory() }, 'lua')).toMatchObject({
+    ...paths,
+    user,
+    maxMetricsBatch: 7,
+  })
+})
+
+it('does not move the cache of an nginx that it takes over', () => {
+  const directory = runDirectory()
+  const flags = flagsOf(`--run-directory=${directory}`, '--temp-directory=/bodies')
+  expect([wantedTempDirectory(flagsOf(), false), wantedTempDirectory(flags, true)]).toEqual([
+    defaultConfigPaths.tempDir,
+    '/bodies',
+  ])
+  writeFileSync(join(directory, 'nginx.conf'), `proxy_cache_path ${directory}/temp/auth-cache;`)
+  expect([wantedTempDirectory(flags, false), wantedTempDirectory(flags, true)]).toEqual(['/bodies', undefined])
+})
+
+it('lets clients invent no series by a host or a method', async () => {
+  const metrics = createMetrics()
+  const requests = requestMetricsOf(flagsOf('--enable-metrics'), metrics, {})
+  requests.countHosts(new Set(['tea.test']))
+  requests.take(['tea.test', 'invented.test'].map((host) => [host, 'shop', 'a', 'tea', '', '/', 'INVENTED', '200', 1]))
+  expect(await metrics.text()).toContain('invalid_method')
+  expect(await metrics.text()).not.toMatch(/invented/i)
+})
+
+it('uses njs for streams only if it is installed and the workers can reach their tables', () => {
+  const runDir = runDirectory()
+  const hasScript = (closedFolder) =>
+    streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder }).script !== undefined
+  expect(hasScript()).toBe(false)
+  writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
+  expect([hasScript(), hasScript('/root')]).toEqual([true, false])
+})
+
+it('restores its links beside those of another version, and only warns if it cannot', () => {
+  const [runDir, warn] = [runDirectory(), vi.fn()]
+  writeFileSync(join(runDir, 'lua-000000000000'), '')
+  for (const lua of [fileURLToPath(new URL('../../../packages/nginx-gen/src/lua', import.meta.url)), '/none'])
+    restoreLinks(runDir, lua, { warn })
+  expect([readdirSync(runDir).filter((name) => name.startsWith('lua-')).length, warn.mock.calls.length]).toEqual([2, 1])
+})
+
+it.each([
+  [7, undefined],
+  [undefined, 'nginx is not running'],
+])('without Lua it owns the master %s, and its probe says %s', async (pid, reason) => {
+  const push = createStaticPush(() => pid)
+  expect([await push.isOwner(), await push.whyNotServing()]).toEqual([true, reason])
+})
+
+it.each([
+  ['EACCES', 0],
+  ['EMFILE', 6],
+])('finds fault with ports that fail with %s: %i', async (code, count) => {
+  expect(await checkPorts(flagsOf(), async () => code)).toHaveLength(count)
+})

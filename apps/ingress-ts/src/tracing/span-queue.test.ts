@@ -1,0 +1,12 @@
+import { createMetrics } from '@kubewire/daemon-kit'
+import { expect, it } from 'vitest'
+import { createSpanQueue } from './span-queue.ts'
+
+it('keeps no spans before the first sync, and counts them with those that nginx has dropped', async () => {
+  const metrics = createMetrics()
+  const queue = createSpanQueue({ metrics, labels: {} }, () => undefined)
+  queue.take([{}, {}])
+  queue.dropped(5)
+  await queue.close()
+  expect(await metrics.text()).toContain('spans_total{result="dropped"} 7')
+})
