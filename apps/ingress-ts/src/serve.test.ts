@@ -75,9 +75,12 @@ async function startApi() {
     if (!plural) return { resources: ['GatewayClass', 'Gateway', 'HTTPRoute'].map((kind) => ({ kind })) }
     const { objects, version } = source(plural)
     if (name) return objects.get(namespace ? `${namespace}/${name}` : name) ?? { kind: 'Status', code: 404 }
-    if (!query.has('watch'))
-      return { metadata: { resourceVersion: String(version || 1) }, items: [...objects.values()] }
-    const frames = await source(plural).watch(Object.fromEntries(query), new AbortController().signal)
+    const { signal } = new AbortController()
+    if (!query.has('watch')) {
+      const { items } = await source(plural).list({}, signal)
+      return { metadata: { resourceVersion: String(version || 1) }, items }
+    }
+    const frames = await source(plural).watch(Object.fromEntries(query), signal)
     response.flushHeaders()
     const partial = plural === 'secrets' && { apiVersion: 'meta.k8s.io/v1', kind: 'PartialObjectMetadata' }
     for await (const { type, object } of frames)
@@ -209,7 +212,7 @@ it('starts no nginx before the lists are complete, and asks only for its namespa
   const { api, launch, lines } = await createWorld()
   api.put({ kind: 'Namespace', metadata: { name: 'shop' } })
   api.source('endpointslices').refuse('watch', { code: 500 })
-  api.source('ingresses').stall('watch')
+  for (const verb of ['list', 'watch']) api.source('ingresses').stall(verb)
   const { health, stop } = launch({ 'watch-namespace': 'shop' })
   await eventually(health).toMatch(/^500 .*not running/)
   // A failure and its retry give a start that is too early the time to show.
