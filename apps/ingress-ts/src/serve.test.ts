@@ -17,10 +17,12 @@ import {
 } from 'node:fs'
 import { createServer, get } from 'node:http'
 import { request as requestTls } from 'node:https'
+import { syncBuiltinESMExports } from 'node:module'
 import { connect } from 'node:net'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { json, text } from 'node:stream/consumers'
+import timersPromises from 'node:timers/promises'
 import { parseFlags, systemClock } from '@kubewire/daemon-kit'
 import { scriptedSource } from '@kubewire/informer/testing'
 import {
@@ -127,6 +129,7 @@ async function createWorld() {
   writeFileSync(at('nginx.master'), master)
   onTestFinished(() => {
     vi.restoreAllMocks()
+    syncBuiltinESMExports()
     rmSync(directory, { recursive: true })
   })
   const worker = { owner: 0, pushed: '', probe: 200, pushStatus: 201 }
@@ -309,6 +312,9 @@ it('leaves both nginx running for a controller that has taken them over', async 
   const { api, start, lines, worker } = await createWorld()
   const flags = { 'tcp-services-configmap': 'edge/tcp' }
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
+  // The streams wait for nginx to name the owner, however busy the machine is.
+  vi.spyOn(timersPromises, 'setTimeout').mockReturnValue(new Promise(() => {}))
+  syncBuiltinESMExports()
   const first = await start(flags)
   // The running nginx holds the ports.
   const second = await start({ ...flags, 'healthz-port': otherPort, 'profiler-port': api.port })
