@@ -51,10 +51,11 @@ export async function startDemo(
     const urlInside = `https://${demoNetwork.apiAddress}:${demoNetwork.apiPort}`
     await writeFile(inside, api.kubeconfigFor(urlInside), { mode: 0o600 })
     await writeFile(join(plan.stateFolder, 'demo.crt'), api.secrets.map(({ certificate }) => certificate).join(''))
-    const workloads = await startWorkloads(api.cluster, say)
+    const workloads = await startWorkloads(api.cluster, say, signal)
     closers.push(() => workloads.close())
-    const pods = await startPods(plan, api.cluster, say)
+    const pods = await startPods(plan, api.cluster, say, signal)
     closers.push(() => pods.close())
+    interrupted(signal)
     say(`pods: ${pods.count} echo endpoints`)
     say('daemons: coredns-ts, kube-proxy-ts, ingress-ts')
     const daemons = await startDaemons(plan, api.cluster, inside, signal)

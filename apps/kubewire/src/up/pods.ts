@@ -8,6 +8,7 @@ import { startChild } from './child.ts'
 import { addressLines, DemoError, hasIpv6, ipBatch } from './netns.ts'
 import type { DemoPlan } from './plan.ts'
 import { type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
+import { whenAborted } from './until-signal.ts'
 
 /** The running pods. */
 export interface DemoPods {
@@ -16,8 +17,13 @@ export interface DemoPods {
   close(): Promise<void>
 }
 
-/** Starts following; resolves when the first set of endpoints listens. */
-export async function startPods(plan: DemoPlan, cluster: Cluster, note: (text: string) => void): Promise<DemoPods> {
+/** Starts following; resolves when the first set of endpoints listens, or when `signal` aborts. */
+export async function startPods(
+  plan: DemoPlan,
+  cluster: Cluster,
+  note: (text: string) => void,
+  signal: AbortSignal,
+): Promise<DemoPods> {
   const child = startChild(plan.namespaces.pods, ['__echo'])
   const slices = createInformer(cluster.source(EndpointSlices)).start()
   await slices.synced()
@@ -42,7 +48,7 @@ export async function startPods(plan: DemoPlan, cluster: Cluster, note: (text: s
   })
   const subscription = slices.events$.subscribe(() => loop.markDirty())
   loop.markDirty()
-  await loop.idle()
+  await Promise.race([loop.idle(), whenAborted(signal)])
   return {
     get count() {
       return installed.endpoints.length

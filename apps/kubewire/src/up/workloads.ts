@@ -6,6 +6,7 @@ import { Pods } from '@kubewire/informer/resources'
 import { merge } from 'rxjs'
 import { demoNetwork } from './plan.ts'
 import { type Deployment, planWorkloads, type WorkloadStep } from './plan-workloads.ts'
+import { whenAborted } from './until-signal.ts'
 
 const Deployments: Resource<Deployment> = defineResource<Deployment>({
   group: 'apps',
@@ -15,10 +16,11 @@ const Deployments: Resource<Deployment> = defineResource<Deployment>({
   isNamespaced: true,
 })
 
-/** Starts; resolves when every pod of the first look runs. */
+/** Starts; resolves when every pod of the first look runs, or when `signal` aborts. */
 export async function startWorkloads(
   cluster: Cluster,
   note: (text: string) => void,
+  signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
   const deployments = createInformer(cluster.source(Deployments)).start()
   const pods = createInformer(cluster.source(Pods)).start()
@@ -36,7 +38,7 @@ export async function startWorkloads(
   })
   const subscription = merge(deployments.events$, pods.events$).subscribe(() => loop.markDirty())
   loop.markDirty()
-  await loop.idle()
+  await Promise.race([loop.idle(), whenAborted(signal)])
   return {
     close: async () => {
       subscription.unsubscribe()
