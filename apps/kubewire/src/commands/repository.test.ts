@@ -155,7 +155,9 @@ it('a repository is checked as it is, and what is skipped is named', async () =>
     for (const words of ['not manifests: 1', 'SOPS: 1', 'HelmRelease default/tea', 'templates not rendered: 1'])
       expect(all).toContain(words)
   }
-  expect((await run('audit -R -f @', repository)).data).toMatch(/Not audited.*HelmRelease default\/tea/s)
+  expect((await run('audit -R -f @', repository)).data).toMatch(
+    /totals are incomplete.*Not audited.*HelmRelease default\/tea/s,
+  )
 })
 
 it('environments that define the same objects are each checked', async () => {

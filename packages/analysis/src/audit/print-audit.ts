@@ -13,6 +13,9 @@ export function printAudit(
   if (format === 'json') return printJson(entries)
   const sections = [
     summary(entries),
+    ...(notAudited.length > 0
+      ? ['**These totals are incomplete.** The last section lists the input that was skipped.\n']
+      : []),
     section(
       'Annotations',
       entries.filter(({ kind }) => kind === 'annotation'),
