@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto'
+import { rootCertificates } from 'node:tls'
 import { expect, it } from 'vitest'
 import { serverTrust } from './trust.ts'
 
@@ -14,4 +16,10 @@ it.each([
   ['192.0.2.1', undefined],
 ])('names %s in SNI as %s', (host, servername) => {
   expect(serverTrust(host, { ca: 'CA' }, {}).servername).toBe(servername)
+})
+
+it.each(['api.test', '192.0.2.1'])('rejects a certificate that does not name %s', (host) => {
+  const { checkServerIdentity } = serverTrust(host, { ca: 'CA' }, {})
+  const peer = new X509Certificate(rootCertificates[0])
+  expect(checkServerIdentity(host, peer)).toHaveProperty('code', 'ERR_TLS_CERT_ALTNAME_INVALID')
 })
