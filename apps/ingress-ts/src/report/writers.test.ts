@@ -193,8 +193,7 @@ it("only the leader sets a GatewayClass's finalizer, and does not set it again a
     [change, 1],
   ]
   for (const [step, finalizers] of steps) {
-    step()
-    await callsAfter(request, 1000)
+    await Promise.all([step(), callsAfter(request, 1000)])
     expect(gatewayClass.metadata.finalizers).toHaveLength(finalizers)
   }
   expect(request.mock.lastCall[0].body).toEqual({ metadata: { resourceVersion: '7', finalizers: ['other'] } })
