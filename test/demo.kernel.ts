@@ -76,6 +76,7 @@ async function untilUp(child: ChildProcess, words = 'Ctrl-C stops the demo'): Pr
   })
 }
 
+// Its Pods listen on a port of the ingress controller.
 const ownManifests = `apiVersion: v1
 kind: Service
 metadata: {name: web}
@@ -89,7 +90,7 @@ spec:
   selector: {matchLabels: {app: web}}
   template:
     metadata: {labels: {app: web}}
-    spec: {containers: [{name: web, image: registry.example.org/web:1, ports: [{name: http, containerPort: 3000}]}]}
+    spec: {containers: [{name: web, image: registry.example.org/web:1, ports: [{name: http, containerPort: 80}]}]}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -114,7 +115,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     await untilUp(first.child)
     first.child.kill('SIGKILL')
     await first.ended
-    expect(leftNamespaces()).toHaveLength(4)
+    expect(leftNamespaces()).toHaveLength(5)
     const { code, stdout, stderr } = await start(['--once', '-f', shop, '--name', name]).ended
     const lines = stdout.split('\n').filter((line) => /^(not )?ok /.test(line))
     expect(lines.filter((line) => line.startsWith('not ok'))).toEqual([])
@@ -130,7 +131,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     mkdirSync(own)
     writeFileSync(join(own, 'web.yaml'), ownManifests)
     const { code, stdout } = await start(['--once', '-f', own, '--name', name]).ended
-    expect(stdout).toMatch(/^ok \d+ - default\/web answers: .* → web at \S+:3000 got GET/m)
+    expect(stdout).toMatch(/^ok \d+ - default\/web answers: .* → web at \S+:80 got GET/m)
     expect(stdout).toMatch(/^ok \d+ - default\/web serves https:\/\/web\.example\.org\/: .* → 200/m)
     expect(stdout).not.toMatch(/^not ok/m)
     expect(code).toBe(0)

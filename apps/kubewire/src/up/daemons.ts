@@ -44,7 +44,7 @@ function dnsDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   return {
     name: 'coredns-ts',
     path: bundlePath('coredns-ts'),
-    namespace: plan.namespaces.pods,
+    namespace: plan.namespaces.addons,
     args: ['-conf', join(plan.stateFolder, 'Corefile')],
     env: { KUBECONFIG: kubeconfig },
     readyUrl: `http://${demoNetwork.dnsPod}:8181/ready`,
@@ -77,7 +77,7 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
   return {
     name: 'ingress-ts',
     path: bundlePath('ingress-ts'),
-    namespace: plan.namespaces.pods,
+    namespace: plan.namespaces.addons,
     args: [
       `--kubeconfig=${kubeconfig}`,
       '--configmap=ingress-nginx/ingress-nginx-controller',

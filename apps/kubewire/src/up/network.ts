@@ -1,4 +1,4 @@
-// Builds and removes the network of a demo: four namespaces, three links, routes, forwarding.
+// Builds and removes the network of a demo: namespaces, links, routes, forwarding.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inside, ipBatch, mustRun, removeNamespace, split } from './netns.ts'
@@ -7,11 +7,13 @@ import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 /** Makes everything; on an error what was made is left for `removeNetwork`. */
 export async function createNetwork(plan: DemoPlan): Promise<void> {
   await writeResolvConf(plan)
-  const { node, pods, client, outside } = plan.namespaces
-  for (const namespace of [node, pods, client, outside]) await createNamespace(namespace)
-  for (const part of ['pods', 'client', 'outside'] as const) await connect(plan, part)
+  const { node, addons, client, outside } = plan.namespaces
+  const addonPods = [demoNetwork.dnsPod, demoNetwork.ingressPod]
+  for (const namespace of Object.values(plan.namespaces)) await createNamespace(namespace)
+  for (const part of ['pods', 'addons', 'client', 'outside'] as const) await connect(plan, part)
   await ipBatch(node, [
     ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${viaOf('pods', network)}`),
+    ...addonPods.map((address) => `route add ${address} via ${viaOf('addons', address)}`),
     ...demoNetwork.client.map((address) => `route add ${address} via ${viaOf('client', address)}`),
     `route add ${demoNetwork.outsideSecond} via ${bare(demoNetwork.outside[0])}`,
     // A node has a way out; the packets of a Service need a route before the rules rewrite them.
@@ -19,8 +21,9 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
     `route add default via ${bare(demoNetwork.outside[1])}`,
   ])
   await ipBatch(client, addressLines('replace', demoNetwork.client, 'lo'))
-  for (const part of ['pods', 'client'] as const) {
-    const [source4, source6] = part === 'client' ? demoNetwork.client : []
+  await ipBatch(addons, addressLines('replace', addonPods, 'lo'))
+  for (const part of ['pods', 'addons', 'client'] as const) {
+    const [source4, source6] = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }[part]
     const src = (source: string | undefined): string => (source === undefined ? '' : ` src ${source}`)
     const [via4, via6] = demoLinks[part].nodeAddresses
     await ipBatch(plan.namespaces[part], [
@@ -59,7 +62,8 @@ async function connect(plan: DemoPlan, part: keyof typeof demoLinks): Promise<vo
 // `ip netns exec` shows programs these files instead of the machine's.
 async function writeResolvConf(plan: DemoPlan): Promise<void> {
   const pod = `nameserver ${demoNetwork.dnsService}\nsearch shop.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n`
-  const texts = { client: pod, pods: `nameserver ${demoNetwork.dnsService}\n`, node: '', outside: '' }
+  const withoutSearch = `nameserver ${demoNetwork.dnsService}\n`
+  const texts = { client: pod, pods: withoutSearch, addons: withoutSearch, node: '', outside: '' }
   for (const [part, text] of Object.entries(texts)) {
     const folder = `/etc/netns/${plan.namespaces[part as keyof typeof texts]}`
     await mkdir(folder, { recursive: true })
@@ -67,7 +71,7 @@ async function writeResolvConf(plan: DemoPlan): Promise<void> {
   }
 }
 
-function viaOf(part: 'pods' | 'client', destination: string): string {
+function viaOf(part: keyof typeof demoLinks, destination: string): string {
   const [ipv4, ipv6] = demoLinks[part].addresses
   return bare(destination.includes(':') ? ipv6 : ipv4)
 }

@@ -12,15 +12,21 @@ export interface DemoPlan {
   readonly stateFolder: string
 }
 
-/** The four network namespaces. */
-export type DemoNamespace = 'node' | 'pods' | 'client' | 'outside'
+/** The network namespaces. `addons` has the DNS server and the ingress controller, so that mock Pods can use any port. */
+export type DemoNamespace = 'node' | 'pods' | 'addons' | 'client' | 'outside'
 
 /** The demo called `name` (letters, digits, dashes; short, as device names derive from it). */
 export function planDemo(name: string): DemoPlan {
   const of = (part: DemoNamespace): string => `${name}-${part}`
   return {
     name,
-    namespaces: { node: of('node'), pods: of('pods'), client: of('client'), outside: of('outside') },
+    namespaces: {
+      node: of('node'),
+      pods: of('pods'),
+      addons: of('addons'),
+      client: of('client'),
+      outside: of('outside'),
+    },
     stateFolder: `/run/kubewire/${name}`,
   }
 }
@@ -54,6 +60,12 @@ export const demoLinks = {
     nodeAddresses: ['10.244.255.1/30', 'fd00:10:244:ff::1/126'],
     device: 'to-node',
     addresses: ['10.244.255.2/30', 'fd00:10:244:ff::2/126'],
+  },
+  addons: {
+    nodeDevice: 'to-addons',
+    nodeAddresses: ['10.244.255.9/30', 'fd00:10:244:ff::9/126'],
+    device: 'to-node',
+    addresses: ['10.244.255.10/30', 'fd00:10:244:ff::a/126'],
   },
   client: {
     nodeDevice: 'to-client',

@@ -11,7 +11,7 @@ test('every endpoint of a pod network answers under its Service name, ready or n
     endpointSlice('shop/events', ['fd00:10:244:1::51'], { ports: udp }),
   ]
   expect(podEndpoints(slices)).toEqual({
-    addresses: ['10.244.1.11', '10.244.1.53', '10.244.1.80', '10.244.2.11', 'fd00:10:244:1::51'],
+    addresses: ['10.244.1.11', '10.244.2.11', 'fd00:10:244:1::51'],
     endpoints: [
       { name: 'tea', protocol: 'TCP', address: '10.244.1.11', port: 8080 },
       { name: 'tea', protocol: 'TCP', address: '10.244.2.11', port: 8080 },
@@ -24,9 +24,9 @@ test('an address outside the pod networks is nobody to imitate', () => {
   expect(podEndpoints([endpointSlice('default/kubernetes', ['192.0.2.11'])]).endpoints).toEqual([])
 })
 
-test('the DNS server and the ingress controller get an address and answer for themselves', () => {
+test('the DNS server and the ingress controller answer for themselves', () => {
   const { addresses, endpoints } = podEndpoints([endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
-  expect(addresses).toContain('10.244.1.53')
+  expect(addresses).toEqual([])
   expect(endpoints).toEqual([])
 })
 

@@ -16,15 +16,15 @@ export interface PodEndpoints {
 export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   const networks = demoNetwork.podNetworks.map(parseCidr)
   const own = new Set<string>([demoNetwork.dnsPod, demoNetwork.ingressPod])
-  const addresses = new Set<string>(own)
+  const addresses = new Set<string>()
   const endpoints = new Map<string, EchoEndpoint>()
   for (const slice of slices) {
     const name = slice.metadata?.labels?.[serviceNameLabel] ?? slice.metadata?.name ?? 'nobody'
     for (const address of (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? [])) {
       const ip = parseIp(address)
       if (ip === undefined || !networks.some((network) => network !== undefined && contains(network, ip))) continue
-      addresses.add(address)
       if (own.has(address)) continue
+      addresses.add(address)
       for (const { port, protocol = 'TCP' } of slice.ports ?? []) {
         if (port === undefined || (protocol !== 'TCP' && protocol !== 'UDP')) continue
         // Two Services may share a pod: the first by name speaks for it.

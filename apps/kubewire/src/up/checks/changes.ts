@@ -137,7 +137,7 @@ async function createIngress(world: DemoWorld, name: string, host: string, path:
 }
 
 async function nginxWorkers(world: DemoWorld): Promise<string> {
-  const { stdout } = await world.runHere(['ip', 'netns', 'pids', world.plan.namespaces.pods])
+  const { stdout } = await world.runHere(['ip', 'netns', 'pids', world.plan.namespaces.addons])
   const workers: string[] = []
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {
     const title = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
