@@ -137,3 +137,10 @@ describe('The zone of the controller', () => {
     expect(warnings).toEqual(['failed to read the zone of the Node, ignoring topology hints'])
   })
 })
+
+it('does not start when the Service of a flag cannot be read, and does not call it missing', async () => {
+  const cluster = clusterOf({ ...found, '/api/v1/namespaces/shop/services/tea': new Error('timeout') })
+  await expect(checkCluster(cluster, flagsOf('--publish-service=shop/tea'), silent)).rejects.toThrow(
+    'cannot be read: timeout',
+  )
+})

@@ -98,6 +98,7 @@ describe.runIf(process.platform === 'linux')('a bounded server', () => {
 
 it.each([
   ['', 'EAFNOSUPPORT', ['::', '0.0.0.0']],
+  ['', 'EADDRNOTAVAIL', ['::', '0.0.0.0']],
   ['', 'EADDRINUSE', ['::']],
   ['192.0.2.1', 'EADDRNOTAVAIL', ['192.0.2.1']],
 ])('for the address %j, which fails with %s, tries %j', async (address, code, expected) => {

@@ -44,3 +44,11 @@ it('takes the backend that is named, and no unknown one', () => {
   expect(chooseUdpBackend('dgram').name).toBe('dgram')
   expect(() => chooseUdpBackend('fast')).toThrow('expected auto, dgram or batched')
 })
+
+it.each([true, false])('tells the backend the family, and whether sockets share the port (%s)', async (isShared) => {
+  const [address, asked] = [isShared ? '' : '::', []]
+  const open = async (options) => asked.push(options) && { close() {} }
+  const backend = { knowsLocalAddress: true, open }
+  await (await listenUdp({ backend }, { address, port: 53, sites: new Map([[address, {}]]) })).close()
+  expect(asked).toContainEqual({ address: '::', port: 53, family: 6, isShared })
+})

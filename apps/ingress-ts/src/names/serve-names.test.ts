@@ -1,5 +1,5 @@
 import { Resolver } from 'node:dns/promises'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { serveNames } from './serve-names.ts'
 
 const destination = (host, port = 80) => `${host}_.${port}.auth.shop.destination.invalid`
@@ -20,4 +20,16 @@ it.each([
   const resolver = new Resolver()
   resolver.setServers([`127.0.0.1:${port}`])
   expect([address, await resolver.resolve4(name).then(String, ({ code }) => code)]).toEqual(['127.0.0.1', expected])
+})
+
+it('shares its port with the controller that takes over, and survives a bad query and a socket error', async () => {
+  const log = { debug: vi.fn(), warn: vi.fn() }
+  const first = await serveNames({}, { statusPort: 0 }, log)
+  onTestFinished(() => void first.close())
+  const second = await serveNames({}, { statusPort: first.address().port }, log)
+  onTestFinished(() => void second.close())
+  second.emit('message', Buffer.of(0), {})
+  second.emit('error', new Error('ENOBUFS'))
+  await new Promise(setImmediate)
+  expect([second.address(), log.debug.mock.calls.length, log.warn.mock.calls.length]).toEqual([first.address(), 1, 1])
 })

@@ -1,7 +1,8 @@
-import { createSocket } from 'node:dgram'
+import dgram, { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
-import { expect, it, vi } from 'vitest'
+import { syncBuiltinESMExports } from 'node:module'
+import { createServer, Server } from 'node:net'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { createBusyPorts, listensOf } from './busy-ports.ts'
 
 it('reads the ports of a configuration', () => {
@@ -29,4 +30,22 @@ it.each([
   other.close()
   await vi.waitUntil(() => !ports.has(port), 60_000)
   expect(changes).toEqual([true, false])
+})
+
+it('tries an IPv6 port for that family alone, as nginx opens it', async () => {
+  function succeed() {
+    process.nextTick(() => this.emit('listening'))
+    return this
+  }
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(succeed)
+  const bind = vi.spyOn(dgram.Socket.prototype, 'bind').mockImplementation(succeed)
+  const create = vi.spyOn(dgram, 'createSocket')
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
+  await createBusyPorts(() => {}).find('listen [::]:53;\nlisten [::]:53 udp;', '')
+  expect(listen).toHaveBeenCalledWith({ host: '::', port: 53, ipv6Only: true })
+  expect([create.mock.lastCall, bind.mock.lastCall]).toEqual([[{ type: 'udp6', ipv6Only: true }], [53, '::']])
 })

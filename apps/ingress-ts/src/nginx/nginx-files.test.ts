@@ -37,6 +37,7 @@ it('keeps keys, passwords and the token from other users, also in directories th
   const modes = {
     ...{ '.': 0o755, control: 0o700, files: 0o750, temp: 0o700, stream: 0o750, 'control/token': 0o600 },
     ...{ 'files/passwd': 0o640, 'files/ca': 0o644, 'nginx.conf': 0o600, 'nginx.conf.candidate': 0o600 },
+    ...{ logs: 0o755, html: 0o755 },
   }
   const statOf = (name) => statSync(join(dir, name))
   expect(Object.fromEntries(Object.keys(modes).map((name) => [name, statOf(name).mode & 0o777]))).toEqual(modes)

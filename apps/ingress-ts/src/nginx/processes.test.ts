@@ -1,11 +1,13 @@
 // The adapters for nginx's processes, on a shell script that has nginx's titles.
 
+import childProcess from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
-import { createNginxProcess } from './nginx-process.ts'
+import { createNginxProcess, nginxVersionOf } from './nginx-process.ts'
 import { createOldWorkerCheck } from './old-workers.ts'
 import { endOf, findRunningNginx, killGroup, workersOf } from './running-nginx.ts'
 
@@ -132,4 +134,36 @@ it('does not restart an nginx that it has left to another controller', async () 
   killGroup(pid)
   await vi.waitUntil(() => nginx.pid === undefined, 60_000)
   expect(onExit).not.toHaveBeenCalled()
+})
+
+it("runs nginx in the foreground with the controller's output, and its test with a time limit", async () => {
+  const spawn = vi.spyOn(childProcess, 'spawn')
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    spawn.mockRestore()
+    syncBuiltinESMExports()
+  })
+  const { nginx, file } = create('')
+  await nginx.test(file)
+  expect(spawn.mock.lastCall[2].timeout).toBe(120_000)
+  await start()
+  const [, args, { stdio }] = spawn.mock.lastCall
+  expect([args.slice(-4), stdio]).toEqual([
+    ['-e', 'stderr', '-g', 'daemon off;'],
+    ['ignore', 'inherit', 'inherit'],
+  ])
+})
+
+it('a missing binary has no version, and fails the test and the start', async () => {
+  const { nginx, runDir, file } = create('')
+  rmSync(join(runDir, 'nginx'))
+  expect(await nginxVersionOf(join(runDir, 'nginx'))).toBeUndefined()
+  await expect(nginx.test(file)).rejects.toThrow('ENOENT')
+  await expect(nginx.start(file)).rejects.toThrow('ENOENT')
+  expect(nginx.pid).toBeUndefined()
+})
+
+it('an nginx whose file is gone is found with an unknown configuration', async () => {
+  const { runDir, pid } = await start(current)
+  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting: false, config: undefined })
 })

@@ -119,3 +119,18 @@ it.each([
   expect(bodies.some(({ status }) => status.loadBalancer.ingress.length === 0)).toBe(isCleared)
   expect(onLastReplica).toHaveBeenCalledTimes(Number(isReleased))
 })
+
+it('keeps the status and the finalizers at a shutdown when it cannot tell whether it is the last replica', async () => {
+  const answers = {
+    '/api/v1/namespaces/ingress/pods': down,
+    '/api/v1/namespaces/ingress/pods/controller-0': { metadata: { name: 'controller-0', labels: { app: 'edge' } } },
+  }
+  const onLastReplica = vi.fn()
+  expect(await written(answers, { published: '192.0.2.1', clearsOnShutdown: true, onLastReplica })).toEqual([])
+  expect(onLastReplica).not.toHaveBeenCalled()
+})
+
+it('does not replace a status whose patch failed for another reason than the role', async () => {
+  const answers = { PATCH: down, '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front': front }
+  expect(await written(answers, { published: '192.0.2.8' })).toEqual([])
+})

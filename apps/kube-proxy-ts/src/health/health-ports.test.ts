@@ -1,4 +1,4 @@
-import { createServer } from 'node:net'
+import { createServer, Server } from 'node:net'
 import { createLog } from '@kubewire/daemon-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createHealthPorts } from './health-ports.ts'
@@ -55,4 +55,27 @@ it("follows a Service's endpoints, port and deletion, and the proxy's health", a
   isHealthy = false
   expect(await sync(second, 1)).toEqual(['closed', 503])
   expect(await sync()).toEqual(['closed', 'closed'])
+})
+
+it.each(['0.0.0.0', '::'])("on %s leaves the port free for the other family's server", async (host) => {
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
+    throw new Error('in use')
+  })
+  onTestFinished(() => listen.mockRestore())
+  const [web, onListenFailure] = [{ namespace: 'shop', name: 'web', port: 0 }, vi.fn()]
+  const ports = createHealthPorts({ addresses: [host], onListenFailure })
+  await ports.setServices(new Map([['shop/web', web]]))
+  expect(listen.mock.lastCall[0]).toEqual({ host, port: 0, ipv6Only: true })
+  expect([ports.ports, onListenFailure.mock.calls]).toEqual([[], [[web, 'in use']]])
+})
+
+it('answers a probe with a body of 64 KiB', async () => {
+  const listen = vi.spyOn(Server.prototype, 'listen')
+  onTestFinished(() => listen.mockRestore())
+  const ports = createHealthPorts({ addresses: ['127.0.0.1'], isProxyHealthy: () => true })
+  onTestFinished(() => ports.close())
+  await ports.setServices(new Map([['shop/web', { namespace: 'shop', name: 'web', port: 0 }]]))
+  const url = `http://127.0.0.1:${listen.mock.contexts[0].address().port}/any`
+  const { status, headers } = await fetch(url, { method: 'POST', body: 'x'.repeat(65_536) })
+  expect([status, headers.get('x-load-balancing-endpoint-weight')]).toEqual([503, '0'])
 })

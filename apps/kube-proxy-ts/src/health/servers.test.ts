@@ -1,6 +1,7 @@
+import { Server } from 'node:net'
 import { createLog, fakeClock } from '@kubewire/daemon-kit'
 import { withDefaults } from '@kubewire/iptables-gen/config'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createProxyMetrics } from '../metrics.ts'
 import { initialHealth } from './proxy-health.ts'
 import { listenUntilBound, serveHealth, serveMetrics, splitHostPort } from './servers.ts'
@@ -89,4 +90,19 @@ it.each([
   const clock = { sleep: async () => shutsDown && shutdown.abort() }
   const bound = listenUntilBound('healthz', listen, { clock, log: { error() {} }, isFatal, signal: shutdown.signal })
   expect([await bound.catch(String), listen.mock.calls.length]).toEqual([result, attempts])
+})
+
+it.each([
+  ['health', serveHealth],
+  ['metrics', serveMetrics],
+])('the %s server takes both families on the wildcard, and otherwise only its address', async (_, serve) => {
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(() => {
+    throw new Error('in use')
+  })
+  onTestFinished(() => listen.mockRestore())
+  for (const address of ['0.0.0.0:0', '127.0.0.1:0']) await expect(serve(options(address))).rejects.toThrow('in use')
+  expect(listen.mock.calls.map(([where]) => where)).toEqual([
+    { port: 0, ipv6Only: false },
+    { port: 0, ipv6Only: false, host: '127.0.0.1' },
+  ])
 })

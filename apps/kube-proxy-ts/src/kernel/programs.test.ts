@@ -288,3 +288,15 @@ it.each([
     ).toBe(expected)
   expect(calls().match(/-p udp -f ipv6/g)).toHaveLength(2)
 })
+
+it('removes a table that nft cannot list', async () => {
+  const calls = install({ nft: 'case "$1" in -t|delete) ;; *) kill -KILL $$;; esac' })
+  const onListed = vi.fn()
+  expect([await cleanUpNftables(4, onListed), onListed.mock.calls]).toEqual([[], [['']]])
+  expect(calls()).toContain('nft delete table ip ')
+})
+
+it('has nothing to remove on a node without the programs of the other mode', async () => {
+  install({})
+  expect([await cleanUpNftables(4), await cleanUpOtherModes({ kind: 'nftables', family: 4 })]).toEqual([[], []])
+})

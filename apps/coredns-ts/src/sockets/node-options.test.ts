@@ -1,0 +1,128 @@
+// Options of Node's sockets whose effect shows only with IPv6, with several processes, or under load.
+
+import dgram from 'node:dgram'
+import { EventEmitter } from 'node:events'
+import { syncBuiltinESMExports } from 'node:module'
+import net from 'node:net'
+import tls from 'node:tls'
+import { afterEach, expect, it, vi } from 'vitest'
+import { freePort, onUnusedPorts } from '../free-port.ts'
+import { checkAddresses } from '../open-listeners.ts'
+import { boundsOf, listenBounded } from '../streams/listen-bounded.ts'
+import { dgramBackend } from '../udp/dgram-backend.ts'
+import { dialStream } from '../upstream/dial-stream.ts'
+import { UpstreamTls } from '../upstream/upstream-tls.ts'
+import { hasReusePort } from './reuse-port.ts'
+
+afterEach(() => {
+  vi.restoreAllMocks()
+  syncBuiltinESMExports()
+})
+
+/** Has a function of Node return a socket that opens nothing. Its binds fail with `errors`, and then succeed. */
+function stub(module, name, errors = []) {
+  const socket = new EventEmitter()
+  const emitSoon = (...event) => {
+    process.nextTick(() => socket.emit(...event))
+    return socket
+  }
+  const bind = vi.fn(() => (errors.length > 0 ? emitSoon('error', errors.shift()) : emitSoon('listening')))
+  const create = vi.spyOn(module, name).mockReturnValue(socket)
+  syncBuiltinESMExports()
+  const close = vi.fn(() => emitSoon('close'))
+  return Object.assign(socket, {
+    create,
+    bind,
+    listen: bind,
+    close,
+    setNoDelay: vi.fn(),
+    address: () => ({ port: 53 }),
+  })
+}
+
+it.each([
+  ['0.0.0.0', 4, true],
+  ['::', 6, true],
+  ['::1', 6, false],
+])(
+  'a UDP listener on %s takes one family, has a large buffer, and survives errors',
+  async (address, family, isShared) => {
+    const socket = stub(dgram, 'createSocket')
+    await dgramBackend.open({ address, port: 53, family, isShared }, {})
+    expect(socket.create.mock.lastCall[0]).toMatchObject({
+      type: `udp${family}`,
+      ipv6Only: family === 6,
+      recvBufferSize: 2 ** 22,
+      ...(hasReusePort ? { reusePort: true } : { reuseAddr: isShared }),
+    })
+    expect(socket.bind).toHaveBeenCalledWith({ address, port: 53 })
+    expect(() => socket.emit('error', new Error('ENOBUFS'))).not.toThrow()
+  },
+)
+
+it('a UDP listener that cannot be bound is closed', async () => {
+  const socket = stub(dgram, 'createSocket', [new Error('EACCES')])
+  await expect(dgramBackend.open({ address: '::', port: 53, family: 6 }, {})).rejects.toThrow('EACCES')
+  expect(socket.close).toHaveBeenCalledOnce()
+})
+
+it('a TCP listener takes both families, sends at once, and shares its port where Node can', async () => {
+  const server = stub(net, 'createServer')
+  await listenBounded({ address: '', port: 53 }, boundsOf(1), () => {}, {}, server.create)
+  const [{ backlog, ...where }] = server.listen.mock.lastCall
+  expect([server.create.mock.lastCall[0], where]).toEqual([
+    { noDelay: true },
+    { host: '::', port: 53, reusePort: hasReusePort },
+  ])
+  expect(backlog).toBeGreaterThan(511)
+})
+
+it.each([
+  ['127.0.0.1', 'udp4'],
+  ['::1', 'udp6'],
+])('a UDP socket to the upstream %s has a random port that no other worker shares', (address, type) => {
+  const bind = vi.spyOn(dgram.Socket.prototype, 'bind').mockReturnThis()
+  dgramBackend.dial({ address, port: 53 }, address, { onMessage() {} }).close()
+  expect([bind.mock.contexts[0].type, bind.mock.lastCall]).toEqual([type, [{ address, port: 0, exclusive: true }]])
+})
+
+it.each([
+  ['127.0.0.1', 'udp4'],
+  ['::1', 'udp6'],
+])('checks %s with sockets that no other worker shares, and closes them', async (address, type) => {
+  const [tcp, udp] = [stub(net, 'createServer'), stub(dgram, 'createSocket')]
+  const server = { listeners: [{ bind: [address], port: 53, scheme: 'dns' }] }
+  await onUnusedPorts(server, async () => {})
+  await checkAddresses(server)
+  expect(tcp.listen.mock.calls).toEqual([[{ host: address, port: 53, exclusive: true }]])
+  expect(udp.bind.mock.calls.flat()).toEqual([
+    { address, port: 53, exclusive: true },
+    { address, exclusive: true },
+  ])
+  expect([udp.create.mock.calls.flat(), udp.close.mock.calls.length]).toEqual([[type, type], 2])
+})
+
+it.each([
+  [19, 53],
+  [20, 'EADDRINUSE'],
+])('after %i ports that are taken for UDP, the search for a free one gives %s', async (count, expected) => {
+  stub(net, 'createServer')
+  stub(dgram, 'createSocket', new Array(count).fill(new Error('EADDRINUSE')))
+  expect(await freePort().catch(({ message }) => message)).toBe(expected)
+})
+
+it('TLS to an upstream trusts a listed intermediate, offers no ALPN, and resumes until a handshake fails', () => {
+  const [context, socket] = [stub(tls, 'createSecureContext'), stub(tls, 'connect')]
+  const [state, upstream] = [new UpstreamTls(), { transport: 'tls', address: '127.0.0.1', port: 0 }]
+  const dial = () => dialStream(state, upstream, {}, { onError() {} }) && socket.create.mock.lastCall[0]
+  expect(dial()).not.toHaveProperty('ALPNProtocols')
+  expect([context.create.mock.lastCall[0].allowPartialTrustChain, socket.setNoDelay.mock.calls]).toEqual([true, [[]]])
+  socket.emit('session', 'ticket')
+  for (const [authorized, session] of [
+    [true, 'ticket'],
+    [false, undefined],
+  ]) {
+    Object.assign(socket, { authorized }).emit('error', new Error('ECONNRESET'))
+    expect(dial().session).toBe(session)
+  }
+})

@@ -1,0 +1,109 @@
+// The statuses, Services and EndpointSlices of Gateways. In virtual time.
+
+import { errorOfStatus } from '@kubewire/informer'
+import { snapshotOf } from '@kubewire/kube-model'
+import { endpointSlice, gateway, gatewayObject, httpRoute, ruleTo } from '@kubewire/kube-model/testing'
+import { translateIngresses } from '@kubewire/nginx-gen'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createGatewayWriter } from './gateway-writer.ts'
+
+const options = {
+  gateway: { controllerName: 'example.org/edge', serviceType: 'LoadBalancer', portsConfigMap: 'edge/ports' },
+}
+
+function start() {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const objects = [
+    gatewayObject('GatewayClass', 'kubewire', { controllerName: 'example.org/edge' }),
+    gateway('shop/edge'),
+    httpRoute('shop/route', [ruleTo('tea')]),
+  ]
+  let snapshot = snapshotOf(objects)
+  const put = (...more) => {
+    objects.push(...more)
+    snapshot = snapshotOf(objects)
+  }
+  const acceptedState = vi.fn(() => ({
+    model: translateIngresses(snapshot, options).value,
+    classes: [{}],
+    routed: new Set(),
+  }))
+  const request = vi.fn(async () => {})
+  const writer = createGatewayWriter({
+    cluster: { request },
+    log: { warn() {} },
+    pipeline: { acceptedState, view: { snapshot: () => snapshot }, options: { options } },
+    controllerService: 'edge/controller',
+  })
+  /** The bodies that are sent to such a path in the next second. */
+  const written = async (part) => {
+    request.mockClear()
+    await vi.advanceTimersByTimeAsync(1000)
+    return request.mock.calls.flatMap(([{ path, body }]) => (path.includes(part) ? body : []))
+  }
+  const refuseRoute = (...codes) =>
+    request.mockImplementation(async ({ path }) => {
+      if (path.endsWith('route/status') && codes.length > 0)
+        throw errorOfStatus({ code: codes.shift() }, 'request', 'test')
+    })
+  return { writer, put, written, refuseRoute, acceptedState }
+}
+
+it.each([
+  [409, 2, [undefined, new Set(['HTTPRoute shop/route'])]],
+  [500, 2, [undefined]],
+  [404, 1, [undefined]],
+])('sends a status that is answered %i %i times, and plans anew only after a conflict', async (code, count, plans) => {
+  const { writer, written, refuseRoute, acceptedState } = start()
+  refuseRoute(code)
+  writer.onLeader(true)
+  expect(await written('route/status')).toHaveLength(count)
+  expect(acceptedState.mock.calls.flat().filter((routes) => !Array.isArray(routes))).toEqual(plans)
+})
+
+it('does not repeat a status while the store lags behind', async () => {
+  const { writer, written } = start()
+  writer.onLeader(true)
+  expect(await written('/status')).toHaveLength(3)
+  writer.onAccepted({ routes: [], haveGatewaysChanged: true })
+  expect(await written('/status')).toEqual([])
+})
+
+it.each([
+  ['has lost the Lease', (writer) => writer.onLeader(false)],
+  ['is closed', (writer) => writer.close()],
+])('stops retrying a status when it %s', async (_, stop) => {
+  const { writer, written, refuseRoute } = start()
+  refuseRoute(500, 500, 500)
+  writer.onLeader(true)
+  expect(await written('route/status')).toHaveLength(3)
+  await stop(writer)
+  expect(await written('route/status')).toEqual([])
+})
+
+it("creates a Gateway's Service as the leader, and follows a rollout with its slice as any replica", async () => {
+  const { writer, put, written } = start()
+  const accept = () => writer.onAccepted({ routes: [], haveGatewaysChanged: true })
+  accept()
+  expect(await written('/')).toEqual([])
+  writer.onLeader(true)
+  put(...(await written('/configmaps')))
+  accept()
+  const [service] = await written('/services/')
+  expect(service.spec).toMatchObject({ type: 'LoadBalancer', ports: [{ port: 80 }] })
+  writer.onLeader(false)
+  expect(await written('/')).toEqual([])
+
+  put(service, endpointSlice('edge/controller', ['10.244.1.5']))
+  const slice = { kind: 'EndpointSlice', endpoints: [{ addresses: ['10.244.1.5'] }] }
+  for (const [kind, key, expected] of [
+    ['services', `shop/${service.metadata.name}`, [slice]],
+    ['endpointSlices', 'edge/controller', [slice]],
+    ['endpointSlices', 'shop/tea', []],
+    ['secrets', 'edge/controller', []],
+  ]) {
+    writer.onChange({ kind, key })
+    expect(await written('/'), `${kind} ${key}`).toMatchObject(expected)
+  }
+})

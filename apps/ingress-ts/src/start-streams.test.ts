@@ -1,0 +1,54 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import timersPromises from 'node:timers/promises'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { startStreams, streamNginxOptions } from './start-streams.ts'
+
+function createDirectory() {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-streams-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  return directory
+}
+
+it.each([
+  ['names this controller', async () => true, 'accepted', ['hosts']],
+  ['is down', () => Promise.reject(new Error('ECONNREFUSED')), 'accepted', ['hosts']],
+  ['is stuck', () => new Promise(() => {}), 'accepted', ['hosts']],
+  ['names another controller', async () => false, 'Warning', []],
+])('updates the streams, or not, while the first nginx %s', async (_, isOwner, expected, tables) => {
+  const runDir = createDirectory()
+  const sleep = vi
+    .spyOn(timersPromises, 'setTimeout')
+    .mockImplementation((_ms, value) => timersPromises.setImmediate(value))
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    sleep.mockRestore()
+    syncBuiltinESMExports()
+  })
+  // Tables without a port start no nginx.
+  const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
+  const outcome = await new Promise((resolve) => {
+    const events = { tell: ({ type }) => resolve(type) }
+    const streams = startStreams(
+      { flags: {}, log: { error() {} }, events, controllerMetrics: { reloaded() {} } },
+      { pipeline: { streams: wanted }, files: { runDir }, push: { isOwner }, onPorts: () => resolve('accepted') },
+    )
+    onTestFinished(streams.close)
+    streams.note()
+  })
+  expect([outcome, readdirSync(join(runDir, 'streams/tables'))]).toEqual([expected, tables])
+  expect(sleep).toHaveBeenCalledWith(1000, true, { ref: false })
+})
+
+it.each([
+  [true, undefined, true],
+  [false, undefined, false],
+  [true, '/closed', false],
+])('with njs installed: %s, and the closed folder %s, uses the script: %s', (isInstalled, closedFolder, expected) => {
+  const runDir = createDirectory()
+  if (isInstalled) writeFileSync(join(runDir, 'ngx_stream_js_module.so'), '')
+  const { script } = streamNginxOptions({ flags: { 'nginx-modules-directory': runDir } }, { runDir, closedFolder })
+  expect(script !== undefined).toBe(expected)
+})

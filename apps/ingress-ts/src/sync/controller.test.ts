@@ -1,0 +1,76 @@
+// A real pipeline and a scripted nginx, in virtual time.
+
+import { systemClock } from '@kubewire/daemon-kit'
+import { snapshotOf } from '@kubewire/kube-model'
+import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
+import { Pipeline } from '@kubewire/nginx-gen/internal'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createController } from './controller.ts'
+
+const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
+
+function create(found) {
+  vi.useFakeTimers()
+  vi.spyOn(systemClock, 'nowMs').mockImplementation(Date.now)
+  vi.spyOn(systemClock, 'sleep').mockResolvedValue()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    vi.useRealTimers()
+  })
+  const snapshot = snapshotOf([service('shop/tea'), ingress('shop/front', { defaultBackend })])
+  const slices = []
+  const pipeline = new Pipeline(
+    { snapshot: () => snapshot, slicesOf: () => [...slices], unreadSecrets: () => new Set(), resolve: () => [] },
+    { options: { watchWithoutClass: true }, paths: {}, routes: 'static', filesDir: '', fallbackCertificate: '' },
+  )
+  const parts = {
+    pipeline,
+    found,
+    flags: { 'sync-rate-limit': 1, 'dynamic-configuration-retries': 1 },
+    log: { warn() {} },
+    state: { seenVersions() {}, settle() {} },
+    resolver: { follow() {} },
+    files: { candidateFile: 'candidate', writeFiles: vi.fn(), writeCandidate: vi.fn() },
+    nginx: { pid: 7, test: vi.fn(() => new Promise(() => {})) },
+    push: { takeOver() {}, pushAll: vi.fn(), pushChange: vi.fn() },
+    streams: { note() {}, isSettled: () => true, freePortsFor: vi.fn(), close: vi.fn() },
+    report: vi.fn(),
+  }
+  const controller = createController(parts)
+  const sync = () => {
+    controller.synchronizer.dispatch({ kind: 'changed' })
+    return vi.advanceTimersByTimeAsync(100)
+  }
+  return { ...parts, controller, slices, sync }
+}
+
+it('tests a configuration only when the streams have given up its ports and its files are written', async () => {
+  const { streams, files, nginx, sync } = create()
+  const free = vi.fn()
+  streams.freePortsFor.mockReturnValue(new Promise((resolve) => free.mockImplementation(resolve)))
+  await sync()
+  expect(nginx.test).not.toHaveBeenCalled()
+  files.writeFiles.mockClear()
+  free()
+  await vi.advanceTimersByTimeAsync(100)
+  const [text, file] = files.writeCandidate.mock.lastCall
+  expect([streams.freePortsFor.mock.calls, nginx.test.mock.calls]).toEqual([[[text]], [[file]]])
+  expect(files.writeFiles).toHaveBeenCalledOnce()
+})
+
+it('repeats a failed push of everything or of a change within its sync', async () => {
+  const earlier = create()
+  await earlier.sync()
+  const [config] = earlier.files.writeCandidate.mock.lastCall
+  const { controller, pipeline, push, report, slices, streams, sync } = create({ config })
+  for (const send of [push.pushAll, push.pushChange]) {
+    send.mockClear().mockRejectedValueOnce(new Error('ECONNRESET'))
+    await sync()
+    expect([send.mock.calls.length, report.mock.lastCall[0].kind]).toEqual([2, 'accepted'])
+    slices.push(endpointSlice('shop/tea', ['10.244.1.5']))
+    pipeline.note({ kind: 'endpointSlices', key: 'shop/tea' })
+  }
+  expect(report).not.toHaveBeenCalledWith(expect.objectContaining({ kind: 'failed' }))
+  await controller.close()
+  expect(streams.close).toHaveBeenCalledOnce()
+})
