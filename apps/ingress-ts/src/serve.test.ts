@@ -132,12 +132,12 @@ async function createWorld() {
     syncBuiltinESMExports()
     rmSync(directory, { recursive: true })
   })
-  const worker = { owner: 0, pushed: '', probe: 200, pushStatus: 201 }
+  const worker = { owner: 0, ownerStatus: 200, pushed: '', probe: 200, pushStatus: 201 }
   const idOf = (name) => `configuration-${withoutConfigId(read(`${name}/nginx.conf`)).id}`
   const answer = ({ method, url, headers }, body) => {
     if (url === '/') return [200, idOf('run')]
     if (headers.authorization !== `Bearer ${read('run/control/token')}`) return [401, '']
-    if (url === '/owner') return method === 'POST' ? [201, ++worker.owner] : [200, worker.owner]
+    if (url === '/owner') return method === 'POST' ? [201, ++worker.owner] : [worker.ownerStatus, worker.owner]
     if (url === '/is-dynamic-lb-initialized') return [worker.probe, '']
     if (!url.startsWith('/configuration')) return [200, '{}']
     if (worker.pushStatus === 201) worker.pushed += body
@@ -327,6 +327,13 @@ it('leaves both nginx running for a controller that has taken them over', async 
   expect([worker.owner, lines('masters').length, lines('quit'), await second.health()]).toEqual([2, 2, [], '200 ok'])
   await second.stop()
   expect(lines('quit').sort()).toEqual(['run', 'streams'])
+})
+
+it('ends its nginx if that cannot name its owner', async () => {
+  const { start, worker, lines } = await createWorld()
+  const { stop } = await start()
+  worker.ownerStatus = 500
+  expect([await stop(), lines('quit')]).toEqual([0, ['run']])
 })
 
 it('ends an earlier nginx that is quitting, and starts its own', async () => {
