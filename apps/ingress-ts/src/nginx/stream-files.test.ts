@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -28,4 +28,14 @@ it('writes every table again after another controller had them, and removes stal
   files.writeTables(tables)
   files.removeSockets()
   expect(['tables', 'control'].map((name) => readdirSync(join(files.runDir, name)))).toEqual([['a'], []])
+})
+
+it('lets the workers read a table that was created without that permission', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const files = createStreamFiles(dir)
+  // As under umask 077, which a worker thread cannot set.
+  writeFileSync(join(files.runDir, `tables/.${process.pid}`), '', { mode: 0o600 })
+  files.writeTables(new Map([['a', 'row\n']]))
+  expect(statSync(join(files.runDir, 'tables/a')).mode & 0o777).toBe(0o644)
 })
