@@ -268,6 +268,15 @@ describe('a repeated search', () => {
     expect((await ask()).records[0].join()).toContain('198.51.100.1')
   })
 
+  it('forgets a deleted line of the hosts file', async () => {
+    const { world, server, ask } = await repeatSearch()
+    for (const hosts of [`198.51.100.1 ${name}`, '']) {
+      Object.assign(world, { hosts, nowMs: world.nowMs + 1000 })
+      await server.runTimers()
+      for (let i = 0; i < 4; i++) expect((await ask()).records[0].join().includes('198.51.100.1')).toBe(hosts !== '')
+    }
+  })
+
   it('spells the alias as each query does', async () => {
     const upper = name.toUpperCase()
     expect((await (await repeatSearch()).ask({ name: upper })).alias).toBe(upper)

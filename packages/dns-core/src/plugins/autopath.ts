@@ -127,7 +127,7 @@ function candidateOf(base: string, entry: Name): Name {
 interface Search {
   readonly server: ServerFacts
   readonly successes: { value: number }
-  /** Grows whenever an absent name may have appeared. */
+  /** Grows whenever a name may have appeared or gone. */
   changes: number
   pathOf(query: Query): readonly Name[]
 }
@@ -164,8 +164,8 @@ class SameWalk implements RepeatCondition {
     if (path[0] !== first) return false
     if (this.checkedAt === search.changes) return true
     const base = baseOf(name, first)
-    const passed = path.slice(0, this.absentCount)
-    if (!passed.every((entry) => isKnownAbsent(candidateOf(base, entry), type, search.server))) return false
+    const firstPossible = path.findIndex((entry) => !isKnownAbsent(candidateOf(base, entry), type, search.server))
+    if (firstPossible !== this.absentCount) return false
     this.checkedAt = search.changes
     return true
   }
