@@ -2,6 +2,7 @@
 // `N passed, N failed, N skipped`. Plain Node without dependencies.
 
 import { parseArgs } from 'node:util'
+import { missingNodes, provideNodes } from './setup/newer-nodes.mjs'
 import { setUp } from './setup/set-up.mjs'
 import { installMissingPackages } from './setup/system-packages.mjs'
 import { missingUpstreamPrograms, provideUpstreamPrograms, removeSubstitutes } from './setup/upstream-programs.mjs'
@@ -12,7 +13,7 @@ import { listTestFiles, runChecks, runStages } from './test/run-stages.mjs'
 const usage = `usage: npm test -- [--all] [--require-programs] [PATH…]
   (nothing)           lint, types, the unit tests, and each daemon's main job on real parts
   --all               every check and test, with long tables whole
-  --require-programs  download or compile the upstream programs that are missing; a skipped test is a failure
+  --require-programs  download or compile the upstream programs and newer Nodes; a skipped test is a failure
   PATH…               only the test files whose path contains one of these, and no checks`
 
 const { values: flags, positionals: filters } = readArguments()
@@ -40,7 +41,7 @@ function readArguments() {
 
 async function main() {
   // Runs beside the set-up and the checks.
-  const upstream = requiresPrograms ? provideUpstreamPrograms() : undefined
+  const upstream = requiresPrograms ? Promise.all([provideUpstreamPrograms(), provideNodes()]) : undefined
   // The Debian packages depend on the test files, and listing those needs vitest.
   const { ok } = setUp(console.log, new Map())
   const found = ok ? listTestFiles(filters) : []
@@ -69,7 +70,7 @@ async function main() {
 
 async function awaitPrograms(upstream, missingPackages) {
   await upstream
-  const lacking = [...missingPackages, ...missingUpstreamPrograms()]
+  const lacking = [...missingPackages, ...missingUpstreamPrograms(), ...missingNodes().map((major) => `Node ${major}`)]
   if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
 }
 

@@ -26,8 +26,16 @@ jobs:
         with: { go-version-file: test/originals/go.mod, cache: false }
       - if: steps.cache.outputs.cache-hit != 'true'
         run: CGO_ENABLED=0 node tools/setup/originals.mjs && tar -cf upstream-programs.tar test/originals/bin
+      # The test containers have no micromamba, which tools/setup/newer-nodes.mjs would use.
+      - name: Take the newer Nodes from their images
+        run: |
+          for major in 24 26; do
+            mkdir -p "node-$major/bin"
+            docker cp "$(docker create "node:$major-bookworm-slim"):/usr/local/bin/node" "node-$major/bin/"
+          done
+          tar -cf upstream-nodes.tar node-24 node-26
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
-        with: { name: upstream-programs, path: upstream-programs.tar, retention-days: 1 }
+        with: { name: upstream-programs, path: upstream-*.tar, retention-days: 1 }
 
   test:
     needs: upstream-programs
@@ -46,6 +54,8 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
         with: { name: upstream-programs }
-      - run: tar -xf upstream-programs.tar && rm upstream-programs.tar
+      - run: |
+          mkdir -p ~/.cache/kubewire && tar -xf upstream-nodes.tar -C ~/.cache/kubewire
+          tar -xf upstream-programs.tar && rm upstream-*.tar
       - run: .ci/run
       - run: npm run soak -- --minutes 3

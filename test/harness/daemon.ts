@@ -26,6 +26,20 @@ export interface DaemonOptions extends Omit<ProgramOptions, 'program'> {
   readonly prepare?: string
 }
 
+/** How Node is started. */
+export interface NodeRuntime {
+  readonly command: readonly string[]
+  readonly env?: ProgramOptions['env']
+}
+
+const ownNode: NodeRuntime = { command: [process.execPath, '--enable-source-maps'] }
+let node = ownNode
+
+/** Chooses the Node for every later `startDaemon`; `undefined` goes back to that of this process. */
+export function useNode(runtime: NodeRuntime | undefined): void {
+  node = runtime ?? ownNode
+}
+
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const cacheDir = join(root, 'node_modules/.cache/test-bundles')
 const bundles = new Map<string, Promise<string>>()
@@ -38,9 +52,9 @@ const bundles = new Map<string, Promise<string>>()
 export async function startDaemon(options: DaemonOptions): Promise<RunningProgram> {
   const { daemon, netns, isReady, readyLimitMs = 60_000, prepare, ...rest } = options
   const file = await bundleDaemon(daemon)
-  const words = [process.execPath, '--enable-source-maps', file, ...(options.args ?? [])]
+  const words = [...node.command, file, ...(options.args ?? [])]
   const all = prepare === undefined ? words : ['sh', '-c', `${prepare}; exec "$0" "$@"`, ...words]
-  const program = { ...rest, program: all[0] as string, args: all.slice(1) }
+  const program = { ...rest, env: { ...node.env, ...rest.env }, program: all[0] as string, args: all.slice(1) }
   const running = netns === undefined ? startProgram(program) : netns.start(program)
   if (isReady === undefined) return running
   try {

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const originals = fileURLToPath(new URL('../../test/originals', import.meta.url))
-const cache = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kubewire')
+export const cache = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kubewire')
 const conda = join(cache, 'upstream-1.34')
 const coredns = join(cache, 'coredns-core')
 const condaPackages = [
@@ -37,12 +37,11 @@ export function missingUpstreamPrograms() {
 export async function provideUpstreamPrograms() {
   removeSubstitutes()
   const missing = missingUpstreamPrograms()
-  const channel = ['--override-channels', '--channel', 'conda-forge']
   const needsConda = missing.some((name) => name !== 'coredns' && !existsSync(substitutes.get(name)))
   if (missing.length > 0)
     console.log(`getting ${missing.join(', ')} with micromamba and Go; to remove them, delete ${cache}`)
   await Promise.all([
-    needsConda && runTwice('micromamba', ['create', '-qy', '-p', conda, ...channel, ...condaPackages]),
+    needsConda && installFromConda(conda, condaPackages),
     // Without optimization and debug information, the build is faster.
     missing.includes('coredns') &&
       runTwice('go', ['build', '-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-o', coredns, './coredns-core']),
@@ -55,6 +54,15 @@ export async function provideUpstreamPrograms() {
 export function removeSubstitutes() {
   for (const name of substitutes.keys())
     if (lstatSync(place(name), { throwIfNoEntry: false })?.isSymbolicLink()) rmSync(place(name))
+}
+
+/**
+ * @param {string} directory
+ * @param {readonly string[]} packages
+ */
+export function installFromConda(directory, packages) {
+  const channel = ['--override-channels', '--channel', 'conda-forge']
+  return runTwice('micromamba', ['create', '-qy', '-p', directory, ...channel, ...packages])
 }
 
 /** A download may fail once. The shell repeats it, because this process is blocked during the set-up. */

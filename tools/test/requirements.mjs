@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findKubeTools } from '../setup/kube-tools.mjs'
+import { missingNodes } from '../setup/newer-nodes.mjs'
 import { root } from '../setup/set-up.mjs'
 import { systemPackages, testPackages } from '../setup/system-packages.mjs'
 import { missingUpstreamPrograms } from '../setup/upstream-programs.mjs'
@@ -40,6 +41,11 @@ const requirements = [
     name: 'helm and kubectl',
     guard: /hasHelm|hasRenderers|isInstalled|kubectl ===/,
     isMet: () => findKubeTools().length === 2,
+  },
+  {
+    name: 'Node 24 and 26 (`--require-programs`)',
+    guard: /describeMainJobs/,
+    isMet: () => missingNodes().length === 0,
   },
   { name: 'git', guard: /hasGit/, isMet: () => spawnSync('git', ['--version']).error === undefined },
   { name: 'the Git history', guard: /hasHistory/, isMet: () => existsSync(join(root, '.git')) },

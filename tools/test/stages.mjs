@@ -14,6 +14,7 @@ const timed = [
 const longest = [
   'test/soak/',
   'test/conformance/',
+  'test/node-versions/',
   'test/demo',
   'test/proxy/trouble',
   'test/api/',

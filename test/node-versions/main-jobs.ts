@@ -1,0 +1,38 @@
+// Each daemon's main job on another Node, with the options that its Dockerfile sets.
+
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { nodeProgram } from '../../tools/setup/newer-nodes.mjs'
+import { useNode } from '../harness/daemon.ts'
+
+const mainJobs = {
+  'coredns-ts': () => import('../dns/daemon.kernel.ts'),
+  'kube-proxy-ts': () => import('../proxy/daemon.kernel.ts'),
+  'ingress-ts': () => import('../ingress/daemon.kernel.ts'),
+}
+
+export function describeMainJobs(major: number): void {
+  const program = nodeProgram(major)
+  describe.skipIf(!existsSync(program))(`Node ${major}`, () => {
+    it('is the version that it is installed as', () => {
+      expect(execFileSync(program, ['--version'], { encoding: 'utf8' })).toMatch(`v${major}.`)
+    })
+
+    for (const [daemon, defineTests] of Object.entries(mainJobs))
+      describe(daemon, async () => {
+        const options = imageVariable(daemon, 'NODE_OPTIONS')
+        const flags = imageVariable(daemon, 'KUBEWIRE_V8_FLAGS')?.split(' ') ?? []
+        beforeAll(() => useNode({ command: [program, ...flags], env: { NODE_OPTIONS: options } }))
+        afterAll(() => useNode(undefined))
+        it('has options in its image', () => expect(options).toMatch(/^--/))
+        await defineTests()
+      })
+  })
+}
+
+function imageVariable(daemon: string, name: string): string | undefined {
+  const dockerfile = readFileSync(new URL(`../../deploy/${daemon}/Dockerfile`, import.meta.url), 'utf8')
+  const [, quoted, plain] = new RegExp(`^ENV .*\\b${name}=(?:"(.*?)"|(\\S+))`, 'm').exec(dockerfile) ?? []
+  return quoted ?? plain
+}

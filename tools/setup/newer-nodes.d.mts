@@ -1,0 +1,2 @@
+/** Where the set-up installs a major version of Node. */
+export declare function nodeProgram(major: number): string
