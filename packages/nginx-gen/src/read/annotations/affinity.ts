@@ -30,6 +30,7 @@ const common = { group: 'balancing', scope: 'ingress', invalid: 'ignore' } as co
 const affinityType = defineAnnotation({
   ...common,
   names: ['affinity'],
+  access: 'harmless',
   risk: 'Low',
   value: oneOf(['cookie']),
   fallback: 'no affinity',
@@ -40,6 +41,7 @@ const affinityType = defineAnnotation({
 const affinityMode = defineAnnotation({
   ...common,
   names: ['affinity-mode'],
+  access: 'harmless',
   risk: 'Medium',
   value: oneOf(['balanced', 'persistent']),
   fallback: 'balanced',
@@ -50,6 +52,7 @@ const affinityMode = defineAnnotation({
 const canaryBehavior = defineAnnotation({
   ...common,
   names: ['affinity-canary-behavior'],
+  access: 'harmless',
   risk: 'Low',
   value: oneOf(['sticky', 'legacy']),
   fallback: 'sticky',
@@ -60,6 +63,7 @@ const canaryBehavior = defineAnnotation({
 const sessionCookieName = defineAnnotation({
   ...common,
   names: ['session-cookie-name'],
+  access: 'harmless',
   risk: 'Medium',
   value: cookieName,
   fallback: 'INGRESSCOOKIE',
@@ -70,6 +74,7 @@ const sessionCookieName = defineAnnotation({
 const sessionCookieSecure = defineAnnotation({
   ...common,
   names: ['session-cookie-secure'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   fallback: 'as the scheme of the request',
@@ -80,6 +85,7 @@ const sessionCookieSecure = defineAnnotation({
 const sessionCookieExpires = defineAnnotation({
   ...common,
   names: ['session-cookie-expires'],
+  access: 'harmless',
   risk: 'Medium',
   value: seconds,
   fallback: 'a session cookie',
@@ -90,6 +96,7 @@ const sessionCookieExpires = defineAnnotation({
 const sessionCookieMaxAge = defineAnnotation({
   ...common,
   names: ['session-cookie-max-age'],
+  access: 'harmless',
   risk: 'Medium',
   value: seconds,
   fallback: 'a session cookie',
@@ -100,6 +107,7 @@ const sessionCookieMaxAge = defineAnnotation({
 const sessionCookiePath = defineAnnotation({
   ...common,
   names: ['session-cookie-path'],
+  access: 'harmless',
   risk: 'Medium',
   value: { ...url, unvalidated: anyLine },
   fallback: 'the rule path',
@@ -110,6 +118,7 @@ const sessionCookiePath = defineAnnotation({
 const sessionCookieDomain = defineAnnotation({
   ...common,
   names: ['session-cookie-domain'],
+  access: 'harmless',
   risk: 'Medium',
   value: basic,
   fallback: 'no Domain',
@@ -120,6 +129,7 @@ const sessionCookieDomain = defineAnnotation({
 const sessionCookieSameSite = defineAnnotation({
   ...common,
   names: ['session-cookie-samesite'],
+  access: 'harmless',
   risk: 'Low',
   value: {
     expected: 'None, Lax or Strict',
@@ -133,6 +143,7 @@ const sessionCookieSameSite = defineAnnotation({
 const conditionalSameSiteNone = defineAnnotation({
   ...common,
   names: ['session-cookie-conditional-samesite-none'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   fallback: 'false',
@@ -143,6 +154,7 @@ const conditionalSameSiteNone = defineAnnotation({
 const changeOnFailure = defineAnnotation({
   ...common,
   names: ['session-cookie-change-on-failure'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   fallback: 'false',

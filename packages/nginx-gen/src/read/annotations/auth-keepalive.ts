@@ -34,6 +34,7 @@ const common = { group: 'access', scope: 'location', risk: 'Low', invalid: 'igno
 const connections = defineAnnotation({
   ...common,
   names: ['auth-keepalive'],
+  access: 'not-simulated',
   value: integer,
   fallback: '0',
   summary:
@@ -43,6 +44,7 @@ const connections = defineAnnotation({
 const sharesVariables = defineAnnotation({
   ...common,
   names: ['auth-keepalive-share-vars'],
+  access: 'not-simulated',
   value: flag,
   fallback: 'false',
   summary: 'shares nginx variables between the request and its auth subrequest',
@@ -51,6 +53,7 @@ const sharesVariables = defineAnnotation({
 const requests = defineAnnotation({
   ...common,
   names: ['auth-keepalive-requests'],
+  access: 'harmless',
   value: integer,
   fallback: '1000',
   summary: 'maximum requests per auth-keepalive connection',
@@ -59,6 +62,7 @@ const requests = defineAnnotation({
 const timeout = defineAnnotation({
   ...common,
   names: ['auth-keepalive-timeout'],
+  access: 'harmless',
   value: integer,
   fallback: '60',
   summary: 'idle timeout of auth-keepalive connections, in seconds',

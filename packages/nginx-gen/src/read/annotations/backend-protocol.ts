@@ -24,6 +24,7 @@ export interface Upstreaming {
 
 const backendProtocol = defineAnnotation({
   names: ['backend-protocol'],
+  access: 'simulated',
   group: 'proxy',
   scope: 'location',
   risk: 'Low',
@@ -38,6 +39,7 @@ const backendProtocol = defineAnnotation({
 
 const upstreamVhost = defineAnnotation({
   names: ['upstream-vhost'],
+  access: 'not-simulated',
   group: 'balancing',
   scope: 'location',
   risk: 'Low',
@@ -51,6 +53,7 @@ const upstreamVhost = defineAnnotation({
 
 const connectionProxyHeader = defineAnnotation({
   names: ['connection-proxy-header'],
+  access: 'harmless',
   group: 'headers',
   scope: 'location',
   risk: 'Low',
@@ -63,6 +66,7 @@ const connectionProxyHeader = defineAnnotation({
 
 const fastcgiIndex = defineAnnotation({
   names: ['fastcgi-index'],
+  access: 'not-simulated',
   group: 'proxy',
   scope: 'location',
   risk: 'Medium',
@@ -75,6 +79,7 @@ const fastcgiIndex = defineAnnotation({
 
 const fastcgiParamsConfigMap = defineAnnotation({
   names: ['fastcgi-params-configmap'],
+  access: 'not-simulated',
   group: 'proxy',
   scope: 'location',
   risk: 'Medium',

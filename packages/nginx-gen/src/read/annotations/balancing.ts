@@ -15,6 +15,7 @@ export interface BalancingWish {
 
 const loadBalance = defineAnnotation({
   names: ['load-balance'],
+  access: 'harmless',
   group: 'balancing',
   scope: 'location',
   risk: 'Low',
@@ -31,6 +32,7 @@ const loadBalance = defineAnnotation({
 
 const upstreamHashBy = defineAnnotation({
   names: ['upstream-hash-by'],
+  access: 'harmless',
   group: 'balancing',
   scope: 'location',
   risk: 'High',
@@ -43,6 +45,7 @@ const upstreamHashBy = defineAnnotation({
 
 const hashSubset = defineAnnotation({
   names: ['upstream-hash-by-subset'],
+  access: 'harmless',
   group: 'balancing',
   scope: 'location',
   risk: 'Low',
@@ -55,6 +58,7 @@ const hashSubset = defineAnnotation({
 
 const hashSubsetSize = defineAnnotation({
   names: ['upstream-hash-by-subset-size'],
+  access: 'harmless',
   group: 'balancing',
   scope: 'location',
   risk: 'Low',
@@ -67,6 +71,7 @@ const hashSubsetSize = defineAnnotation({
 
 const serviceUpstream = defineAnnotation({
   names: ['service-upstream'],
+  access: 'harmless',
   group: 'balancing',
   scope: 'ingress',
   risk: 'Low',

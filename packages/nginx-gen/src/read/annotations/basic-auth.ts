@@ -30,6 +30,7 @@ export interface BasicAuth {
 
 const authType = defineAnnotation({
   names: ['auth-type'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -43,6 +44,7 @@ const authType = defineAnnotation({
 
 const authSecret = defineAnnotation({
   names: ['auth-secret'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -56,6 +58,7 @@ const authSecret = defineAnnotation({
 
 const authSecretType = defineAnnotation({
   names: ['auth-secret-type'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -69,6 +72,7 @@ const authSecretType = defineAnnotation({
 
 const authRealm = defineAnnotation({
   names: ['auth-realm'],
+  access: 'harmless',
   group: 'access',
   scope: 'location',
   risk: 'Medium',

@@ -9,6 +9,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 const canaryAnnotation = defineAnnotation({
   names: ['canary'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Low',
@@ -21,6 +22,7 @@ const canaryAnnotation = defineAnnotation({
 
 const canaryWeight = defineAnnotation({
   names: ['canary-weight'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Low',
@@ -33,6 +35,7 @@ const canaryWeight = defineAnnotation({
 
 const canaryWeightTotal = defineAnnotation({
   names: ['canary-weight-total'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Low',
@@ -45,6 +48,7 @@ const canaryWeightTotal = defineAnnotation({
 
 const canaryByHeader = defineAnnotation({
   names: ['canary-by-header'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
@@ -58,6 +62,7 @@ const canaryByHeader = defineAnnotation({
 
 const canaryByHeaderValue = defineAnnotation({
   names: ['canary-by-header-value'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
@@ -71,6 +76,7 @@ const canaryByHeaderValue = defineAnnotation({
 
 const canaryByHeaderPattern = defineAnnotation({
   names: ['canary-by-header-pattern'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
@@ -84,6 +90,7 @@ const canaryByHeaderPattern = defineAnnotation({
 
 const canaryByCookie = defineAnnotation({
   names: ['canary-by-cookie'],
+  access: 'simulated',
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',

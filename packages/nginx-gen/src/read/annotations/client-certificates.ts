@@ -20,6 +20,7 @@ import { withKnownVariables } from './variables.ts'
 
 const authTlsSecret = defineAnnotation({
   names: ['auth-tls-secret'],
+  access: 'not-simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -33,6 +34,7 @@ const authTlsSecret = defineAnnotation({
 
 const authTlsVerifyClient = defineAnnotation({
   names: ['auth-tls-verify-client'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -46,6 +48,7 @@ const authTlsVerifyClient = defineAnnotation({
 
 const authTlsVerifyDepth = defineAnnotation({
   names: ['auth-tls-verify-depth'],
+  access: 'not-simulated',
   group: 'access',
   scope: 'location',
   risk: 'Low',
@@ -58,6 +61,7 @@ const authTlsVerifyDepth = defineAnnotation({
 
 const authTlsErrorPage = defineAnnotation({
   names: ['auth-tls-error-page'],
+  access: 'not-simulated',
   group: 'access',
   scope: 'location',
   risk: 'High',
@@ -74,6 +78,7 @@ const authTlsErrorPage = defineAnnotation({
 
 const authTlsPassCertificate = defineAnnotation({
   names: ['auth-tls-pass-certificate-to-upstream'],
+  access: 'not-simulated',
   group: 'access',
   scope: 'location',
   risk: 'Low',
@@ -86,6 +91,7 @@ const authTlsPassCertificate = defineAnnotation({
 
 const authTlsMatchCn = defineAnnotation({
   names: ['auth-tls-match-cn'],
+  access: 'not-simulated',
   protective: true,
   group: 'access',
   scope: 'location',

@@ -43,6 +43,7 @@ const defaultHeaders =
 
 const enableCors = defineAnnotation({
   names: ['enable-cors'],
+  access: 'simulated',
   group: 'headers',
   scope: 'ingress',
   risk: 'Low',
@@ -57,6 +58,7 @@ const origin = /^(?:\*|null|(?:[a-z][a-z0-9+.-]*:\/\/)(?:\*\.)?[A-Za-z0-9-]+(?:\
 
 const corsAllowOrigin = defineAnnotation({
   names: ['cors-allow-origin'],
+  access: 'simulated',
   protective: true,
   group: 'headers',
   scope: 'ingress',
@@ -77,6 +79,7 @@ const corsAllowOrigin = defineAnnotation({
 
 const corsAllowMethods = defineAnnotation({
   names: ['cors-allow-methods'],
+  access: 'not-simulated',
   group: 'headers',
   scope: 'ingress',
   risk: 'Medium',
@@ -89,6 +92,7 @@ const corsAllowMethods = defineAnnotation({
 
 const corsAllowHeaders = defineAnnotation({
   names: ['cors-allow-headers'],
+  access: 'not-simulated',
   group: 'headers',
   scope: 'ingress',
   risk: 'Medium',
@@ -101,6 +105,7 @@ const corsAllowHeaders = defineAnnotation({
 
 const corsAllowCredentials = defineAnnotation({
   names: ['cors-allow-credentials'],
+  access: 'simulated',
   group: 'headers',
   scope: 'ingress',
   risk: 'Low',
@@ -113,6 +118,7 @@ const corsAllowCredentials = defineAnnotation({
 
 const corsExposeHeaders = defineAnnotation({
   names: ['cors-expose-headers'],
+  access: 'not-simulated',
   group: 'headers',
   scope: 'ingress',
   risk: 'Medium',
@@ -125,6 +131,7 @@ const corsExposeHeaders = defineAnnotation({
 
 const corsMaxAge = defineAnnotation({
   names: ['cors-max-age'],
+  access: 'harmless',
   group: 'headers',
   scope: 'ingress',
   risk: 'Low',

@@ -9,6 +9,7 @@ import { missingObject } from './reference-faults.ts'
 
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
+  access: 'not-simulated',
   group: 'headers',
   scope: 'location',
   risk: 'Medium',

@@ -35,6 +35,7 @@ const codeList: ValueParser<readonly number[]> = {
 
 const defaultBackendAnnotation = defineAnnotation({
   names: ['default-backend'],
+  access: 'not-simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -47,6 +48,7 @@ const defaultBackendAnnotation = defineAnnotation({
 
 const customHttpErrors = defineAnnotation({
   names: ['custom-http-errors'],
+  access: 'not-simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -59,6 +61,7 @@ const customHttpErrors = defineAnnotation({
 
 const disableProxyInterceptErrors = defineAnnotation({
   names: ['disable-proxy-intercept-errors'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Low',

@@ -42,6 +42,7 @@ const asFilter =
 const authUrl = defineAnnotation({
   ...common,
   names: ['auth-url'],
+  access: 'simulated',
   protective: true,
   risk: 'High',
   value: urlWithVariables,
@@ -54,6 +55,7 @@ const authUrl = defineAnnotation({
 const authMethod = defineAnnotation({
   ...common,
   names: ['auth-method'],
+  access: 'not-simulated',
   protective: true,
   risk: 'Low',
   value: textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
@@ -65,6 +67,7 @@ const authMethod = defineAnnotation({
 const authSignin = defineAnnotation({
   ...common,
   names: ['auth-signin'],
+  access: 'harmless',
   risk: 'High',
   value: { ...urlWithVariables, unvalidated: argument },
   invalid: 'ignore',
@@ -75,6 +78,7 @@ const authSignin = defineAnnotation({
 const authSigninRedirectParam = defineAnnotation({
   ...common,
   names: ['auth-signin-redirect-param'],
+  access: 'harmless',
   risk: 'Medium',
   value: url,
   invalid: 'ignore',
@@ -85,6 +89,7 @@ const authSigninRedirectParam = defineAnnotation({
 const authSnippet = defineAnnotation({
   ...common,
   names: ['auth-snippet'],
+  access: 'not-simulated',
   protective: true,
   risk: 'Critical',
   value: snippet,
@@ -98,6 +103,7 @@ const authSnippet = defineAnnotation({
 const authCacheKey = defineAnnotation({
   ...common,
   names: ['auth-cache-key'],
+  access: 'not-simulated',
   risk: 'Medium',
   value: variables,
   invalid: 'ignore',
@@ -108,6 +114,7 @@ const authCacheKey = defineAnnotation({
 const authCacheDuration = defineAnnotation({
   ...common,
   names: ['auth-cache-duration'],
+  access: 'not-simulated',
   risk: 'Medium',
   value: { expected: 'items of status codes and a time', parse: parseDurations },
   // The original serves without the check then.
@@ -120,6 +127,7 @@ const authCacheDuration = defineAnnotation({
 const authResponseHeaders = defineAnnotation({
   ...common,
   names: ['auth-response-headers'],
+  access: 'simulated',
   protective: true,
   risk: 'Medium',
   value: headerList,
@@ -132,6 +140,7 @@ const authResponseHeaders = defineAnnotation({
 const authProxySetHeaders = defineAnnotation({
   ...common,
   names: ['auth-proxy-set-headers'],
+  access: 'not-simulated',
   risk: 'Medium',
   value: basic,
   invalid: 'ignore',
@@ -142,6 +151,7 @@ const authProxySetHeaders = defineAnnotation({
 const authRequestRedirect = defineAnnotation({
   ...common,
   names: ['auth-request-redirect'],
+  access: 'not-simulated',
   risk: 'Medium',
   // `$request_uri` is common here; ingress-nginx finds it invalid and turns authentication off.
   value: validatedText(/^[/\-.\w~:,?&=$]*$/, urlWithVariables.expected, argument),
@@ -154,6 +164,7 @@ const authRequestRedirect = defineAnnotation({
 const authAlwaysSetCookie = defineAnnotation({
   ...common,
   names: ['auth-always-set-cookie'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   invalid: 'deny',
@@ -165,6 +176,7 @@ const authAlwaysSetCookie = defineAnnotation({
 const enableGlobalAuth = defineAnnotation({
   ...common,
   names: ['enable-global-auth'],
+  access: 'simulated',
   protective: true,
   risk: 'Low',
   value: flag,

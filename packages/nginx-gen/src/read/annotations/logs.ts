@@ -14,6 +14,7 @@ export interface Logs {
 
 const enableAccessLog = defineAnnotation({
   names: ['enable-access-log'],
+  access: 'harmless',
   group: 'other',
   scope: 'location',
   risk: 'Low',
@@ -26,6 +27,7 @@ const enableAccessLog = defineAnnotation({
 
 const enableRewriteLog = defineAnnotation({
   names: ['enable-rewrite-log'],
+  access: 'harmless',
   group: 'other',
   scope: 'location',
   risk: 'Low',

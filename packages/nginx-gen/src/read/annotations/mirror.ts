@@ -19,6 +19,7 @@ export interface Mirror {
 
 const mirrorTarget = defineAnnotation({
   names: ['mirror-target'],
+  access: 'not-simulated',
   group: 'other',
   scope: 'ingress',
   risk: 'High',
@@ -35,6 +36,7 @@ const mirrorTarget = defineAnnotation({
 
 const mirrorHost = defineAnnotation({
   names: ['mirror-host'],
+  access: 'not-simulated',
   group: 'other',
   scope: 'ingress',
   risk: 'High',
@@ -47,6 +49,7 @@ const mirrorHost = defineAnnotation({
 
 const mirrorRequestBody = defineAnnotation({
   names: ['mirror-request-body'],
+  access: 'not-simulated',
   group: 'other',
   scope: 'ingress',
   risk: 'Low',

@@ -27,6 +27,7 @@ const common = { group: 'other', scope: 'ingress', invalid: 'ignore' } as const
 const enableModsecurity = defineAnnotation({
   ...common,
   names: ['enable-modsecurity'],
+  access: 'simulated',
   protective: true,
   invalid: 'deny',
   risk: 'Low',
@@ -38,6 +39,7 @@ const enableModsecurity = defineAnnotation({
 const enableOwaspCoreRules = defineAnnotation({
   ...common,
   names: ['enable-owasp-core-rules'],
+  access: 'not-simulated',
   protective: true,
   invalid: 'deny',
   risk: 'Low',
@@ -50,6 +52,7 @@ const enableOwaspCoreRules = defineAnnotation({
 const transactionId = defineAnnotation({
   ...common,
   names: ['modsecurity-transaction-id'],
+  access: 'harmless',
   risk: 'High',
   value: variables,
   fallback: 'one that ModSecurity makes',
@@ -59,6 +62,7 @@ const transactionId = defineAnnotation({
 const modsecuritySnippet = defineAnnotation({
   ...common,
   names: ['modsecurity-snippet'],
+  access: 'not-simulated',
   risk: 'Critical',
   value: snippet,
   fallback: 'the installed rules',

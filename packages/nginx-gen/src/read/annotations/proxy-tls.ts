@@ -16,6 +16,7 @@ const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
 const proxySslSecret = defineAnnotation({
   ...common,
   names: ['proxy-ssl-secret'],
+  access: 'not-simulated',
   protective: true,
   risk: 'Medium',
   value: basic,
@@ -28,6 +29,7 @@ const proxySslSecret = defineAnnotation({
 const proxySslCiphers = defineAnnotation({
   ...common,
   names: ['proxy-ssl-ciphers'],
+  access: 'not-simulated',
   risk: 'Medium',
   value: textOf(/^[A-Za-z0-9+:_\-!]+$/, 'an OpenSSL cipher list'),
   fallback: 'DEFAULT',
@@ -38,6 +40,7 @@ const proxySslCiphers = defineAnnotation({
 const proxySslProtocols = defineAnnotation({
   ...common,
   names: ['proxy-ssl-protocols'],
+  access: 'not-simulated',
   risk: 'Low',
   value: textOf(/^TLSv1\.[23](?: TLSv1\.[23])*$/, 'TLSv1.2 and TLSv1.3'),
   fallback: 'TLSv1.2',
@@ -48,6 +51,7 @@ const proxySslProtocols = defineAnnotation({
 const proxySslName = defineAnnotation({
   ...common,
   names: ['proxy-ssl-name'],
+  access: 'not-simulated',
   risk: 'High',
   value: hostWithVariables,
   fallback: 'the name of the backend',
@@ -58,6 +62,7 @@ const proxySslName = defineAnnotation({
 const proxySslServerName = defineAnnotation({
   ...common,
   names: ['proxy-ssl-server-name'],
+  access: 'not-simulated',
   risk: 'Low',
   value: onOff,
   fallback: 'off',
@@ -68,6 +73,7 @@ const proxySslServerName = defineAnnotation({
 const proxySslVerify = defineAnnotation({
   ...common,
   names: ['proxy-ssl-verify'],
+  access: 'simulated',
   protective: true,
   risk: 'Low',
   invalid: 'deny',
@@ -81,6 +87,7 @@ const proxySslVerify = defineAnnotation({
 const proxySslVerifyDepth = defineAnnotation({
   ...common,
   names: ['proxy-ssl-verify-depth'],
+  access: 'not-simulated',
   risk: 'Low',
   value: integer,
   fallback: '1',

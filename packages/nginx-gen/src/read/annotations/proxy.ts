@@ -75,6 +75,7 @@ function proxyAnnotation<T>(
   const fallback = 'the ConfigMap value'
   return defineAnnotation({
     names: [name],
+    access: 'harmless',
     group: 'proxy',
     scope: 'location',
     risk,

@@ -25,6 +25,7 @@ const common = { group: 'limits', scope: 'location', risk: 'Low' } as const
 const limitConnections = defineAnnotation({
   ...common,
   names: ['limit-connections'],
+  access: 'simulated',
   protective: true,
   value: integer,
   invalid: 'refuse',
@@ -36,6 +37,7 @@ const limitConnections = defineAnnotation({
 const limitRps = defineAnnotation({
   ...common,
   names: ['limit-rps'],
+  access: 'simulated',
   protective: true,
   value: integer,
   invalid: 'refuse',
@@ -47,6 +49,7 @@ const limitRps = defineAnnotation({
 const limitRpm = defineAnnotation({
   ...common,
   names: ['limit-rpm'],
+  access: 'simulated',
   protective: true,
   value: integer,
   invalid: 'refuse',
@@ -58,6 +61,7 @@ const limitRpm = defineAnnotation({
 const limitBurstMultiplier = defineAnnotation({
   ...common,
   names: ['limit-burst-multiplier'],
+  access: 'not-simulated',
   value: integer,
   invalid: 'ignore',
   fallback: '5',
@@ -68,6 +72,7 @@ const limitBurstMultiplier = defineAnnotation({
 const limitAllowlist = defineAnnotation({
   ...common,
   names: ['limit-allowlist', 'limit-whitelist'],
+  access: 'not-simulated',
   protective: true,
   value: cidrList,
   invalid: 'refuse',
@@ -79,6 +84,7 @@ const limitAllowlist = defineAnnotation({
 const limitRate = defineAnnotation({
   ...common,
   names: ['limit-rate'],
+  access: 'harmless',
   value: integer,
   invalid: 'ignore',
   fallback: 'the ConfigMap value (0)',
@@ -89,6 +95,7 @@ const limitRate = defineAnnotation({
 const limitRateAfter = defineAnnotation({
   ...common,
   names: ['limit-rate-after'],
+  access: 'harmless',
   value: integer,
   invalid: 'ignore',
   fallback: 'the ConfigMap value (0)',

@@ -23,6 +23,7 @@ const target: ValueParser<string> = {
 
 const permanentRedirect = defineAnnotation({
   names: ['permanent-redirect'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',
@@ -35,6 +36,7 @@ const permanentRedirect = defineAnnotation({
 
 const permanentRedirectCode = defineAnnotation({
   names: ['permanent-redirect-code'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -47,6 +49,7 @@ const permanentRedirectCode = defineAnnotation({
 
 const temporalRedirect = defineAnnotation({
   names: ['temporal-redirect'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',
@@ -59,6 +62,7 @@ const temporalRedirect = defineAnnotation({
 
 const temporalRedirectCode = defineAnnotation({
   names: ['temporal-redirect-code'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -71,6 +75,7 @@ const temporalRedirectCode = defineAnnotation({
 
 const relativeRedirects = defineAnnotation({
   names: ['relative-redirects'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Low',

@@ -29,6 +29,7 @@ export interface Rewrite {
 
 const rewriteTarget = defineAnnotation({
   names: ['rewrite-target'],
+  access: 'simulated',
   group: 'routing',
   scope: 'ingress',
   risk: 'Medium',
@@ -43,6 +44,7 @@ const rewriteTarget = defineAnnotation({
 
 const useRegex = defineAnnotation({
   names: ['use-regex'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -57,6 +59,7 @@ const useRegex = defineAnnotation({
 
 const appRoot = defineAnnotation({
   names: ['app-root'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',
@@ -74,6 +77,7 @@ const appRoot = defineAnnotation({
 
 const forwardedPrefix = defineAnnotation({
   names: ['x-forwarded-prefix'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',

@@ -21,6 +21,7 @@ export interface ServerWishes {
 
 const serverAlias = defineAnnotation({
   names: ['server-alias'],
+  access: 'simulated',
   group: 'routing',
   scope: 'ingress',
   risk: 'High',
@@ -34,6 +35,7 @@ const serverAlias = defineAnnotation({
 
 const sslCiphers = defineAnnotation({
   names: ['ssl-ciphers'],
+  access: 'not-simulated',
   protective: true,
   group: 'tls',
   scope: 'ingress',
@@ -47,6 +49,7 @@ const sslCiphers = defineAnnotation({
 
 const sslPreferServerCiphers = defineAnnotation({
   names: ['ssl-prefer-server-ciphers'],
+  access: 'harmless',
   group: 'tls',
   scope: 'ingress',
   risk: 'Low',
@@ -59,6 +62,7 @@ const sslPreferServerCiphers = defineAnnotation({
 
 const sslPassthrough = defineAnnotation({
   names: ['ssl-passthrough'],
+  access: 'simulated',
   group: 'tls',
   scope: 'ingress',
   risk: 'Low',
@@ -103,6 +107,7 @@ function affordableAliases(aliases: readonly string[], context: ResolveContext):
 
 const http2PushPreload = defineAnnotation({
   names: ['http2-push-preload'],
+  access: 'harmless',
   group: 'tls',
   scope: 'location',
   risk: 'Low',

@@ -20,6 +20,7 @@ const common = { group: 'other', risk: 'Critical', value: snippet, invalid: 'ref
 const configurationSnippet = defineAnnotation({
   ...common,
   names: ['configuration-snippet'],
+  access: 'not-simulated',
   protective: true,
   scope: 'location',
   summary: 'raw configuration of the locations',
@@ -30,6 +31,7 @@ const configurationSnippet = defineAnnotation({
 const serverSnippet = defineAnnotation({
   ...common,
   names: ['server-snippet'],
+  access: 'not-simulated',
   protective: true,
   scope: 'ingress',
   summary: 'raw configuration of the host',
@@ -40,6 +42,7 @@ const serverSnippet = defineAnnotation({
 const streamSnippet = defineAnnotation({
   ...common,
   names: ['stream-snippet'],
+  access: 'not-simulated',
   scope: 'ingress',
   summary: 'raw configuration of the stream block',
   tier: 3,

@@ -17,6 +17,7 @@ export interface SourceRanges {
 
 const allowlistSourceRange = defineAnnotation({
   names: ['allowlist-source-range', 'whitelist-source-range'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -30,6 +31,7 @@ const allowlistSourceRange = defineAnnotation({
 
 const denylistSourceRange = defineAnnotation({
   names: ['denylist-source-range'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',
@@ -43,6 +45,7 @@ const denylistSourceRange = defineAnnotation({
 
 const satisfyAnnotation = defineAnnotation({
   names: ['satisfy'],
+  access: 'simulated',
   protective: true,
   group: 'access',
   scope: 'location',

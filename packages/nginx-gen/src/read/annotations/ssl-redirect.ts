@@ -17,6 +17,7 @@ export interface SslRedirect {
 
 const sslRedirectAnnotation = defineAnnotation({
   names: ['ssl-redirect'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Low',
@@ -30,6 +31,7 @@ const sslRedirectAnnotation = defineAnnotation({
 
 const forceSslRedirect = defineAnnotation({
   names: ['force-ssl-redirect'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',
@@ -43,6 +45,7 @@ const forceSslRedirect = defineAnnotation({
 
 const preserveTrailingSlash = defineAnnotation({
   names: ['preserve-trailing-slash'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Medium',
@@ -55,6 +58,7 @@ const preserveTrailingSlash = defineAnnotation({
 
 const usePortInRedirects = defineAnnotation({
   names: ['use-port-in-redirects'],
+  access: 'harmless',
   group: 'routing',
   scope: 'location',
   risk: 'Low',

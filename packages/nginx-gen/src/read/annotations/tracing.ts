@@ -11,6 +11,7 @@ const common = { group: 'other', scope: 'location', fallback: 'as in the ConfigM
 const enable = defineAnnotation({
   ...common,
   names: ['enable-opentelemetry'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   invalid: 'ignore',
@@ -21,6 +22,7 @@ const enable = defineAnnotation({
 const trustIncomingSpan = defineAnnotation({
   ...common,
   names: ['opentelemetry-trust-incoming-span'],
+  access: 'harmless',
   risk: 'Low',
   value: flag,
   invalid: 'ignore',
@@ -31,6 +33,7 @@ const trustIncomingSpan = defineAnnotation({
 const operationName = defineAnnotation({
   ...common,
   names: ['opentelemetry-operation-name'],
+  access: 'harmless',
   risk: 'Medium',
   value: textOf(/^[A-Za-z0-9_-]*$/, 'letters, digits, - and _'),
   invalid: 'refuse',

@@ -6,6 +6,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 const fromToWwwRedirect = defineAnnotation({
   names: ['from-to-www-redirect'],
+  access: 'simulated',
   group: 'routing',
   scope: 'location',
   risk: 'Low',

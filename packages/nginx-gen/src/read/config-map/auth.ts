@@ -1,7 +1,7 @@
 // Keys of the external authentication that applies to every location.
 
 import { flag, headerList, hostOfUrl, textOf, urlWithVariables, variables } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
 import { anyLines, anyText, plain, protective } from './values.ts'
 
 export interface AuthSettings {
@@ -19,41 +19,47 @@ export interface AuthSettings {
 
 /** The keys of this area. */
 export const authSettings: SettingTable<AuthSettings> = {
-  'global-auth-url': protective(
-    plain(
-      {
-        expected: 'an http or https URL',
-        parse: (text) => (hostOfUrl(text) === undefined ? undefined : anyText.parse(text)),
-      },
-      '',
-      'URL of the auth subrequest for every Ingress without its own auth-url',
+  'global-auth-url': simulated(
+    protective(
+      plain(
+        {
+          expected: 'an http or https URL',
+          parse: (text) => (hostOfUrl(text) === undefined ? undefined : anyText.parse(text)),
+        },
+        '',
+        'URL of the auth subrequest for every Ingress without its own auth-url',
+      ),
     ),
   ),
-  'global-auth-method': plain(
-    textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
-    '',
-    'HTTP method of the global auth subrequest',
+  'global-auth-method': notSimulated(
+    plain(
+      textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
+      '',
+      'HTTP method of the global auth subrequest',
+    ),
   ),
-  'global-auth-signin': plain(
-    urlWithVariables,
-    '',
-    'sign-in URL that clients are redirected to when global authentication returns 401',
+  'global-auth-signin': harmless(
+    plain(urlWithVariables, '', 'sign-in URL that clients are redirected to when global authentication returns 401'),
   ),
-  'global-auth-signin-redirect-param': plain(
-    textOf(/^[A-Za-z0-9_.~-]+$/, 'a parameter name'),
-    'rd',
-    'query parameter of the sign-in URL that carries the requested URL',
+  'global-auth-signin-redirect-param': harmless(
+    plain(
+      textOf(/^[A-Za-z0-9_.~-]+$/, 'a parameter name'),
+      'rd',
+      'query parameter of the sign-in URL that carries the requested URL',
+    ),
   ),
-  'global-auth-response-headers': protective(
-    plain(headerList, [], 'headers copied from the auth response to the backend request'),
+  'global-auth-response-headers': simulated(
+    protective(plain(headerList, [], 'headers copied from the auth response to the backend request')),
   ),
-  'global-auth-request-redirect': plain(anyText, '', 'value of X-Auth-Request-Redirect'),
-  'global-auth-snippet': protective(plain(anyLines, '', 'raw nginx configuration for the global auth subrequest')),
-  'global-auth-cache-key': plain(variables, '', 'caches global auth responses under this key'),
-  'global-auth-cache-duration': plain(
-    anyText,
-    '200 202 401 5m',
-    'how long global auth responses are cached, by status code',
+  'global-auth-request-redirect': notSimulated(plain(anyText, '', 'value of X-Auth-Request-Redirect')),
+  'global-auth-snippet': notSimulated(
+    protective(plain(anyLines, '', 'raw nginx configuration for the global auth subrequest')),
   ),
-  'global-auth-always-set-cookie': plain(flag, false, 'forwards Set-Cookie from the auth response whatever the status'),
+  'global-auth-cache-key': notSimulated(plain(variables, '', 'caches global auth responses under this key')),
+  'global-auth-cache-duration': notSimulated(
+    plain(anyText, '200 202 401 5m', 'how long global auth responses are cached, by status code'),
+  ),
+  'global-auth-always-set-cookie': harmless(
+    plain(flag, false, 'forwards Set-Cookie from the auth response whatever the status'),
+  ),
 }

@@ -3,7 +3,7 @@
 import { directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
 import type { InstalledModules } from '../flags/optional-modules.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, type SettingTable } from './define.ts'
 import { expression, needs, plain, words } from './values.ts'
 
 export interface CompressionSettings {
@@ -34,25 +34,25 @@ const gzipOn = [
 /** The keys of this area. */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
+    access: 'harmless',
     value: flag,
     fallback: false,
     summary: 'compresses responses with gzip',
     place: 'http',
     render: (on) => (on ? gzipOn : []),
   },
-  'gzip-level': plain(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9'),
-  'gzip-min-length': plain(integerFrom(0), 256, 'shortest response that is compressed, bytes'),
-  'gzip-types': plain(words, textTypes, 'content types that are compressed'),
-  'gzip-disable': plain(expression, '', 'regex of user agents that get no gzip'),
-  'enable-brotli': needs(
-    'brotli',
-    flag,
-    false,
-    'compresses responses with Brotli; needs libnginx-mod-http-brotli-filter',
+  'gzip-level': harmless(plain(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9')),
+  'gzip-min-length': harmless(plain(integerFrom(0), 256, 'shortest response that is compressed, bytes')),
+  'gzip-types': harmless(plain(words, textTypes, 'content types that are compressed')),
+  'gzip-disable': harmless(plain(expression, '', 'regex of user agents that get no gzip')),
+  'enable-brotli': harmless(
+    needs('brotli', flag, false, 'compresses responses with Brotli; needs libnginx-mod-http-brotli-filter'),
   ),
-  'brotli-level': needs('brotli', integerFrom(0, 11), 4, 'Brotli compression level, 0 to 11'),
-  'brotli-min-length': needs('brotli', integerFrom(0), 20, 'shortest response that is compressed, bytes'),
-  'brotli-types': needs('brotli', words, `application/xml+rss ${textTypes}`, 'content types that are compressed'),
+  'brotli-level': harmless(needs('brotli', integerFrom(0, 11), 4, 'Brotli compression level, 0 to 11')),
+  'brotli-min-length': harmless(needs('brotli', integerFrom(0), 20, 'shortest response that is compressed, bytes')),
+  'brotli-types': harmless(
+    needs('brotli', words, `application/xml+rss ${textTypes}`, 'content types that are compressed'),
+  ),
 }
 
 /** Directives that depend on several of these keys. */

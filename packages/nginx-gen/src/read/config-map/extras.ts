@@ -12,7 +12,7 @@ import {
   textOf,
   type ValueParser,
 } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
 import { anyLines, anyText, needs, plain, protective } from './values.ts'
 
 export interface ExtraSettings {
@@ -58,56 +58,68 @@ const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
 
 /** The keys of this area. */
 export const extraSettings: SettingTable<ExtraSettings> = {
-  'proxy-stream-timeout': plain(nginxTime, '600s', 'how long a TCP or UDP session may idle'),
-  'proxy-stream-next-upstream': plain(flag, true, 'tries another endpoint when a connection fails'),
-  'proxy-stream-next-upstream-timeout': plain(nginxTime, '600s', 'time limit for trying further endpoints'),
-  'proxy-stream-next-upstream-tries': plain(integerFrom(0), 3, 'maximum number of endpoints to try'),
-  'proxy-stream-responses': plain(integerFrom(0), 1, 'UDP responses expected per datagram'),
-  'main-snippet': plain(anyLines, '', 'raw configuration at the top of the file'),
-  'http-snippet': protective(plain(anyLines, '', 'raw configuration in http')),
-  'server-snippet': protective(plain(anyLines, '', 'raw configuration in every server')),
-  'location-snippet': protective(plain(anyLines, '', 'raw configuration in every location')),
-  'stream-snippet': plain(anyLines, '', 'raw configuration in stream'),
-  'nginx-status-ipv4-whitelist': plain(cidrList, ['127.0.0.1'], 'client CIDRs that may read /nginx_status'),
-  'nginx-status-ipv6-whitelist': plain(cidrList, ['::1'], 'client CIDRs that may read /nginx_status'),
-  'enable-modsecurity': protective(
-    needs('modsecurity', flag, false, 'inspects requests; needs libnginx-mod-http-modsecurity'),
+  'proxy-stream-timeout': harmless(plain(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
+  'proxy-stream-next-upstream': harmless(plain(flag, true, 'tries another endpoint when a connection fails')),
+  'proxy-stream-next-upstream-timeout': harmless(plain(nginxTime, '600s', 'time limit for trying further endpoints')),
+  'proxy-stream-next-upstream-tries': harmless(plain(integerFrom(0), 3, 'maximum number of endpoints to try')),
+  'proxy-stream-responses': harmless(plain(integerFrom(0), 1, 'UDP responses expected per datagram')),
+  'main-snippet': notSimulated(plain(anyLines, '', 'raw configuration at the top of the file')),
+  'http-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in http'))),
+  'server-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in every server'))),
+  'location-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in every location'))),
+  'stream-snippet': notSimulated(plain(anyLines, '', 'raw configuration in stream')),
+  'nginx-status-ipv4-whitelist': notSimulated(
+    plain(cidrList, ['127.0.0.1'], 'client CIDRs that may read /nginx_status'),
   ),
-  'enable-owasp-modsecurity-crs': protective({
-    ...needs('modsecurity', flag, false, 'adds the core rules; needs modsecurity-crs'),
-    difference: coreRulesDifference,
-  }),
-  'modsecurity-snippet': protective(
-    needs('modsecurity', modsecurityRules, '', 'rules instead of those that are installed'),
+  'nginx-status-ipv6-whitelist': notSimulated(plain(cidrList, ['::1'], 'client CIDRs that may read /nginx_status')),
+  'enable-modsecurity': simulated(
+    protective(needs('modsecurity', flag, false, 'inspects requests; needs libnginx-mod-http-modsecurity')),
   ),
-  'use-geoip2': needs(
-    'geoip2',
-    flag,
-    false,
-    'enables GeoIP2 variables; needs libnginx-mod-http-geoip2 and the databases',
+  'enable-owasp-modsecurity-crs': notSimulated(
+    protective({
+      ...needs('modsecurity', flag, false, 'adds the core rules; needs modsecurity-crs'),
+      difference: coreRulesDifference,
+    }),
   ),
-  'geoip2-autoreload-in-minutes': needs(
-    'geoip2',
-    integer,
-    0,
-    'minutes after which changed databases are read again, 0 never',
+  'modsecurity-snippet': notSimulated(
+    protective(needs('modsecurity', modsecurityRules, '', 'rules instead of those that are installed')),
   ),
-  'enable-opentelemetry': plain(flag, false, 'creates an OpenTelemetry span for each request; needs Lua'),
-  'opentelemetry-config': needs(
-    'opentelemetry',
-    anyText,
-    '/etc/ingress-controller/telemetry/opentelemetry.toml',
-    'not available: no such file is read',
+  'use-geoip2': notSimulated(
+    needs('geoip2', flag, false, 'enables GeoIP2 variables; needs libnginx-mod-http-geoip2 and the databases'),
   ),
-  'opentelemetry-operation-name': plain(anyText, '', 'name of the spans, with nginx variables; empty for the path'),
-  'opentelemetry-trust-incoming-span': plain(flag, true, 'continues the trace of a request’s traceparent header'),
-  'otlp-collector-host': plain(anyText, '', 'host of the OTLP gRPC collector; empty for OTEL_EXPORTER_OTLP_ENDPOINT'),
-  'otlp-collector-port': plain(textOf(/^[0-9]{1,5}$/, 'a port'), '4317', 'port of the collector'),
-  'otel-service-name': plain(anyText, 'nginx', 'service.name of the spans'),
-  'otel-sampler': plain(oneOf(['AlwaysOn', 'AlwaysOff', 'TraceIdRatioBased']), 'AlwaysOn', 'which traces are sampled'),
-  'otel-sampler-ratio': plain(decimal, '0.01', 'the share that TraceIdRatioBased samples'),
-  'otel-sampler-parent-based': plain(flag, true, 'follows the sampling decision of a trusted traceparent header'),
-  'otel-max-queuesize': plain(integerFrom(1), 2048, 'spans that may wait for the collector; more are dropped'),
-  'otel-schedule-delay-millis': plain(integerFrom(0), 5000, 'longest wait before spans are exported'),
-  'otel-max-export-batch-size': plain(integerFrom(1), 512, 'most spans in one export'),
+  'geoip2-autoreload-in-minutes': harmless(
+    needs('geoip2', integer, 0, 'minutes after which changed databases are read again, 0 never'),
+  ),
+  'enable-opentelemetry': harmless(plain(flag, false, 'creates an OpenTelemetry span for each request; needs Lua')),
+  'opentelemetry-config': harmless(
+    needs(
+      'opentelemetry',
+      anyText,
+      '/etc/ingress-controller/telemetry/opentelemetry.toml',
+      'not available: no such file is read',
+    ),
+  ),
+  'opentelemetry-operation-name': harmless(
+    plain(anyText, '', 'name of the spans, with nginx variables; empty for the path'),
+  ),
+  'opentelemetry-trust-incoming-span': harmless(
+    plain(flag, true, 'continues the trace of a request’s traceparent header'),
+  ),
+  'otlp-collector-host': harmless(
+    plain(anyText, '', 'host of the OTLP gRPC collector; empty for OTEL_EXPORTER_OTLP_ENDPOINT'),
+  ),
+  'otlp-collector-port': harmless(plain(textOf(/^[0-9]{1,5}$/, 'a port'), '4317', 'port of the collector')),
+  'otel-service-name': harmless(plain(anyText, 'nginx', 'service.name of the spans')),
+  'otel-sampler': harmless(
+    plain(oneOf(['AlwaysOn', 'AlwaysOff', 'TraceIdRatioBased']), 'AlwaysOn', 'which traces are sampled'),
+  ),
+  'otel-sampler-ratio': harmless(plain(decimal, '0.01', 'the share that TraceIdRatioBased samples')),
+  'otel-sampler-parent-based': harmless(
+    plain(flag, true, 'follows the sampling decision of a trusted traceparent header'),
+  ),
+  'otel-max-queuesize': harmless(
+    plain(integerFrom(1), 2048, 'spans that may wait for the collector; more are dropped'),
+  ),
+  'otel-schedule-delay-millis': harmless(plain(integerFrom(0), 5000, 'longest wait before spans are exported')),
+  'otel-max-export-batch-size': harmless(plain(integerFrom(1), 512, 'most spans in one export')),
 }

@@ -2,7 +2,7 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable } from './define.ts'
 import { allowList, flagAs, goodItems, headerName, plain, protective, reference } from './values.ts'
 
 export interface HeaderSettings {
@@ -28,14 +28,16 @@ export interface HeaderSettings {
 
 /** The keys of this area. */
 export const headerSettings: SettingTable<HeaderSettings> = {
-  'add-headers': plain(reference, '', 'ConfigMap of headers for every response'),
-  'proxy-set-headers': plain(reference, '', 'ConfigMap of headers for every backend'),
+  'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),
+  'proxy-set-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every backend')),
   'hide-headers': {
+    access: 'not-simulated',
     ...goodItems(headerName, [], 'headers of backends that clients do not see'),
     place: 'http',
     render: (names) => names.map((name) => directive('proxy_hide_header', literal(name))),
   },
   'allow-backend-server-header': {
+    access: 'harmless',
     value: flag,
     fallback: false,
     summary: 'passes the Server header of backends on',
@@ -43,6 +45,7 @@ export const headerSettings: SettingTable<HeaderSettings> = {
     render: (on) => (on ? [directive('proxy_pass_header', 'Server')] : []),
   },
   'server-tokens': {
+    access: 'harmless',
     value: flag,
     fallback: false,
     summary: 'sends the Server header with the nginx version',
@@ -52,26 +55,33 @@ export const headerSettings: SettingTable<HeaderSettings> = {
         ? [directive('server_tokens', 'on')]
         : [directive('server_tokens', 'off'), directive('more_clear_headers', 'Server')],
   },
-  'use-forwarded-headers': plain(flag, false, 'trusts X-Forwarded-* of clients'),
-  'compute-full-forwarded-for': plain(flag, false, 'appends to X-Forwarded-For instead of replacing it'),
-  'forwarded-for-header': protective(plain(headerName, 'X-Forwarded-For', 'header that holds the client address')),
-  'forwarded-for-proxy-protocol-header': plain(
-    headerName,
-    'X-Forwarded-For-Proxy-Protocol',
-    'internal header when PROXY protocol and forwarded headers are both on',
+  'use-forwarded-headers': notSimulated(plain(flag, false, 'trusts X-Forwarded-* of clients')),
+  'compute-full-forwarded-for': notSimulated(plain(flag, false, 'appends to X-Forwarded-For instead of replacing it')),
+  'forwarded-for-header': notSimulated(
+    protective(plain(headerName, 'X-Forwarded-For', 'header that holds the client address')),
   ),
-  'forwarded-host-header': plain(headerName, 'X-Forwarded-Host', 'header that holds the original host'),
-  'enable-real-ip': plain(flag, false, 'takes the client address from a header without trusting the rest'),
-  'proxy-real-ip-cidr': allowList(
-    cidr,
-    ['0.0.0.0/0'],
-    '0.0.0.0/32',
-    'CIDRs of proxies that are trusted to report the client address',
+  'forwarded-for-proxy-protocol-header': notSimulated(
+    plain(
+      headerName,
+      'X-Forwarded-For-Proxy-Protocol',
+      'internal header when PROXY protocol and forwarded headers are both on',
+    ),
   ),
-  'use-proxy-protocol': plain(flag, false, 'expects PROXY protocol on the http and https ports'),
-  'proxy-protocol-header-timeout': plain(nginxTime, '5s', 'how long the passthrough listener waits for the header'),
-  'generate-request-id': plain(flag, true, 'makes an X-Request-ID where the client sent none'),
-  'proxy-add-original-uri-header': plain(flag, false, 'sends X-Original-URI to backends'),
-  'enable-underscores-in-headers': flagAs('underscores_in_headers', false, 'accepts header names with underscores'),
-  'ignore-invalid-headers': flagAs('ignore_invalid_headers', true, 'drops headers with invalid names'),
+  'forwarded-host-header': notSimulated(plain(headerName, 'X-Forwarded-Host', 'header that holds the original host')),
+  'enable-real-ip': notSimulated(
+    plain(flag, false, 'takes the client address from a header without trusting the rest'),
+  ),
+  'proxy-real-ip-cidr': notSimulated(
+    allowList(cidr, ['0.0.0.0/0'], '0.0.0.0/32', 'CIDRs of proxies that are trusted to report the client address'),
+  ),
+  'use-proxy-protocol': notSimulated(plain(flag, false, 'expects PROXY protocol on the http and https ports')),
+  'proxy-protocol-header-timeout': harmless(
+    plain(nginxTime, '5s', 'how long the passthrough listener waits for the header'),
+  ),
+  'generate-request-id': harmless(plain(flag, true, 'makes an X-Request-ID where the client sent none')),
+  'proxy-add-original-uri-header': harmless(plain(flag, false, 'sends X-Original-URI to backends')),
+  'enable-underscores-in-headers': notSimulated(
+    flagAs('underscores_in_headers', false, 'accepts header names with underscores'),
+  ),
+  'ignore-invalid-headers': notSimulated(flagAs('ignore_invalid_headers', true, 'drops headers with invalid names')),
 }

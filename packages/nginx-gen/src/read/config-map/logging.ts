@@ -1,7 +1,7 @@
 // Keys of logs.
 
 import { cidrList, flag, integerFrom, oneOf, textOf } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, type SettingTable } from './define.ts'
 import { anyList, logFormat, plain } from './values.ts'
 
 export interface LoggingSettings {
@@ -38,36 +38,42 @@ const upstreamFormat = [
 
 /** The keys of this area. */
 export const loggingSettings: SettingTable<LoggingSettings> = {
-  'disable-access-log': plain(flag, false, 'logs no requests at all'),
-  'disable-http-access-log': plain(flag, false, 'logs no http requests'),
-  'disable-stream-access-log': plain(flag, false, 'logs no TCP and UDP sessions'),
-  'access-log-path': plain(logPath, '/var/log/nginx/access.log', 'where requests are logged'),
-  'http-access-log-path': plain(logPath, '', 'access log path for HTTP requests'),
-  'stream-access-log-path': plain(logPath, '', 'access log path for TCP and UDP sessions'),
-  'access-log-params': plain(
-    textOf(/^(?:(?:buffer|flush|gzip)(?:=[0-9]+[a-zA-Z]*)? ?)*$/, 'buffer=, flush= or gzip='),
-    '',
-    'further parameters of access_log',
+  'disable-access-log': harmless(plain(flag, false, 'logs no requests at all')),
+  'disable-http-access-log': harmless(plain(flag, false, 'logs no http requests')),
+  'disable-stream-access-log': harmless(plain(flag, false, 'logs no TCP and UDP sessions')),
+  'access-log-path': harmless(plain(logPath, '/var/log/nginx/access.log', 'where requests are logged')),
+  'http-access-log-path': harmless(plain(logPath, '', 'access log path for HTTP requests')),
+  'stream-access-log-path': harmless(plain(logPath, '', 'access log path for TCP and UDP sessions')),
+  'access-log-params': harmless(
+    plain(
+      textOf(/^(?:(?:buffer|flush|gzip)(?:=[0-9]+[a-zA-Z]*)? ?)*$/, 'buffer=, flush= or gzip='),
+      '',
+      'further parameters of access_log',
+    ),
   ),
-  'enable-access-log-for-default-backend': plain(flag, false, 'logs requests to the default backend'),
-  'enable-auth-access-log': plain(flag, false, 'logs auth subrequests'),
-  'error-log-path': plain(logPath, '/var/log/nginx/error.log', 'where errors are logged'),
-  'error-log-level': plain(
-    oneOf(['debug', 'info', 'notice', 'warn', 'error', 'crit', 'alert', 'emerg']),
-    'notice',
-    'minimum severity in the error log',
+  'enable-access-log-for-default-backend': harmless(plain(flag, false, 'logs requests to the default backend')),
+  'enable-auth-access-log': harmless(plain(flag, false, 'logs auth subrequests')),
+  'error-log-path': harmless(plain(logPath, '/var/log/nginx/error.log', 'where errors are logged')),
+  'error-log-level': harmless(
+    plain(
+      oneOf(['debug', 'info', 'notice', 'warn', 'error', 'crit', 'alert', 'emerg']),
+      'notice',
+      'minimum severity in the error log',
+    ),
   ),
-  'log-format-upstream': plain(logFormat, upstreamFormat, 'format of the access log'),
-  'log-format-stream': plain(
-    logFormat,
-    '[$remote_addr] [$time_local] $protocol $status $bytes_sent $bytes_received $session_time',
-    'format of the log of TCP and UDP sessions',
+  'log-format-upstream': harmless(plain(logFormat, upstreamFormat, 'format of the access log')),
+  'log-format-stream': harmless(
+    plain(
+      logFormat,
+      '[$remote_addr] [$time_local] $protocol $status $bytes_sent $bytes_received $session_time',
+      'format of the log of TCP and UDP sessions',
+    ),
   ),
-  'log-format-escape-json': plain(flag, false, 'escapes access log values for JSON'),
-  'log-format-escape-none': plain(flag, false, 'turns off escaping in the access log'),
-  'skip-access-log-urls': plain(anyList, [], 'request URIs that are not logged'),
-  'enable-syslog': plain(flag, false, 'logs to a syslog server'),
-  'syslog-host': plain(hostText, '', 'host of the syslog server'),
-  'syslog-port': plain(integerFrom(1, 65535), 514, 'port of the syslog server'),
-  'debug-connections': plain(cidrList, [], 'clients whose connections are logged in detail'),
+  'log-format-escape-json': harmless(plain(flag, false, 'escapes access log values for JSON')),
+  'log-format-escape-none': harmless(plain(flag, false, 'turns off escaping in the access log')),
+  'skip-access-log-urls': harmless(plain(anyList, [], 'request URIs that are not logged')),
+  'enable-syslog': harmless(plain(flag, false, 'logs to a syslog server')),
+  'syslog-host': harmless(plain(hostText, '', 'host of the syslog server')),
+  'syslog-port': harmless(plain(integerFrom(1, 65535), 514, 'port of the syslog server')),
+  'debug-connections': harmless(plain(cidrList, [], 'clients whose connections are logged in detail')),
 }

@@ -14,7 +14,7 @@ import {
   url,
   type ValueParser,
 } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
 import { anyList, anyText, goodItems, numberAs, plain, redirectCode, statusCode, textAs } from './values.ts'
 
 export interface ProxySettings {
@@ -78,127 +78,134 @@ const anyOnOff = oneOf(['on', 'off'], { ignoreCase: true })
 
 /** The keys of this area. */
 export const proxySettings: SettingTable<ProxySettings> = {
-  'http-redirect-code': plain(redirectCode, 308, 'status of redirects to https and to or from www'),
-  'ssl-redirect': plain(flag, true, 'redirects to https where the host has TLS; the annotation overrides it'),
-  'force-ssl-redirect': plain(flag, false, 'redirects to https always; the annotation overrides it'),
-  'preserve-trailing-slash': plain(
-    flag,
-    false,
-    'keeps a trailing slash in the redirect to HTTPS; the annotation overrides it',
+  'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),
+  'ssl-redirect': simulated(
+    plain(flag, true, 'redirects to https where the host has TLS; the annotation overrides it'),
   ),
-  'use-port-in-redirects': plain(flag, false, 'writes the port in redirects; the annotation overrides it'),
-  'relative-redirects': plain(
-    flag,
-    false,
-    'writes redirects of nginx without scheme and host; the annotation overrides it',
+  'force-ssl-redirect': simulated(plain(flag, false, 'redirects to https always; the annotation overrides it')),
+  'preserve-trailing-slash': harmless(
+    plain(flag, false, 'keeps a trailing slash in the redirect to HTTPS; the annotation overrides it'),
   ),
-  'no-tls-redirect-locations': plain(
-    anyList,
-    ['/.well-known/acme-challenge'],
-    'path prefixes that are never redirected to https',
+  'use-port-in-redirects': harmless(plain(flag, false, 'writes the port in redirects; the annotation overrides it')),
+  'relative-redirects': harmless(
+    plain(flag, false, 'writes redirects of nginx without scheme and host; the annotation overrides it'),
   ),
-  'no-auth-locations': plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes without authentication'),
-  'custom-http-errors': goodItems(pageCode, [], 'status codes that the default backend answers'),
-  'disable-proxy-intercept-errors': plain(
-    flag,
-    false,
-    'passes backend error responses through despite custom-http-errors',
+  'no-tls-redirect-locations': simulated(
+    plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes that are never redirected to https'),
   ),
-  'app-root': plain(anyText, '', 'accepted and ignored'),
-  'default-type': textAs('default_type', anyText, 'text/html', 'content type of files without a known one'),
-  'proxy-body-size': plain(bodySize, '1m', 'largest request body; 0 is no limit; the annotation overrides it'),
-  'proxy-connect-timeout': plain(integer, 5, 'seconds to connect to the backend; the annotation overrides it'),
-  'proxy-send-timeout': plain(integer, 60, 'seconds between two writes to the backend; the annotation overrides it'),
-  'proxy-read-timeout': plain(integer, 60, 'seconds between two reads from the backend; the annotation overrides it'),
-  'proxy-buffers-number': plain(integerFrom(2), 4, 'number of buffers for a response; the annotation overrides it'),
-  'proxy-buffer-size': plain(
-    memorySize,
-    '4k',
-    'size of one response buffer, which must hold the response headers; the annotation overrides it',
+  'no-auth-locations': simulated(
+    plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes without authentication'),
   ),
-  'proxy-busy-buffers-size': plain(memorySize, '', 'part of the buffers that may be busy; the annotation overrides it'),
-  'proxy-buffering': plain(anyOnOff, 'off', 'buffers backend responses; the annotation overrides it'),
-  'proxy-request-buffering': plain(
-    anyOnOff,
-    'on',
-    'reads a request body before sending it; the annotation overrides it',
+  'custom-http-errors': notSimulated(goodItems(pageCode, [], 'status codes that the default backend answers')),
+  'disable-proxy-intercept-errors': harmless(
+    plain(flag, false, 'passes backend error responses through despite custom-http-errors'),
   ),
-  'proxy-http-version': plain(oneOf(['1.0', '1.1']), '1.1', 'HTTP version to the backend; the annotation overrides it'),
-  'proxy-max-temp-file-size': plain(
-    memorySize,
-    '1024m',
-    'largest temporary file of a response; the annotation overrides it',
+  'app-root': simulated(plain(anyText, '', 'accepted and ignored')),
+  'default-type': harmless(textAs('default_type', anyText, 'text/html', 'content type of files without a known one')),
+  'proxy-body-size': harmless(
+    plain(bodySize, '1m', 'largest request body; 0 is no limit; the annotation overrides it'),
   ),
-  'proxy-cookie-domain': plain(
-    argumentPair,
-    'off',
-    'rewrites Domain of cookies: off, or from and to; the annotation overrides it',
+  'proxy-connect-timeout': harmless(
+    plain(integer, 5, 'seconds to connect to the backend; the annotation overrides it'),
   ),
-  'proxy-cookie-path': plain(
-    argumentPair,
-    'off',
-    'rewrites Path of cookies: off, or from and to; the annotation overrides it',
+  'proxy-send-timeout': harmless(
+    plain(integer, 60, 'seconds between two writes to the backend; the annotation overrides it'),
   ),
-  'proxy-redirect-from': plain(
-    url,
-    'off',
-    'text to replace in Location and Refresh headers of the backend; the annotation overrides it',
+  'proxy-read-timeout': harmless(
+    plain(integer, 60, 'seconds between two reads from the backend; the annotation overrides it'),
   ),
-  'proxy-redirect-to': plain(url, 'off', 'replacement for proxy-redirect-from; the annotation overrides it'),
-  'proxy-next-upstream': plain(
-    textOf(
-      /^(?:(?:error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off) ?)+$/,
-      'conditions of proxy_next_upstream',
+  'proxy-buffers-number': harmless(
+    plain(integerFrom(2), 4, 'number of buffers for a response; the annotation overrides it'),
+  ),
+  'proxy-buffer-size': harmless(
+    plain(
+      memorySize,
+      '4k',
+      'size of one response buffer, which must hold the response headers; the annotation overrides it',
     ),
-    'error timeout',
-    'when another endpoint is tried; the annotation overrides it',
   ),
-  'proxy-next-upstream-timeout': plain(
-    integer,
-    0,
-    'time limit for trying further endpoints, in seconds; the annotation overrides it',
+  'proxy-busy-buffers-size': harmless(
+    plain(memorySize, '', 'part of the buffers that may be busy; the annotation overrides it'),
   ),
-  'proxy-next-upstream-tries': plain(integer, 3, 'maximum number of endpoints to try; the annotation overrides it'),
-  'retry-non-idempotent': plain(flag, false, 'retries POST and the like too'),
-  'proxy-ssl-location-only': plain(flag, false, 'writes proxy-ssl-* in locations only'),
-  'service-upstream': plain(
-    flag,
-    false,
-    'sends requests to the cluster IP instead of the endpoints; the annotation overrides it',
+  'proxy-buffering': harmless(plain(anyOnOff, 'off', 'buffers backend responses; the annotation overrides it')),
+  'proxy-request-buffering': harmless(
+    plain(anyOnOff, 'on', 'reads a request body before sending it; the annotation overrides it'),
+  ),
+  'proxy-http-version': harmless(
+    plain(oneOf(['1.0', '1.1']), '1.1', 'HTTP version to the backend; the annotation overrides it'),
+  ),
+  'proxy-max-temp-file-size': harmless(
+    plain(memorySize, '1024m', 'largest temporary file of a response; the annotation overrides it'),
+  ),
+  'proxy-cookie-domain': harmless(
+    plain(argumentPair, 'off', 'rewrites Domain of cookies: off, or from and to; the annotation overrides it'),
+  ),
+  'proxy-cookie-path': harmless(
+    plain(argumentPair, 'off', 'rewrites Path of cookies: off, or from and to; the annotation overrides it'),
+  ),
+  'proxy-redirect-from': harmless(
+    plain(url, 'off', 'text to replace in Location and Refresh headers of the backend; the annotation overrides it'),
+  ),
+  'proxy-redirect-to': harmless(plain(url, 'off', 'replacement for proxy-redirect-from; the annotation overrides it')),
+  'proxy-next-upstream': harmless(
+    plain(
+      textOf(
+        /^(?:(?:error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off) ?)+$/,
+        'conditions of proxy_next_upstream',
+      ),
+      'error timeout',
+      'when another endpoint is tried; the annotation overrides it',
+    ),
+  ),
+  'proxy-next-upstream-timeout': harmless(
+    plain(integer, 0, 'time limit for trying further endpoints, in seconds; the annotation overrides it'),
+  ),
+  'proxy-next-upstream-tries': harmless(
+    plain(integer, 3, 'maximum number of endpoints to try; the annotation overrides it'),
+  ),
+  'retry-non-idempotent': harmless(plain(flag, false, 'retries POST and the like too')),
+  'proxy-ssl-location-only': notSimulated(plain(flag, false, 'writes proxy-ssl-* in locations only')),
+  'service-upstream': harmless(
+    plain(flag, false, 'sends requests to the cluster IP instead of the endpoints; the annotation overrides it'),
   ),
   'grpc-buffer-size-kb': {
+    access: 'harmless',
     ...numberAs('grpc_buffer_size', 0, '', 'buffer for gRPC responses, KiB'),
     render: (kilobytes) => (kilobytes > 0 ? [directive('grpc_buffer_size', `${kilobytes}k`)] : []),
   },
-  'load-balance': plain(anyText, '', 'round_robin or ewma; the annotation overrides it'),
-  'upstream-hash-by': plain(anyText, '', 'accepted and ignored; use the annotation'),
-  'upstream-hash-by-subset': plain(flag, false, 'accepted and ignored; use the annotation'),
-  'upstream-hash-by-subset-size': plain(integer, 0, 'accepted and ignored; use the annotation'),
-  'upstream-keepalive-connections': plain(integerFrom(0, 65_535), 320, 'idle connections to backends, per worker'),
-  'upstream-keepalive-time': plain(nginxTime, '1h', 'how long a connection to a backend may serve'),
-  'upstream-keepalive-timeout': plain(integerFrom(0), 60, 'how long a connection to a backend may idle, seconds'),
-  'upstream-keepalive-requests': plain(integerFrom(0), 10000, 'requests over one connection to a backend'),
-  'limit-rate': plain(
-    integer,
-    0,
-    'response rate limit in KiB per second; needs proxy-buffering; the annotation overrides it',
+  'load-balance': harmless(plain(anyText, '', 'round_robin or ewma; the annotation overrides it')),
+  'upstream-hash-by': harmless(plain(anyText, '', 'accepted and ignored; use the annotation')),
+  'upstream-hash-by-subset': harmless(plain(flag, false, 'accepted and ignored; use the annotation')),
+  'upstream-hash-by-subset-size': harmless(plain(integer, 0, 'accepted and ignored; use the annotation')),
+  'upstream-keepalive-connections': harmless(
+    plain(integerFrom(0, 65_535), 320, 'idle connections to backends, per worker'),
   ),
-  'limit-rate-after': plain(
-    integer,
-    0,
-    'first part of a response that is not slowed down, KiB; the annotation overrides it',
+  'upstream-keepalive-time': harmless(plain(nginxTime, '1h', 'how long a connection to a backend may serve')),
+  'upstream-keepalive-timeout': harmless(
+    plain(integerFrom(0), 60, 'how long a connection to a backend may idle, seconds'),
+  ),
+  'upstream-keepalive-requests': harmless(plain(integerFrom(0), 10000, 'requests over one connection to a backend')),
+  'limit-rate': harmless(
+    plain(integer, 0, 'response rate limit in KiB per second; needs proxy-buffering; the annotation overrides it'),
+  ),
+  'limit-rate-after': harmless(
+    plain(integer, 0, 'first part of a response that is not slowed down, KiB; the annotation overrides it'),
   ),
   'limit-req-status-code': {
+    access: 'harmless',
     ...numberAs('limit_req_status', 503, '', 'status code when limit-rps or limit-rpm is exceeded'),
     value: statusCode(400, 599),
   },
   'limit-conn-status-code': {
+    access: 'harmless',
     ...numberAs('limit_conn_status', 503, '', 'status code when limit-connections is exceeded'),
     value: statusCode(400, 599),
   },
-  'limit-conn-zone-variable': plain(
-    textOf(/^(?:\$[A-Za-z]\w*[-:]?)+$/, 'nginx variables'),
-    '$binary_remote_addr',
-    'variable that limits count by',
+  'limit-conn-zone-variable': notSimulated(
+    plain(
+      textOf(/^(?:\$[A-Za-z]\w*[-:]?)+$/, 'nginx variables'),
+      '$binary_remote_addr',
+      'variable that limits count by',
+    ),
   ),
 }

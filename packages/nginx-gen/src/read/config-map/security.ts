@@ -2,7 +2,7 @@
 // Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
 
 import { argument, cidr, flag, oneOf, type ValueParser } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { notSimulated, type SettingTable, simulated } from './define.ts'
 import { allowList, anyList, denyList, plain, protective, textOrExpression } from './values.ts'
 
 /** How much an annotation may change: the risk of each stands in its definition. */
@@ -30,13 +30,12 @@ const mapPattern: ValueParser<string> = {
 
 /** The keys of this area. */
 export const securitySettings: SettingTable<SecuritySettings> = {
-  'allow-snippet-annotations': plain(flag, false, 'lets annotations hold raw nginx configuration'),
-  'allow-cross-namespace-resources': plain(
-    flag,
-    false,
-    'lets annotations name Secrets and ConfigMaps of other namespaces',
+  'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
+  'allow-cross-namespace-resources': notSimulated(
+    plain(flag, false, 'lets annotations name Secrets and ConfigMaps of other namespaces'),
   ),
   'annotations-risk-level': {
+    access: 'not-simulated',
     value: riskLevel(),
     fallback: 'High',
     summary: 'highest risk of an annotation that is accepted',
@@ -44,22 +43,24 @@ export const securitySettings: SettingTable<SecuritySettings> = {
     invalid: () => 'Low',
     protective: true,
   },
-  'annotation-value-word-blocklist': protective(plain(anyList, [], 'texts that no annotation value may contain')),
-  'strict-validate-path-type': plain(
-    flag,
-    true,
-    'the admission webhook rejects regex characters in Exact and Prefix paths',
+  'annotation-value-word-blocklist': notSimulated(
+    protective(plain(anyList, [], 'texts that no annotation value may contain')),
   ),
-  'global-allowed-response-headers': plain(anyList, [], 'header names that custom-headers may set'),
-  'block-cidrs': denyList(cidr, 'client CIDRs that get 403 on every host'),
-  'block-user-agents': denyList(mapPattern, 'user agents that get 403; ~ begins a regex'),
-  'block-referers': denyList(mapPattern, 'referers that get 403; ~ begins a regex'),
-  'denylist-source-range': denyList(cidr, 'client CIDRs that get 403; the annotation overrides it'),
-  'whitelist-source-range': allowList(
-    cidr,
-    [],
-    '0.0.0.0/32',
-    'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
+  'strict-validate-path-type': notSimulated(
+    plain(flag, true, 'the admission webhook rejects regex characters in Exact and Prefix paths'),
+  ),
+  'global-allowed-response-headers': notSimulated(plain(anyList, [], 'header names that custom-headers may set')),
+  'block-cidrs': simulated(denyList(cidr, 'client CIDRs that get 403 on every host')),
+  'block-user-agents': notSimulated(denyList(mapPattern, 'user agents that get 403; ~ begins a regex')),
+  'block-referers': notSimulated(denyList(mapPattern, 'referers that get 403; ~ begins a regex')),
+  'denylist-source-range': simulated(denyList(cidr, 'client CIDRs that get 403; the annotation overrides it')),
+  'whitelist-source-range': simulated(
+    allowList(
+      cidr,
+      [],
+      '0.0.0.0/32',
+      'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
+    ),
   ),
 }
 

@@ -10,7 +10,7 @@ import {
   textOf,
   type ValueParser,
 } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
 import { flagAs, plain, reference, textAs } from './values.ts'
 
 export interface TlsSettings {
@@ -56,6 +56,7 @@ const cacheSize: ValueParser<string> = {
 /** The keys of this area. */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
+    access: 'not-simulated',
     value: textOf(
       /^(?:SSLv2|SSLv3|TLSv1|TLSv1\.1|TLSv1\.2|TLSv1\.3)(?: +(?:SSLv2|SSLv3|TLSv1|TLSv1\.1|TLSv1\.2|TLSv1\.3))*$/,
       'TLS versions',
@@ -68,30 +69,30 @@ export const tlsSettings: SettingTable<TlsSettings> = {
     render: (text) => [directive('ssl_protocols', ...text.split(/ +/).map(literal))],
   },
   'ssl-ciphers': {
+    access: 'not-simulated',
     value: textOf(/^[A-Za-z0-9!:+\-_@=.,; ]+$/, 'an OpenSSL cipher list'),
     fallback: defaultCiphers,
     summary: 'ciphers that clients may use',
     place: 'http',
     render: (text) => [directive('ssl_ciphers', literal(text)), directive('ssl_prefer_server_ciphers', 'on')],
   },
-  'ssl-ecdh-curve': textAs(
-    'ssl_ecdh_curve',
-    textOf(/^[A-Za-z0-9:_-]+$/, 'curve names'),
-    'auto',
-    'curves for key exchange',
+  'ssl-ecdh-curve': notSimulated(
+    textAs('ssl_ecdh_curve', textOf(/^[A-Za-z0-9:_-]+$/, 'curve names'), 'auto', 'curves for key exchange'),
   ),
-  'ssl-dh-param': plain(reference, '', 'Secret with dhparam.pem'),
-  'ssl-early-data': flagAs('ssl_early_data', false, 'accepts TLS 1.3 early data'),
-  'ssl-session-cache': plain(flag, true, 'caches TLS sessions in shared memory'),
-  'ssl-session-cache-size': plain(cacheSize, '10m', 'size of the TLS session cache'),
-  'ssl-session-timeout': plain(nginxTime, '10m', 'how long a session may be resumed'),
-  'ssl-session-tickets': flagAs('ssl_session_tickets', false, 'enables TLS session tickets'),
-  'ssl-session-ticket-key': plain(textOf(/^[A-Za-z0-9+/=]+$/, 'base64 text'), '', 'key of session tickets'),
-  'ssl-buffer-size': textAs('ssl_buffer_size', memorySize, '4k', 'size of a TLS record'),
-  'ssl-reject-handshake': plain(flag, false, 'rejects TLS handshakes for unknown server names'),
-  hsts: plain(flag, true, 'sends Strict-Transport-Security over https'),
-  'hsts-max-age': plain(integer, 31536000, 'max-age of Strict-Transport-Security, in seconds'),
-  'hsts-include-subdomains': plain(flag, true, 'adds includeSubDomains to Strict-Transport-Security'),
-  'hsts-preload': plain(flag, false, 'adds preload to Strict-Transport-Security'),
-  'enable-ocsp': plain(flag, false, 'enables OCSP stapling; needs the Lua module'),
+  'ssl-dh-param': notSimulated(plain(reference, '', 'Secret with dhparam.pem')),
+  'ssl-early-data': notSimulated(flagAs('ssl_early_data', false, 'accepts TLS 1.3 early data')),
+  'ssl-session-cache': harmless(plain(flag, true, 'caches TLS sessions in shared memory')),
+  'ssl-session-cache-size': harmless(plain(cacheSize, '10m', 'size of the TLS session cache')),
+  'ssl-session-timeout': harmless(plain(nginxTime, '10m', 'how long a session may be resumed')),
+  'ssl-session-tickets': notSimulated(flagAs('ssl_session_tickets', false, 'enables TLS session tickets')),
+  'ssl-session-ticket-key': notSimulated(
+    plain(textOf(/^[A-Za-z0-9+/=]+$/, 'base64 text'), '', 'key of session tickets'),
+  ),
+  'ssl-buffer-size': harmless(textAs('ssl_buffer_size', memorySize, '4k', 'size of a TLS record')),
+  'ssl-reject-handshake': simulated(plain(flag, false, 'rejects TLS handshakes for unknown server names')),
+  hsts: notSimulated(plain(flag, true, 'sends Strict-Transport-Security over https')),
+  'hsts-max-age': notSimulated(plain(integer, 31536000, 'max-age of Strict-Transport-Security, in seconds')),
+  'hsts-include-subdomains': notSimulated(plain(flag, true, 'adds includeSubDomains to Strict-Transport-Security')),
+  'hsts-preload': notSimulated(plain(flag, false, 'adds preload to Strict-Transport-Security')),
+  'enable-ocsp': harmless(plain(flag, false, 'enables OCSP stapling; needs the Lua module')),
 }

@@ -10,7 +10,7 @@ import {
   textOf,
   type ValueParser,
 } from '../../language/values/values.ts'
-import type { SettingTable } from './define.ts'
+import { harmless, notSimulated, type SettingTable } from './define.ts'
 import { allowList, flagAs, goodItems, ipAddress, numberAs, optionalSize, plain, textAs } from './values.ts'
 
 /** The default of `max-worker-connections`. */
@@ -73,25 +73,31 @@ const sharedDict: ValueParser<SharedDict> = {
 
 /** The keys of this area. */
 export const workerSettings: SettingTable<WorkerSettings> = {
-  'use-http2': plain(flag, true, 'offers HTTP/2 over TLS'),
-  'http2-max-field-size': plain(optionalSize, '', 'accepted and ignored: obsolete in nginx'),
-  'http2-max-header-size': plain(optionalSize, '', 'accepted and ignored: obsolete in nginx'),
-  'http2-max-requests': plain(integer, 0, 'accepted and ignored: obsolete in nginx'),
+  'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),
+  'http2-max-field-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-header-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-requests': harmless(plain(integer, 0, 'accepted and ignored: obsolete in nginx')),
   'http2-max-concurrent-streams': {
+    access: 'harmless',
     ...numberAs('http2_max_concurrent_streams', 128, '', 'parallel requests of one HTTP/2 connection'),
     value: positive,
   },
-  'keep-alive': numberAs('keepalive_timeout', 75, 's', 'how long a connection of a client may idle, seconds'),
-  'keep-alive-requests': numberAs('keepalive_requests', 1000, '', 'requests over one connection of a client'),
-  'client-header-buffer-size': textAs('client_header_buffer_size', memorySize, '1k', 'buffer for request headers'),
-  'client-header-timeout': numberAs('client_header_timeout', 60, 's', 'time to read request headers, seconds'),
-  'client-body-buffer-size': plain(
-    memorySize,
-    '8k',
-    'part of a request body that stays in memory; the annotation overrides it',
+  'keep-alive': harmless(numberAs('keepalive_timeout', 75, 's', 'how long a connection of a client may idle, seconds')),
+  'keep-alive-requests': harmless(numberAs('keepalive_requests', 1000, '', 'requests over one connection of a client')),
+  'client-header-buffer-size': harmless(
+    textAs('client_header_buffer_size', memorySize, '1k', 'buffer for request headers'),
   ),
-  'client-body-timeout': numberAs('client_body_timeout', 60, 's', 'time between two reads of a body, seconds'),
+  'client-header-timeout': harmless(
+    numberAs('client_header_timeout', 60, 's', 'time to read request headers, seconds'),
+  ),
+  'client-body-buffer-size': harmless(
+    plain(memorySize, '8k', 'part of a request body that stays in memory; the annotation overrides it'),
+  ),
+  'client-body-timeout': harmless(
+    numberAs('client_body_timeout', 60, 's', 'time between two reads of a body, seconds'),
+  ),
   'large-client-header-buffers': {
+    access: 'harmless',
     value: textOf(/^[1-9][0-9]{0,3} +[0-9]{1,7}[kKmM]?$/, 'a number and a size'),
     fallback: '4 8k',
     summary: 'buffers for long request headers',
@@ -99,6 +105,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     render: (text) => [directive('large_client_header_buffers', ...text.split(/ +/).map(literal))],
   },
   'worker-processes': {
+    access: 'harmless',
     value: textOf(/^(?:auto|[1-9][0-9]{0,3})$/, 'a number or auto'),
     fallback: 'auto',
     summary: 'worker processes',
@@ -106,69 +113,78 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     render: (text) => [directive('worker_processes', literal(text))],
   },
   'worker-cpu-affinity': {
+    access: 'harmless',
     value: textOf(/^(?:auto(?: [01]+)?|[01]+(?: [01]+)*)$/, 'CPU masks or auto'),
     fallback: '',
     summary: 'which CPUs workers are bound to',
     place: 'main',
     render: (text) => (text === '' ? [] : [directive('worker_cpu_affinity', ...text.split(' ').map(literal))]),
   },
-  'worker-shutdown-timeout': textAs(
-    'worker_shutdown_timeout',
-    nginxTime,
-    '240s',
-    'how long old workers may finish; unless it or enable-serial-reloads is set, the controller keeps them while they have sessions',
-    'main',
+  'worker-shutdown-timeout': harmless(
+    textAs(
+      'worker_shutdown_timeout',
+      nginxTime,
+      '240s',
+      'how long old workers may finish; unless it or enable-serial-reloads is set, the controller keeps them while they have sessions',
+      'main',
+    ),
   ),
-  'enable-serial-reloads': plain(flag, false, 'waits for old workers before the next reload'),
+  'enable-serial-reloads': harmless(plain(flag, false, 'waits for old workers before the next reload')),
   'max-worker-connections': {
+    access: 'harmless',
     ...numberAs('worker_connections', defaultConnections, '', 'connections of one worker', 'events'),
     value: integerFrom(0),
     // 0 is computed from the open files (generate/nginx-conf/render.ts); where those are not known the default stands for them.
     render: (n) => [directive('worker_connections', n === 0 ? defaultConnections : n)],
   },
   'max-worker-open-files': {
+    access: 'harmless',
     ...numberAs('worker_rlimit_nofile', 0, '', 'open files of one worker; 0 leaves the limit of the process', 'main'),
     value: integerFrom(0),
     render: (n) => (n === 0 ? [] : [directive('worker_rlimit_nofile', n)]),
   },
-  'enable-multi-accept': flagAs('multi_accept', true, 'accepts all waiting connections at once', 'events'),
-  'reuse-port': plain(flag, true, 'gives each worker its own listening socket'),
+  'enable-multi-accept': harmless(flagAs('multi_accept', true, 'accepts all waiting connections at once', 'events')),
+  'reuse-port': harmless(plain(flag, true, 'gives each worker its own listening socket')),
   'enable-aio-write': {
+    access: 'harmless',
     value: flag,
     fallback: true,
     summary: 'writes files in threads; ignored before nginx 1.25.4',
     place: 'http',
     render: (on) => (on ? [directive('aio_write', 'on')] : []),
   },
-  'bind-address': allowList(ipAddress, [], '127.0.0.1', 'addresses to listen on'),
-  'disable-ipv6': plain(flag, false, 'makes no IPv6 listeners'),
-  'disable-ipv6-dns': plain(flag, false, 'disables IPv6 lookups in the nginx resolver'),
-  'map-hash-bucket-size': { ...numberAs('map_hash_bucket_size', 64, '', 'hash size of maps'), value: bucketSize },
-  'server-name-hash-max-size': plain(positive, 1024, 'hash size of host names'),
-  'server-name-hash-bucket-size': plain(
-    integerFrom(0, 32_768),
-    0,
-    'hash bucket of host names; 0 is computed from the longest',
+  'bind-address': notSimulated(allowList(ipAddress, [], '127.0.0.1', 'addresses to listen on')),
+  'disable-ipv6': notSimulated(plain(flag, false, 'makes no IPv6 listeners')),
+  'disable-ipv6-dns': harmless(plain(flag, false, 'disables IPv6 lookups in the nginx resolver')),
+  'map-hash-bucket-size': harmless({
+    ...numberAs('map_hash_bucket_size', 64, '', 'hash size of maps'),
+    value: bucketSize,
+  }),
+  'server-name-hash-max-size': harmless(plain(positive, 1024, 'hash size of host names')),
+  'server-name-hash-bucket-size': harmless(
+    plain(integerFrom(0, 32_768), 0, 'hash bucket of host names; 0 is computed from the longest'),
   ),
   'proxy-headers-hash-max-size': {
+    access: 'harmless',
     ...numberAs('proxy_headers_hash_max_size', 512, '', 'hash size of headers'),
     value: positive,
   },
   'proxy-headers-hash-bucket-size': {
+    access: 'harmless',
     ...numberAs('proxy_headers_hash_bucket_size', 64, '', 'hash bucket of headers'),
     value: bucketSize,
   },
   'variables-hash-max-size': {
+    access: 'harmless',
     ...numberAs('variables_hash_max_size', 2048, '', 'hash size of variables'),
     value: positive,
   },
   'variables-hash-bucket-size': {
+    access: 'harmless',
     ...numberAs('variables_hash_bucket_size', 256, '', 'hash bucket of variables'),
     value: bucketSize,
   },
-  'lua-shared-dicts': goodItems(
-    sharedDict,
-    [],
-    'minimum sizes of the Lua shared dictionaries; they grow with their data',
+  'lua-shared-dicts': harmless(
+    goodItems(sharedDict, [], 'minimum sizes of the Lua shared dictionaries; they grow with their data'),
   ),
 }

@@ -8,6 +8,7 @@ import type { ValueParser } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { RiskLevel } from '../config-map/security.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
+import type { AccessEffect } from './access-effect.ts'
 import type { FeatureValues, Location } from './location.ts'
 import type { Server } from './server.ts'
 
@@ -42,6 +43,8 @@ export interface Annotation<T> {
   readonly invalid: InvalidValue
   /** Whether it restricts access. An invalid value then denies, rejects, or falls back to the strictest setting. */
   readonly protective?: boolean
+  /** Whether a change of it can affect access. An extension may omit it, which means `not-simulated`. */
+  readonly access?: AccessEffect
   /** The default in words, for the reference page and the fallback of a problem. */
   readonly fallback: string
   readonly summary: string
