@@ -38,7 +38,7 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   /** The current status, then every change of it; progress of frames at most once a second. */
   readonly status$: Observable<InformerStatus>
   readonly hasSynced: boolean
-  /** Starts watching; later calls do nothing. An abort of the signal closes the informer. */
+  /** Starts watching; later calls do nothing. The informer closes when the signal aborts or its cluster closes. */
   start(options?: { readonly signal?: AbortSignal }): this
   /**
    * Resolves when the initial list is in the store. Rejects if the signal aborts or the informer is closed first; if a
@@ -118,6 +118,8 @@ export function createInformer<T extends KubeObject, Index extends string = neve
         return informer
       }
       signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: life.signal })
+      const forget = source.onClose?.(informer.close)
+      life.signal.addEventListener('abort', () => forget?.())
       running = runWatch(source, options, {
         event: (event) => {
           const events = writer.apply(event)

@@ -58,6 +58,8 @@ export type WatchFrame<T> =
 export interface ResourceSource<T extends KubeObject> {
   list(options: ListOptions, signal: AbortSignal): Promise<ListPage<T>>
   watch(options: WatchOptions, signal: AbortSignal): Promise<AsyncIterable<WatchFrame<T>>>
+  /** The `onClose` of its cluster. */
+  readonly onClose?: Cluster['onClose']
 }
 
 /** Selects the objects of a resource that are listed and watched, and how much of each is kept. */
@@ -98,6 +100,11 @@ export interface Cluster {
    * ten times.
    */
   request<T = unknown>(request: ClusterRequest): Promise<T>
-  /** Ends every connection; resolves when the sockets are closed. */
+  /**
+   * Ends the informers, watches and elections that run on the cluster, and every connection. Resolves when the sockets
+   * are closed. Only a later call of yours connects again.
+   */
   close(): Promise<void>
+  /** Makes the next `close` call `stop` and wait for it. The returned function cancels that. */
+  onClose?(stop: () => void | Promise<void>): () => void
 }

@@ -47,11 +47,13 @@ export interface Leadership {
 }
 
 const jitterFactor = 1.2
+/** The reason of an abort after which no request may follow, so the Lease is left to expire. */
+const clusterClosed = Symbol('the cluster was closed')
 
 /**
  * Takes part in an election for as long as someone is subscribed. Emits on every change of leader, first with the state
  * that the first attempt found. When the API server cannot be reached within the renew deadline, `isLeader` turns false
- * before others may take the lease. Unsubscribing releases it.
+ * before others may take the lease. Unsubscribing releases it. Closing the cluster ends the election without a release.
  *
  * @throws Error when the durations contradict each other
  */
@@ -59,15 +61,27 @@ export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observab
   const election = electionOf(lease)
   return new Observable((subscriber) => {
     const life = new AbortController()
-    void campaign(cluster, election, life.signal, (leadership) => subscriber.next(leadership))
-    return () => life.abort()
+    let isLeader = false
+    const forget = cluster.onClose?.(() => {
+      life.abort(clusterClosed)
+      if (isLeader) subscriber.next({ isLeader: false, leader: undefined })
+      subscriber.complete()
+    })
+    void campaign(cluster, election, life.signal, (leadership) => {
+      isLeader = leadership.isLeader
+      subscriber.next(leadership)
+    })
+    return () => {
+      forget?.()
+      life.abort()
+    }
   })
 }
 
 /**
  * Campaigns until leading, then runs `lead` with a signal that aborts when leadership is lost or `signal` aborts; after a
- * loss it campaigns again. Resolves when `signal` aborts, or when `lead` returns by itself while leading. The lease is
- * released only after `lead` has returned.
+ * loss it campaigns again. Resolves when `signal` aborts, the cluster closes, or `lead` returns by itself while leading.
+ * The lease is released only after `lead` has returned, and not on a closed cluster.
  */
 export async function runAsLeader(
   cluster: Cluster,
@@ -79,6 +93,7 @@ export async function runAsLeader(
   const stop = (): void => life.abort()
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
+  const forget = cluster.onClose?.(() => life.abort(clusterClosed))
   let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
   let failure: { readonly error: unknown } | undefined
   const begin = (): void => {
@@ -115,6 +130,7 @@ export async function runAsLeader(
     )
   } finally {
     lease.signal.removeEventListener('abort', stop)
+    forget?.()
   }
   if (failure !== undefined) throw failure.error
 }
@@ -176,6 +192,7 @@ async function campaign(
     if (told?.isLeader && !stillLeads(state, election)) await announce(false)
   }
   await beforeRelease()
+  if (signal.reason === clusterClosed) return
   if (election.isReleased && (isClaimInDoubt || leaseHolder(state) === election.claim.identity))
     await release(cluster, election)
 }

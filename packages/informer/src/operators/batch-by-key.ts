@@ -18,6 +18,7 @@ export function batchByKey<T extends KubeObject>(options: {
       let batch = new Map<ObjectKey, InformerEvent<T>>()
       let timer: Subscription | undefined
       const flush = (): void => {
+        timer?.unsubscribe()
         timer = undefined
         const full = batch
         batch = new Map()

@@ -9,7 +9,8 @@ import type { WatchResourceOptions } from './watch-options.ts'
 
 /**
  * Watches a resource for as long as someone is subscribed: the whole state first, then changes, healed after any
- * failure. The stream never errors and never completes; failures go to `onError`. Unsubscribing aborts the request.
+ * failure. The stream never errors, and completes only when the cluster closes; failures go to `onError`.
+ * Unsubscribing aborts the request.
  *
  * @see client-go `Reflector`, kube-rs `watcher`
  * @example
@@ -24,6 +25,10 @@ export function watchResource<T extends KubeObject>(
       event: (event) => subscriber.next(event),
       error: (error) => options.onError?.(error),
     })
-    return () => void watch.close()
+    const forget = source.onClose?.(() => subscriber.complete())
+    return () => {
+      forget?.()
+      void watch.close()
+    }
   })
 }

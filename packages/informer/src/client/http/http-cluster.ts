@@ -18,11 +18,23 @@ export function createHttpCluster(login: Login, options: HttpClientOptions = {})
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(login, options), options, clock)
   const retrying = withRetries(client)
+  const running = new Set<() => void | Promise<void>>()
+  const onClose: NonNullable<Cluster['onClose']> = (stop) => {
+    running.add(stop)
+    return () => void running.delete(stop)
+  }
   return {
-    source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> =>
-      createHttpSource(scope?.retries ? retrying : client, resource, scope),
+    source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> => ({
+      ...createHttpSource(scope?.retries ? retrying : client, resource, scope),
+      onClose,
+    }),
     request: (request) => sendRequest(retrying, request),
-    close: () => client.close(),
+    onClose,
+    async close() {
+      const stopped = [...running].map((stop) => stop())
+      running.clear()
+      await Promise.all([...stopped, client.close()])
+    },
   }
 }
 
