@@ -2,8 +2,10 @@
 
 /** What each code means, one line each; `docs/errors.md` is generated from it. */
 export const modelProblemCodes = {
+  MODEL_ASSUMED: 'The objects have Namespaces or IngressClasses, but lack one that is in use. It is assumed to exist.',
   MODEL_FIELD_TYPE:
-    'A field has the wrong type, such as an annotation that is not a string, or the API version was removed. The object is skipped.',
+    'A field has the wrong type or is not one of its allowed values, such as an annotation that is not a string; or the kind or API version does not exist. The object is skipped.',
+  MODEL_FIELD_UNKNOWN: 'A field is unknown, and its name is close to that of a known one. The field is ignored.',
   MODEL_NOT_AN_OBJECT:
     'A YAML document or a value is not a Kubernetes object: apiVersion or kind is missing. It is skipped.',
   MODEL_YAML: 'A document is not valid YAML or JSON, or exceeds an input limit. It is skipped.',

@@ -50,8 +50,11 @@ function withPlainFrom(policy: KubeObject): KubeObject {
   return { ...policy, spec: { ...spec, ingress } } as KubeObject
 }
 
-/** The objects that have a kind, without null fields, and an error for each of the others. */
-export function receivedObjects(given: Iterable<AnyObject>): {
+/** The objects that have a kind, without null fields, and an error for each of the others, numbered from `first`. */
+export function receivedObjects(
+  given: Iterable<AnyObject>,
+  first = 0,
+): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
@@ -61,7 +64,7 @@ export function receivedObjects(given: Iterable<AnyObject>): {
     const object = typeof item === 'object' && item !== null ? receivedObject(item) : {}
     if (typeof object.kind === 'string' && object.kind !== '') objects.push(object)
     else {
-      const { name = `number ${objects.length + problems.length}`, namespace } = object.metadata ?? {}
+      const { name = `number ${first + objects.length + problems.length}`, namespace } = object.metadata ?? {}
       problems.push({
         code: 'MODEL_NOT_AN_OBJECT',
         severity: 'error',

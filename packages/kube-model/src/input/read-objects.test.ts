@@ -50,3 +50,91 @@ it("does not quote a Secret's value", () => {
   expect(problems).toHaveLength(1)
   expect(JSON.stringify(problems)).not.toContain('4711')
 })
+
+const withSpec = (kind, spec) => ({ kind, metadata: { name: 'a' }, spec })
+const withPath = (path) => withSpec('Ingress', { rules: [{ http: { paths: [path] } }] })
+const backend = { service: { name: 'web', port: { number: 80 } } }
+const inPath = 'spec.rules.0.http.paths.0'
+
+it.each([
+  [withSpec('Servise', {}), 'kind', 'did you mean Service?'],
+  [withSpec('Service', [{}]), 'spec', 'expected object, got array'],
+  [withSpec('Service', { type: 'Loadbalancer' }), 'spec.type', 'got "Loadbalancer"'],
+  [withSpec('Service', { externalTrafficPolicy: 'local' }), 'spec.externalTrafficPolicy', '"Local"'],
+  [withSpec('Service', { internalTrafficPolicy: 'local' }), 'spec.internalTrafficPolicy', '"Local"'],
+  [
+    withSpec('Service', { loadBalancerSourceRanges: '10.0.0.0/8' }),
+    'spec.loadBalancerSourceRanges',
+    'expected array, got string',
+  ],
+  [withSpec('Service', { ports: [{ port: '80' }] }), 'spec.ports.0.port', 'expected number'],
+  [{ ...web, status: { loadBalancer: { ingress: [{ ip: 5 }] } } }, 'status.loadBalancer.ingress.0.ip', 'got number'],
+  [
+    { ...withSpec('EndpointSlice'), endpoints: [{ conditions: { ready: 'false' } }] },
+    'endpoints.0.conditions.ready',
+    'boolean',
+  ],
+  [{ ...withSpec('ConfigMap'), data: ['a'] }, 'data', 'got array'],
+  [{ ...withSpec('Ingress'), apiVersion: 'networking.k8s.io/v1beta1' }, 'apiVersion', 'convert it'],
+  [withSpec('Ingress', { tls: [{ hosts: ['a.example;'] }] }), 'spec.tls.0.hosts.0', 'expected a host name'],
+  [withPath({ path: 'admin/', backend }), `${inPath}.path`, 'starts with /'],
+  [withPath({ pathType: 'prefix', backend }), `${inPath}.pathType`, '"Prefix"'],
+  [withPath({ path: '/' }), `${inPath}.backend`, 'got undefined'],
+  [withPath({ backend: {} }), `${inPath}.backend`, 'expected a resource, or a service'],
+  [withPath({ backend: { service: { name: 'web' } } }), `${inPath}.backend`, 'a port'],
+  [withPath({ backend: { service: { port: { name: 'http' } } } }), `${inPath}.backend`, 'a name'],
+])('rejects %j, and hands it back', (bad, path, text) => {
+  const problem = { severity: 'error', path, message: expect.stringContaining(text) }
+  expect(readObjects(bad)).toMatchObject({ objects: [], unread: [{ source: bad, problem }], problems: [problem] })
+})
+
+it.each([
+  ...['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName', ''].map((type) => withSpec('Service', { type })),
+  ...['Cluster', 'Local'].map((one) => withSpec('Service', { externalTrafficPolicy: one, internalTrafficPolicy: one })),
+  ...['Exact', 'Prefix', 'ImplementationSpecific'].map((pathType) => withPath({ path: '/a', pathType, backend })),
+  withPath({ path: '', backend: { resource: { kind: 'Bucket' } } }),
+  withPath({ backend: { service: { name: 'web', port: { name: 'http' } } } }),
+  withSpec('Ingress', { tls: [{ hosts: ['*.a-b.example'] }] }),
+  { ...withSpec('ConfigMap'), data: [] },
+  { ...withSpec('Gateway'), apiVersion: 'gateway.networking.k8s.io/v1beta1' },
+  withSpec('Egress', {}),
+])('accepts %j', (good) => {
+  expect(readObjects(good)).toMatchObject({ objects: [{ kind: good.kind }], unread: [], problems: [] })
+})
+
+it.each([
+  ['loadBalancerSourceRange', 'loadBalancerSourceRanges'],
+  ['loadbalancerSourceRange', 'loadBalancerSourceRanges'],
+  ['port', 'ports'],
+])('warns of the field %s, and keeps the object', (key, meant) => {
+  expect(readObjects(withSpec('Service', { [key]: [], selector: {}, posts1: [] }))).toMatchObject({
+    objects: [{ kind: 'Service' }],
+    problems: [
+      { code: 'MODEL_FIELD_UNKNOWN', severity: 'warning', path: 'spec', message: expect.stringContaining(`${meant}?`) },
+    ],
+  })
+})
+
+it('does not fall back to an earlier version of an object, which may lack its protection', () => {
+  const broken = { ...web, metadata: { name: 'web', namespace: 'default' }, spec: { loadBalancerSourceRanges: 5 } }
+  expect(readObjects([web, broken]).objects).toEqual([])
+  expect(readObjects([broken, web]).objects).toHaveLength(1)
+  expect(readObjects([web, { ...broken, apiVersion: 'serving.knative.dev/v1' }]).objects).toHaveLength(1)
+  expect(readObjects([web, { ...broken, metadata: { name: 'web', namespace: 'shop' } }]).objects).toHaveLength(1)
+})
+
+it('takes null for an absent value, except in a protection', () => {
+  const configMap = (key) => ({ kind: 'ConfigMap', metadata: { name: key }, data: { [key]: null, open: 'a' } })
+  const annotated = { kind: 'Ingress', metadata: { name: 'a', annotations: { guard: null } } }
+  const { problems } = readObjects([configMap('guard'), configMap('other'), annotated], {}, (key) => key !== 'other')
+  expect(problems.map(({ path }) => path)).toEqual(['data.guard', 'metadata.annotations.guard'])
+  expect(readObjects(annotated).problems).toEqual([])
+})
+
+it.each([
+  ['a: [\n---\nGOOD', 'a: ['],
+  ['GOOD\n---\nb: 1\na: [\n---\nGOOD', 'b: 1\na: ['],
+  ['GOOD\n---\nb: 1', 'b: 1'],
+])('hands back the text of the broken document in %j', (text, source) => {
+  expect(readObjects(text.replaceAll('GOOD', JSON.stringify(web))).unread).toMatchObject([{ source }])
+})

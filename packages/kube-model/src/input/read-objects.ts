@@ -5,46 +5,104 @@ import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
 import { parseManifests } from '../manifest.ts'
+import type { ConfigMap } from '../objects/config-map.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import { receivedObjects } from '../received.ts'
 import type { ObjectSource } from './object-source.ts'
-import { typeProblem } from './object-types.ts'
+import { rejection, typeProblems } from './object-types.ts'
 
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 
-/** The objects with the API server's defaults, and an error for each one that it could not decode. */
+/** An object, or the text of a document, that could not be read. It may have been a protection. */
+export interface Unread {
+  readonly source: KubeObject | string
+  readonly problem: Problem
+}
+
+/** What `readObjects` found. */
+export interface ReadObjects {
+  readonly objects: readonly KubeObject[]
+  readonly unread: readonly Unread[]
+  /** Includes those of `unread`. */
+  readonly problems: readonly Problem[]
+}
+
+interface Findings {
+  readonly unread: Unread[]
+  readonly problems: Problem[]
+}
+
+/**
+ * The objects with the API server's defaults, and an error for each one that it could not decode. The last version of an
+ * object counts, also if it cannot be read: an earlier one may lack its protection.
+ *
+ * @param isProtection - whether an annotation or ConfigMap key restricts access; `null` is then an error, not its absence
+ */
 export function readObjects(
   source: ObjectSource,
   options: ClassOptions & { readonly isPreview?: boolean } = {},
-): {
-  readonly objects: readonly KubeObject[]
-  readonly problems: readonly Problem[]
-} {
-  const problems: Problem[] = []
-  const received = receivedObjects(flatten(source, problems))
-  const valid: KubeObject[] = []
-  for (const object of received.objects) {
-    const problem = typeProblem(object)
-    if (problem === undefined) valid.push(object)
-    else problems.push(problem)
+  isProtection: (key: string) => boolean = () => false,
+): ReadObjects {
+  const findings: Findings = { unread: [], problems: [] }
+  const valid = new Map<string, KubeObject>()
+  for (const [at, item] of [...flatten(source, findings)].entries()) {
+    const received = receivedObjects([item], at)
+    const object = received.objects[0]
+    const problems =
+      object === undefined ? received.problems : [...nullProtection(item, isProtection), ...typeProblems(object)]
+    findings.problems.push(...problems)
+    const problem = problems.find(({ severity }) => severity === 'error')
+    const identity = identityOf(object ?? item)
+    if (problem === undefined) valid.set(identity, object ?? item)
+    else {
+      valid.delete(identity)
+      findings.unread.push({ source: item, problem })
+    }
   }
-  const objects = appliedObjects(valid)
+  const objects = appliedObjects([...valid.values()])
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
-  return { objects: complete.objects, problems: [...received.problems, ...problems, ...complete.problems] }
+  return { objects: complete.objects, unread: findings.unread, problems: [...findings.problems, ...complete.problems] }
 }
 
-function* flatten(source: ObjectSource, problems: Problem[]): Iterable<AnyObject> {
-  if (typeof source === 'string') yield* flatten(parseManifests(source, 'manifests'), problems)
-  else if (typeof source !== 'object' || source === null) yield {}
-  else if (Symbol.iterator in source) for (const part of source) yield* flatten(part, problems)
+function identityOf({ apiVersion, kind, metadata }: KubeObject): string {
+  // Knative has a kind Service too.
+  const isOtherService = kind === 'Service' && String(apiVersion).includes('/')
+  return JSON.stringify([kind, isOtherService, metadata?.namespace ?? 'default', metadata?.name])
+}
+
+function nullProtection(object: ConfigMap, isProtection: (key: string) => boolean): readonly Problem[] {
+  const maps = { 'metadata.annotations': object.metadata?.annotations, data: object.data }
+  return Object.entries(maps).flatMap(([path, map]) =>
+    Object.entries(map ?? {})
+      .filter(([key, value]) => value === null && isProtection(key))
+      .map(([key]) => rejection(object, `${path}.${key}`, 'expected string, got null')),
+  )
+}
+
+function* flatten(source: ObjectSource, findings: Findings): Iterable<AnyObject> {
+  if (typeof source === 'string') {
+    const parsed = parseManifests(source, 'manifests')
+    for (const problem of parsed.problems)
+      findings.unread.push({ source: documentAt(source, problem.position?.line ?? 1), problem })
+    yield* flatten(parsed, findings)
+  } else if (typeof source !== 'object' || source === null) yield {}
+  else if (Symbol.iterator in source) for (const part of source) yield* flatten(part, findings)
   else if (isParsed(source)) {
-    problems.push(...source.problems)
+    findings.problems.push(...source.problems)
     yield* source.objects
   } else if ('items' in source && Array.isArray(source.items)) {
-    for (const item of source.items) yield withTypeOfList(item, source)
+    for (const item of source.items) yield withTypeOfList(item ?? {}, source)
   } else yield source
+}
+
+/** The YAML document that holds a line, counted from 1. */
+function documentAt(text: string, line: number): string {
+  const lines = text.split('\n')
+  const start = lines.findLastIndex((one, at) => at < line && one.startsWith('---'))
+  const end = lines.findIndex((one, at) => at >= line && one.startsWith('---'))
+  return lines.slice(start + 1, end === -1 ? undefined : end).join('\n')
 }
 
 function isParsed(source: object): source is Extract<ObjectSource, { readonly problems: readonly Problem[] }> {
@@ -54,5 +112,5 @@ function isParsed(source: object): source is Extract<ObjectSource, { readonly pr
 /** The items of a ServiceList do not repeat their type. */
 function withTypeOfList(item: AnyObject, { apiVersion, kind: listKind }: KubeObject): AnyObject {
   const kind = listKind?.replace(/List$/, '')
-  return item?.kind || !kind ? item : { ...item, kind, ...(apiVersion && { apiVersion }) }
+  return item.kind || !kind ? item : { ...item, kind, ...(apiVersion && { apiVersion }) }
 }
