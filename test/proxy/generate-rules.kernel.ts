@@ -32,7 +32,9 @@ it.skipIf(whyNoNetns() !== undefined).each([
     const { text, command } = generateRules(objects, {
       mode,
       family,
-      installed: await netns.mustRun(`${iptables}-save`),
+      installed: await (mode === 'nftables'
+        ? netns.mustRun('nft', ['list', 'ruleset'])
+        : netns.mustRun(`${iptables}-save`)),
     })
     await netns.mustRun(command[0], command.slice(1), { input: text })
     await expect

@@ -1,6 +1,6 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { buildNftTable, buildRuleset, generateRules, planNftLoad, printSave, proxyOptions } from './index.ts'
 
 const addressed = { clusterIP: '10.96.4.4', clusterIPs: ['10.96.4.4'] }
@@ -50,4 +50,91 @@ it('buildRuleset names an object without a kind, also from a copied snapshot', (
 
 it('buildNftTable takes the options of proxyOptions', () => {
   expect(planNftLoad(undefined, buildNftTable([], options))).toContain('add table ip kube-proxy')
+})
+
+function balancer(loadBalancerSourceRanges, spec = addressed, ip = '203.0.113.5') {
+  const status = { loadBalancer: { ingress: [{ ip }] } }
+  return { ...service('shop/web', { ...spec, type: 'LoadBalancer', loadBalancerSourceRanges }), status }
+}
+
+it.each([
+  [['192.0.2.9'], ['0.0.0.0/32'], ['IPT_SOURCE_RANGE']],
+  [['192.0.2.9', 'fd00::/64'], ['0.0.0.0/32'], ['IPT_SOURCE_RANGE']],
+  [['192.0.2.9', '10.1.0.0/16'], ['10.1.0.0/16'], ['IPT_SOURCE_RANGE']],
+  [['fd00::/64', '10.1.0.0/16'], ['10.1.0.0/16'], []],
+  [['fd00::/64'], [], ['IPT_SOURCE_RANGE']],
+  [['fd00::/64', '0.0.0.0/0'], [], []],
+  [undefined, [], []],
+])('the source ranges %j restrict to %j', (ranges, admitted, codes) => {
+  const { text, problems } = generateRules([balancer(ranges), slice])
+  expect([...text.matchAll(/^-A KUBE-FW-.* -s (\S+)/gm)].map(([, range]) => range)).toEqual(admitted)
+  expect(problems.map(({ code }) => code)).toEqual(codes)
+})
+
+it('does the same for IPv6', () => {
+  const spec = { clusterIP: 'fd00:96::4', clusterIPs: ['fd00:96::4'], ipFamilies: ['IPv6'] }
+  const generate = (range) =>
+    generateRules([balancer([range], spec, 'fd00:5::5'), endpointSlice('shop/web', ['fd00:244::1'])], { family: 6 })
+  expect(generate('fd00::1')).toMatchObject({
+    text: expect.stringContaining('-s ::/128'),
+    command: ['ip6tables-restore', '--noflush', '--wait'],
+  })
+  expect(generate('10.0.0.0/8').problems).toMatchObject([
+    { severity: 'warning', path: 'spec.loadBalancerSourceRanges' },
+  ])
+  expect(generate('::/0').problems).toEqual([])
+})
+
+it('says nothing of ranges where there is no load balancer address', () => {
+  expect(generateRules([{ ...balancer(['fd00::/64']), status: {} }, slice]).problems).toEqual([])
+})
+
+it('removes the jumps that loads without installed have repeated', () => {
+  const saved = printSave(buildRuleset(snapshotOf([web, slice]), options).ruleset)
+  const installed = saved.replace(/^-A OUTPUT .* KUBE-SERVICES\n/m, '$&$&$&')
+  expect(generateRules([web, slice], { installed }).text).toMatch(/^\*\w+\n(-D OUTPUT .* KUBE-SERVICES\n){2}COMMIT\n$/)
+})
+
+it('plans nothing for an installed Service that has only filter rules', () => {
+  const local = [service('shop/web', { ...addressed, internalTrafficPolicy: 'Local' }), slice]
+  const installed = printSave(buildRuleset(snapshotOf(local), options).ruleset)
+  expect(generateRules(local, { installed, nodeName: 'a' })).toMatchObject({ text: '', problems: [] })
+})
+
+describe('in nftables mode', () => {
+  const sticky = service('shop/web', { ...addressed, sessionAffinity: 'ClientIP' })
+  const generate = (installed, objects = [sticky, slice]) => generateRules(objects, { mode: 'nftables', installed })
+  const listing = (name, priority, flags = '') =>
+    `table ${name} {\n${flags}\tchain nat-output {\n\t\ttype nat hook output priority ${priority}; policy accept;\n\t}\n}\n`
+
+  it.each([
+    [listing('ip kube-proxy', '-100'), false],
+    [listing('ip other', '0') + listing('ip kube-proxy', 'dstnat'), false],
+    [listing('ip kube-proxy', 'filter - 100'), false],
+    [listing('ip kube-proxy', 'srcnat - 200'), false],
+    [listing('ip kube-proxy', 'dstnat + 10'), true],
+    [listing('ip kube-proxy', '-100', '\tflags dormant\n'), true],
+    [listing('ip kube-proxy', '-100').replaceAll('\t', ''), true],
+    [listing('ip6 kube-proxy', '-100'), true],
+    ['\n', true],
+    [undefined, true],
+  ])('after %j, replacing the table is %s', (installed, isReplaced) => {
+    const { text, command, problems } = generate(installed)
+    expect([text.includes('delete table'), command, problems]).toEqual([isReplaced, ['nft', '-f', '-'], []])
+  })
+
+  it('warns that affinity is lost if installed comes from iptables-save', () => {
+    expect(generate('*nat\nCOMMIT\n').problems).toMatchObject([{ code: 'IPT_INSTALLED_FORMAT', severity: 'warning' }])
+    expect(generate('*nat\nCOMMIT\n', [web, slice]).problems).toEqual([])
+  })
+
+  it('drops what goes to an unused address of a ServiceCIDR of its family', () => {
+    const cidr = {
+      kind: 'ServiceCIDR',
+      metadata: { name: 'a' },
+      spec: { cidrs: ['10.96.0.0/12', 'fd00:96::/112', 'x'] },
+    }
+    const { text } = generate('', [cidr, { kind: 'ServiceCIDR', metadata: { name: 'b' } }])
+    expect([text.includes('10.96.0.0/12'), text.includes('fd00')]).toEqual([true, false])
+  })
 })

@@ -12,7 +12,8 @@ import {
 } from '@kubewire/kube-model'
 import { readObjects } from '@kubewire/kube-model/internal/input'
 import { buildNftTable } from './nftables/build-table.ts'
-import { planNftLoad } from './nftables/plan-load.ts'
+import { isNftRuleset } from './nftables/parse-ruleset.ts'
+import { planNftReload } from './nftables/plan-reload.ts'
 import { buildRuleset } from './one-ruleset.ts'
 import { planRestore } from './plan/plan.ts'
 import { printStep } from './plan/print-step.ts'
@@ -20,6 +21,7 @@ import type { LocalDetector } from './proxy/local-traffic.ts'
 import { sliceServiceKey } from './proxy/merge-slices.ts'
 import { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 import type { PortView } from './proxy/sections/section.ts'
+import type { ServicePortFacts } from './proxy/service-port.ts'
 import { parseSave } from './text/parse-save.ts'
 import { unprintedTables } from './text/unprinted-tables.ts'
 
@@ -32,8 +34,9 @@ export interface GenerateRulesOptions extends Partial<ProxyOptions> {
   /** The Pod network, such as `10.244.0.0/16`. Traffic to a cluster IP from outside it is masqueraded. */
   readonly clusterCidr?: string
   /**
-   * In iptables mode, the output of `iptables-save`. The text then holds only what differs. Without it, a second load
-   * repeats the jumps and leaves unused chains behind.
+   * The output of `iptables-save`, or in nftables mode of `nft list ruleset`. The text then holds only what differs.
+   * Without it, a second load repeats the jumps and leaves unused chains behind, or in nftables mode forgets session
+   * affinity.
    */
   readonly installed?: string
 }
@@ -77,14 +80,21 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   const input = readObjects(objects, options)
   const snapshot = snapshotOf(input.objects)
   const built = buildRuleset(snapshot, proxy)
-  const problems = [...input.problems, ...built.problems, ...missingEndpoints(built.ports, snapshot, proxy)]
+  const problems = [
+    ...input.problems,
+    ...built.problems,
+    ...missingEndpoints(built.ports, snapshot, proxy),
+    ...rangesOfOtherFamily(built.ports, snapshot, family),
+  ]
 
   if (mode === 'nftables') {
     const serviceCidrs = [...snapshot.serviceCidrs]
       .flatMap(({ spec }) => spec?.cidrs ?? [])
       .flatMap((text) => parseCidr(text) ?? [])
       .filter((cidr) => cidr.family === family)
-    const text = planNftLoad(undefined, buildNftTable(built.ports, { ...proxy, serviceCidrs }))
+    const text = planNftReload(installed, buildNftTable(built.ports, { ...proxy, serviceCidrs }))
+    const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
+    if (isOtherFormat) problems.push(...forgottenAffinity(built.ports))
     return { text, command: ['nft', '-f', '-'], problems }
   }
 
@@ -92,7 +102,9 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   if (unprinted !== undefined) throw new Error(`installed lacks the table ${unprinted}: iptables-save cannot print it`)
   const saved = parseSave(installed, { family })
   // The plan for iptables-legacy is a single transaction, which iptables-nft loads too.
-  const text = planRestore(saved.value, built.ruleset, { backend: 'legacy' }).map(printStep).join('')
+  const planned = planRestore(saved.value, built.ruleset, { backend: 'legacy' }).map(printStep).join('')
+  // New chains are planned by estimate, so a table may turn out to need nothing.
+  const text = planned.replaceAll(/^\*\w+\nCOMMIT\n/gm, '')
   const program = family === 4 ? 'iptables-restore' : 'ip6tables-restore'
   return { text, command: [program, '--noflush', '--wait'], problems: [...problems, ...saved.problems] }
 }
@@ -106,8 +118,7 @@ function podNetwork(text: string, family: IpFamily): LocalDetector {
 /** The Services that get no endpoint because the caller left something out. */
 function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot, options: ProxyOptions): Problem[] {
   const withSlices = new Set([...snapshot.endpointSlices].map((slice) => sliceServiceKey(slice, options.family)))
-  const services = new Map(ports.map(({ facts }) => [objectKey(facts.namespace, facts.serviceName), facts]))
-  return [...services].flatMap(([key, { service, isInternalLocal, isExternalLocal }]): Problem[] => {
+  return [...byService(ports)].flatMap(([key, { service, isInternalLocal, isExternalLocal }]): Problem[] => {
     const warning = { code: 'IPT_SERVICE_NO_ENDPOINTS', severity: 'warning', object: service, path: '' } as const
     if (!withSlices.has(key)) {
       const message = `pass its IPv${options.family} EndpointSlices too, labelled kubernetes.io/service-name=${service.name}`
@@ -122,4 +133,39 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
       },
     ]
   })
+}
+
+/** COMPAT: kube-proxy ignores the ranges of the other family, and takes an empty list for no restriction. */
+function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
+  return [...byService(ports).values()].flatMap(({ service, vips, sourceRanges }): Problem | [] => {
+    const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
+    const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
+    if (vips.length === 0 || sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+    return {
+      code: 'IPT_SOURCE_RANGE',
+      severity: 'warning',
+      object: service,
+      path: 'spec.loadBalancerSourceRanges',
+      message: `none of the ranges is IPv${family}`,
+      fallback: `every IPv${family} client is admitted, as by kube-proxy`,
+    }
+  })
+}
+
+function forgottenAffinity(ports: readonly PortView[]): Problem[] {
+  return [...byService(ports).values()]
+    .filter(({ affinitySeconds }) => affinitySeconds !== undefined)
+    .map(({ service }) => ({
+      code: 'IPT_INSTALLED_FORMAT',
+      severity: 'warning',
+      object: service,
+      path: 'spec.sessionAffinity',
+      message: 'expected the output of nft list ruleset as the option installed',
+      fallback: 'the table is replaced, and clients may change their endpoint',
+    }))
+}
+
+/** The facts of one port of each Service. */
+function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortFacts> {
+  return new Map(ports.map(({ facts }) => [objectKey(facts.namespace, facts.serviceName), facts]))
 }

@@ -10,7 +10,9 @@ export const problemCodes = {
   IPT_SERVICE_NO_ENDPOINTS:
     'The input of `generateRules` lacks the EndpointSlices of a Service, or the node name for its Local traffic policy.',
   IPT_SERVICE_PORT: 'A port number of a Service is outside 1 to 65535, or its protocol is unknown.',
-  IPT_SOURCE_RANGE: 'A load balancer source range is not a valid CIDR.',
+  IPT_SOURCE_RANGE:
+    'A load balancer source range is not a valid CIDR, so it admits nobody; or no range is of the address family in use.',
+  IPT_INSTALLED_FORMAT: 'In nftables mode, the option `installed` of `generateRules` is not a listing of nft.',
   IPT_ENDPOINT_ADDRESS: 'An endpoint address is invalid or does not match the addressType of its EndpointSlice.',
   IPT_ENDPOINT_PORT: 'A port of an EndpointSlice is outside 1 to 65535, or its protocol is unknown.',
   IPT_CONFIG_TEXT: 'The configuration file cannot be read or is neither YAML nor JSON.',

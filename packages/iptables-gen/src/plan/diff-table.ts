@@ -220,8 +220,10 @@ function diffChains(installed: Table, wanted: Table, context: Context): void {
 function diffChain(before: Chain | undefined, chain: Chain, { draft, table, family }: Context): void {
   if (before === chain) return
   const isDispatch = isDispatchChain(table, chain.name)
-  if (chain.policy !== undefined) draft.inserts.push(...missingJumps(chain, before, family))
-  else if (isShared(chain)) draft.ensures.push(...(before === undefined ? [chain.name] : []))
+  if (chain.policy !== undefined) {
+    draft.inserts.push(...missingJumps(chain, before, family))
+    draft.deletes.push(...repeatedJumps(chain, before, family))
+  } else if (isShared(chain)) draft.ensures.push(...(before === undefined ? [chain.name] : []))
   else if (before === undefined && isDispatch) draft.rewrites.push(rewritten(chain))
   else if (before === undefined) draft.creates.push({ ruleCount: chain.rules.length, make: () => [chain] })
   else if (isDispatch) {
@@ -252,6 +254,16 @@ function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily)
     .toReversed()
     .filter((rule) => !present.has(printSaveRule(rule, family)))
     .map((rule) => ({ chain: chain.name, rule }))
+}
+
+// Each deletion removes the first of the equal rules, so the oldest one stays.
+function repeatedJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
+  const present = before?.rules.map((rule) => printSaveRule(rule, family)) ?? []
+  return chain.rules.flatMap((rule) => {
+    const text = printSaveRule(rule, family)
+    const copies = present.filter((one) => one === text).slice(1)
+    return copies.map(() => ({ chain: chain.name, rule }))
+  })
 }
 
 interface RuleEdits {

@@ -193,6 +193,11 @@ function isPort(value: number): boolean {
   return Number.isInteger(value) && value > 0 && value <= 65_535
 }
 
+/** The unspecified address, from which no connection comes. */
+function noClient(family: IpFamily): Cidr {
+  return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
+}
+
 // Reads addresses of one Service and collects what does not parse.
 class ServiceReading {
   readonly problems: Problem[] = []
@@ -219,22 +224,27 @@ class ServiceReading {
     return found
   }
 
-  /** Ranges of the family; COMPAT: one of length 0 lifts the restriction (kube-proxy 1.36 pkg/proxy/serviceport.go). */
+  /**
+   * Ranges of the family. An invalid one admits nobody, and still restricts.
+   * COMPAT: one of length 0 lifts the restriction (kube-proxy 1.36 pkg/proxy/serviceport.go).
+   */
   sourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
     if (texts.length === 0) return none
     const ranges: Cidr[] = []
+    let hasInvalid = false
     for (const text of texts) {
-      const trimmed = text.trim()
-      const cidr = parseCidrSloppy(trimmed)
-      if (cidr === undefined)
+      const cidr = parseCidrSloppy(text.trim())
+      if (cidr === undefined) {
+        hasInvalid = true
         this.problem(
           'IPT_SOURCE_RANGE',
           'spec.loadBalancerSourceRanges',
           `expected a CIDR, found ${quoteFound(text)}`,
-          'it is ignored',
+          'only clients in the valid ranges are admitted',
         )
-      else if (cidr.family === family) ranges.push(cidr)
+      } else if (cidr.family === family) ranges.push(cidr)
     }
+    if (hasInvalid && ranges.length === 0) return [noClient(family)]
     return ranges.some((range) => range.bits === 0) ? [] : ranges
   }
 }

@@ -1,0 +1,32 @@
+// From what `nft list ruleset` prints to the wanted table, in one transaction. The sets that clients fill are not
+// touched, so session affinity survives.
+
+import { diffNftListing } from './diff-listing.ts'
+import { parseNftListing } from './parse-listing.ts'
+import { planNft, planNftLoad } from './plan-load.ts'
+import { type NftTable, nftTableName } from './table.ts'
+
+/** The text for `nft -f`; empty when nothing differs. A table that is missing or cannot be edited is replaced. */
+export function planNftReload(listing: string, wanted: NftTable): string {
+  const { family } = wanted
+  const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
+  const text = ownTable.exec(listing)?.[0] ?? ''
+  const listed = parseNftListing(withNumericPriorities(text))
+  const isEditable = Object.keys(listed.chains).length > 0 && !/^\tflags .*dormant/m.test(text)
+  const changes = isEditable ? diffNftListing(listed, wanted) : undefined
+  if (changes === undefined) return planNftLoad(undefined, wanted)
+  return planNft(changes, { family, takesRulesInChains: false })
+    .map((step) => step.text())
+    .join('')
+}
+
+/** nft(8), "Standard priority names". */
+const priorities: { readonly [name: string]: number } = { dstnat: -100, filter: 0, srcnat: 100 }
+
+/** Without `-y`, nft prints a priority such as -10 as `filter - 10`. */
+function withNumericPriorities(text: string): string {
+  return text.replaceAll(
+    / priority (dstnat|filter|srcnat)(?: ([+-]) (\d+))?;/g,
+    (_, name: string, sign = '+', offset = '0') => ` priority ${(priorities[name] ?? 0) + Number(sign + offset)};`,
+  )
+}
