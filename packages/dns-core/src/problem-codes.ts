@@ -10,5 +10,7 @@ export const dnsProblemCodes = {
   DNS_PLUGIN_CONFIG:
     'The arguments or a property of a plugin are invalid, so the Corefile is rejected. The message follows that of CoreDNS.',
   DNS_SERVICE_NO_RECORDS:
-    'A Service has no records because the objects lack its Namespace, cluster IP or EndpointSlices.',
+    'A Service has no records because the objects lack its Namespace, cluster IP or EndpointSlices, or an address is invalid.',
+  DNS_NEEDS_OPTION: 'The Corefile names a file or a variable that the options `files` and `env` do not have.',
+  DNS_NEEDS_NETWORK: '`createResolver` has no network, so it does not forward, and serves one listener.',
 } as const

@@ -75,7 +75,8 @@ export function clusterService(service: Service): ClusterService {
     name: service.metadata?.name ?? '',
     namespace: service.metadata?.namespace ?? '',
     kind,
-    addresses: all,
+    // Any other text would be taken for a host name, and become a CNAME.
+    addresses: kind === 'clusterIP' ? all.filter((text) => recordFamily(text) !== 'name') : all,
     externalAddresses: [...(spec.externalIPs ?? []), ...balancers.map((b) => b.ip || b.hostname || '')],
     externalName: spec.externalName ?? '',
     ports: namedPorts(spec.ports),
@@ -119,9 +120,11 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   for (const endpoint of readyEndpoints) {
     const targetName = endpoint.targetRef?.name ?? ''
     for (const address of endpoint.addresses ?? []) {
+      const family = recordFamily(address)
+      if (family === 'name' && slice.addressType !== 'FQDN') continue
       addresses.push({
         address,
-        family: recordFamily(address),
+        family,
         hostname: endpoint.hostname ?? '',
         // COMPAT: names that are too long for a label are dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
         targetName: targetName.length < 64 ? targetName : '',

@@ -139,3 +139,125 @@ describe('a plugin', () => {
     expect(() => createResolver([], { plugins: [{ name: 'own', summary: '' }] })).toThrow('definePlugin')
   })
 })
+
+const block = (line) => `. {\nkubernetes cluster.local\n${line}\n}`
+const ask = async (resolver, asked = name) => {
+  const { rcode, answers } = await resolver.answer(query('A', asked))
+  return [rcode, ...answers.map(({ data }) => data)].join(' ')
+}
+const named = ({ problems }) => problems.map(({ code, severity, object }) => `${severity} ${code} ${object.name}`)
+
+describe('the files of a Corefile', () => {
+  const acl = 'acl {\nblock\n}'
+  const zone = '@ 60 SOA ns me 1 2 3 4 5\nwww 60 A 192.0.2.3\n'
+
+  it.each([
+    [
+      '/etc/custom/*.override',
+      { '/etc/custom/a.override': acl, '/etc/custom/deep/b.override': '}', '/etc/custom/axoverride': '}' },
+    ],
+    [
+      '/etc/custom/a.override',
+      { '/etc/custom/a.override': acl, '/etc/custom/a.override2': '}', '/x/etc/custom/a.override': '}' },
+    ],
+    ['./custom/?.conf', { 'custom//a.conf': acl, 'custom/ab.conf': '}' }],
+    ['a/first', { 'a/first': 'import ../b/second', 'b/second': 'import /third', '/third': acl }],
+    ['../../up', { '../../up': acl, up: '}' }],
+    ['d/*', { 'd/2': '}', 'd/1': 'acl {\nblock' }],
+  ])('imports %s', async (pattern, files) => {
+    const options = { corefile: block(`import ${pattern}`), files }
+    const resolver = createResolver(tea, options)
+    expect([await ask(resolver), resolver.problems]).toEqual(['REFUSED', []])
+    expect((await queryDns({ ...options, name })).rcode).toBe('REFUSED')
+  })
+
+  it.each([
+    ['file db example.org', { db: zone }],
+    ['auto example.org {\ndirectory /zones\n}', { '/zones/db.example.org': zone }],
+    ['auto example.org {\ndirectory .\n}', { 'db.example.org': zone, '/db.example.org': 'x' }],
+    ['hosts my/hosts', { './my/hosts': '192.0.2.3 www.example.org' }],
+  ])('serves %j', async (line, files) => {
+    const resolver = createResolver([], { corefile: block(line), files })
+    expect([await ask(resolver, 'www.example.org'), resolver.problems]).toEqual(['NOERROR 192.0.2.3', []])
+  })
+
+  it.each([
+    [block('file db example.org'), 'plugin/file'],
+    [block('nope'), 'nope'],
+    ['. {\nk8s_external example.org\n}', 'plugin/k8s_external'],
+    ['https://. {\ntls a b\nwhoami\n}', 'plain DNS'],
+  ])('throws for %j', (corefile, text) => {
+    expect(() => createResolver([], { corefile, files: { db: `${zone}bad A 1.2.3\n` } })).toThrow(text)
+  })
+
+  it.each([
+    ['import custom/*.overide', ['DNS_NEEDS_OPTION custom/*.overide']],
+    ['file db example.org', ['DNS_NEEDS_OPTION db']],
+    ['file db example.org {\nreload 0\n}', ['DNS_NEEDS_OPTION db', 'DNS_NEEDS_OPTION file']],
+    ['log {$ZONE}', ['DNS_NEEDS_OPTION ZONE']],
+    ['hosts {\nfallthrough\n}', []],
+    ['autopath /etc/resolv.conf', ['DNS_NEEDS_OPTION autopath']],
+    ['loadbalance weighted weights {\nreload 0s\n}', ['DNS_NEEDS_OPTION weights']],
+    ['forward . 192.0.2.7', ['DNS_NEEDS_NETWORK forward']],
+    ['forward . /etc/resolv.conf', ['DNS_NEEDS_OPTION forward', 'DNS_NEEDS_NETWORK forward']],
+  ])('says what %j lacks, and serves the cluster', async (line, problems) => {
+    const resolver = createResolver(tea, { corefile: block(line) })
+    expect([await ask(resolver), named(resolver)]).toEqual([
+      'NOERROR 10.96.4.4',
+      problems.map((one) => `warning ${one}`),
+    ])
+  })
+
+  it('takes variables from env', async () => {
+    const resolver = createResolver(tea, { corefile: '. {\nkubernetes {$ZONE}\n}', env: { ZONE: 'cluster.local' } })
+    expect([await ask(resolver), resolver.problems]).toEqual(['NOERROR 10.96.4.4', []])
+  })
+})
+
+it('prefers port 53, and names the other listeners', async () => {
+  const resolver = createResolver(tea, { corefile: `example.org:5353 {\nwhoami\n}\n${block('')}` })
+  expect([await ask(resolver), named(resolver)]).toEqual([
+    'NOERROR 10.96.4.4',
+    ['warning DNS_NEEDS_NETWORK dns://:5353'],
+  ])
+  expect(await ask(createResolver(tea, { corefile: block('').replace('.', '.:1053') }))).toBe('NOERROR 10.96.4.4')
+})
+
+it('loadbalance shuffles only with the option random', async () => {
+  const objects = [headless, endpointSlice('shop/tea', ['10.244.0.1', '10.244.0.2'])]
+  const orders = async (options) => {
+    const resolver = createResolver(objects, { corefile: block('loadbalance'), ...options })
+    return new Set(await Promise.all(Array.from({ length: 8 }, () => ask(resolver)))).size
+  }
+  let turn = 0
+  expect([await orders({}), await orders({ random: () => (turn++ * 0.37) % 1 })]).toEqual([1, 2])
+})
+
+it.each([
+  ['a redacted cluster IP', [{ ...tea, spec: { clusterIP: '***HIDDEN***' } }], 'spec.clusterIP'],
+  ['no cluster IP', [{ ...tea, spec: {} }], 'spec.clusterIP'],
+  ['a redacted endpoint', [headless, endpointSlice('shop/tea', ['***HIDDEN***'])], 'endpoints'],
+])('has no record for %s, and says so', async (_, objects, path) => {
+  const resolver = createResolver(objects)
+  expect([await ask(resolver), resolver.problems]).toMatchObject([
+    'NXDOMAIN',
+    [{ code: 'DNS_SERVICE_NO_RECORDS', path }],
+  ])
+})
+
+it('names an assumed Namespace if others were passed', () => {
+  expect(named(createResolver([tea, namespace('blog')]))).toEqual(['warning MODEL_ASSUMED shop'])
+})
+
+it('names the server with localAddresses', async () => {
+  expect(await ask(createResolver([], { localAddresses: ['192.0.2.9'] }), 'ns.dns.cluster.local')).toBe(
+    'NOERROR 192.0.2.9',
+  )
+})
+
+it('answerBytes repeats a question with a dot inside a label', async () => {
+  const bytes = encode({ ...query('A', 'a_b.shop.svc.cluster.local') })
+  bytes[bytes.indexOf('_')] = '.'.charCodeAt(0)
+  const [response, ...more] = await createResolver(tea).answerBytes(bytes)
+  expect([Buffer.from(response.subarray(12, bytes.length)), more]).toEqual([bytes.subarray(12), []])
+})

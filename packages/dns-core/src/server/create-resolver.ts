@@ -1,24 +1,25 @@
 // A packet of dns-packet in, a packet out. Both pass through the daemon's codec, so that they mean what they would on the wire.
 
-import { type ObjectSource, type Problem, snapshotOf } from '@kubewire/kube-model'
+import { type KubeObject, type ObjectSource, type Problem, refOf, snapshotOf } from '@kubewire/kube-model'
 import { assumeNamespaces, readObjects } from '@kubewire/kube-model/internal/input'
 import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet'
-import { replyLimit } from '../message/query.ts'
+import { type Query, replyLimit } from '../message/query.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { encodeReply } from '../wire/writer.ts'
-import { startOfflineServer } from './offline-server.ts'
-import { plainPorts } from './plain-ports.ts'
-import type { QueryDnsOptions } from './query-dns.ts'
+import { type OfflineOptions, startOfflineServer } from './offline-server.ts'
+import { type PlainWorld, plainPorts } from './plain-ports.ts'
 
 /** The options of `createResolver`. */
-export interface ResolverOptions extends Pick<QueryDnsOptions, 'files' | 'plugins'> {
+export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
   /** The text of a Corefile. The default serves `cluster.local` and the reverse zones, and refuses other names. */
   readonly corefile?: string
   /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
   readonly isPreview?: boolean
   /** Receives the log of the plugins, with the first exception that caused a SERVFAIL. */
   readonly log?: (level: string, message: string) => void
+  /** Such as `Math.random`. With it `loadbalance` shuffles; without it the order of records is always the same. */
+  readonly random?: () => number
 }
 
 /** A response as dns-packet decodes it. */
@@ -28,6 +29,19 @@ export interface ResponsePacket extends DecodedPacket {
   answers: Exclude<Answer, OptAnswer>[]
 }
 
+/** Who asks. The default is 192.0.2.1 over TCP. */
+interface Client {
+  readonly address?: string
+  readonly port?: number
+  readonly transport?: 'udp' | 'tcp'
+}
+
+/** Answers without dns-packet, which neither compresses names nor keeps a dot inside a label. */
+interface WireResolver {
+  /** The messages to send for one that was received: none, one, or several for a zone transfer over TCP. */
+  answerBytes(query: Uint8Array, client?: Client): Promise<readonly Uint8Array[]>
+}
+
 /** Answers from the objects that it was created with. It holds no socket or timer, so it needs no closing. */
 export interface Resolver {
   /**
@@ -35,11 +49,8 @@ export interface Resolver {
    *
    * @param client - With `transport: 'udp'`, the response is truncated until dns-packet's encoding of it fits.
    */
-  answer(
-    query: Packet,
-    client?: { readonly address?: string; readonly port?: number; readonly transport?: 'udp' | 'tcp' },
-  ): Promise<ResponsePacket | undefined>
-  /** The objects that get no records, and why. */
+  answer(query: Packet, client?: Client): Promise<ResponsePacket | undefined>
+  /** The objects that get no records, and the parts of the Corefile that are not served. */
   readonly problems: readonly Problem[]
 }
 
@@ -49,7 +60,7 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  * Creates cluster DNS for Services and EndpointSlices. Nothing is sent to a network, so a name that the Corefile forwards
  * gets SERVFAIL, and its clock stands still. When the objects change, create another one.
  *
- * @throws Error when the Corefile is invalid. An invalid object is a problem.
+ * @throws Error when the Corefile or a zone file is invalid. An invalid object is a problem.
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs'
@@ -60,30 +71,62 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  * console.log(response?.rcode, response?.answers)
  * ```
  */
-export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver {
-  const { corefile = defaultCorefile, files = {}, plugins, log } = options
+export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
+  const { corefile = defaultCorefile, localAddresses = [], log, random } = options
   const input = readObjects(objects, options)
-  const snapshot = snapshotOf([...input.objects, ...assumeNamespaces(input.objects)])
-  const ports = plainPorts({ snapshot, objects: input.objects, files })
-  const server = startOfflineServer(corefile, { ...ports, ...(log && { log }) }, plugins)
+  const assumed = assumeNamespaces(input.objects)
+  const ports = plainPorts({
+    localAddresses,
+    snapshot: snapshotOf([...input.objects, ...assumed]),
+    objects: input.objects,
+  })
+  const server = startOfflineServer(corefile, { ...ports, ...(log && { log }), ...(random && { random }) }, options)
+  const exchange = async (bytes: Uint8Array, client: Client): Promise<{ query?: Query; responses: Uint8Array[] }> => {
+    const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
+    const decoded = decodeQuery(bytes, {
+      transport,
+      client: { address, port },
+      local: { address: '192.0.2.53', port: 53 },
+    })
+    if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }
+    const { query } = decoded
+    return { query, responses: (await server.ask(query)).map((reply) => encodeReply(query, reply)) }
+  }
   return {
-    problems: [...input.problems, ...(ports.problems ?? [])],
-    async answer(packet, { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = {}) {
+    problems: [
+      ...input.problems,
+      ...(ports.problems ?? []),
+      ...missingNamespaces(input.objects, assumed),
+      ...server.missing,
+      ...server.unserved,
+    ],
+    answerBytes: async (bytes, client = {}) => (await exchange(bytes, client)).responses,
+    async answer(packet, client = {}) {
       if (typeof packet !== 'object' || packet instanceof Uint8Array)
         throw new Error(
           'expected a packet of dns-packet, such as { questions: [{ type, name }] } or the result of decode()',
         )
-      const arrival = { transport, client: { address, port }, local: { address: '192.0.2.53', port: 53 } }
       // `encode` adds the missing sections to its argument.
-      const decoded = decodeQuery(dnsPacket.encode({ ...packet }), arrival)
-      if (decoded.kind !== 'query') return decoded.kind === 'refuse' ? toPacket(decoded.bytes) : undefined
-      const { query } = decoded
-      const [first, ...more] = (await server.ask(query)).map((reply) => toPacket(encodeReply(query, reply)))
+      const { query, responses } = await exchange(dnsPacket.encode({ ...packet }), client)
+      const [first, ...more] = responses.map(toPacket)
       if (first === undefined) return undefined
       const whole = { ...first, answers: [first, ...more].flatMap(({ answers }) => answers) }
-      return transport === 'udp' ? truncated(whole, replyLimit(query)) : whole
+      return query?.transport === 'udp' ? truncated(whole, replyLimit(query)) : whole
     },
   }
+}
+
+/** Objects without any Namespace are a selection of kinds. Among others, a missing one may be a mistake. */
+function missingNamespaces(objects: readonly KubeObject[], assumed: readonly KubeObject[]): readonly Problem[] {
+  if (!objects.some(({ kind }) => kind === 'Namespace')) return []
+  return assumed.map((namespace) => ({
+    code: 'MODEL_ASSUMED',
+    severity: 'warning',
+    object: refOf(namespace),
+    path: '',
+    message: 'the objects have other Namespaces, but not this one',
+    fallback: 'it is assumed to exist; a cluster would not answer for its Services',
+  }))
 }
 
 function toPacket(bytes: Uint8Array): ResponsePacket {

@@ -1,48 +1,83 @@
 // A Corefile's plain DNS listener without sockets, for `queryDns` and `createResolver`.
 
+import type { Problem } from '@kubewire/kube-model'
 import type { PluginDefinition, Ports } from '../chain/plugin.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
-import { noSurroundings } from '../corefile/parse.ts'
 import type { Query } from '../message/query.ts'
 import type { Reply } from '../message/reply.ts'
-import { serverPlans } from '../plan/server-plans.ts'
-import { createDnsServer } from './dns-server.ts'
+import { type ServerPlan, serverPlans } from '../plan/server-plans.ts'
+import type { FileConfig } from '../plugins/file/file.ts'
+import { createDnsServer, type DnsServer, type Listener } from './dns-server.ts'
+import { givenFiles } from './given-files.ts'
+
+/** What a Corefile can refer to. */
+export interface OfflineOptions {
+  /** Files that the Corefile names or imports, such as zone and hosts files, by path. */
+  readonly files?: { readonly [path: string]: string }
+  /** The environment variables for `{$NAME}` in the Corefile. */
+  readonly env?: { readonly [name: string]: string | undefined }
+  /** Your own plugins, made with `definePlugin` or `createPlugins`. */
+  readonly plugins?: readonly PluginDefinition<unknown>[]
+}
 
 /** A started server. */
 export interface OfflineServer {
   /** One reply, several for a zone transfer, or none for a dropped query. */
   ask(query: Query): Promise<readonly Reply[]>
+  /** The files and variables that the Corefile names and the caller did not pass. */
+  readonly missing: readonly Problem[]
+  /** What needs a network: forwarding, and the other listeners. */
+  readonly unserved: readonly Problem[]
   close(): void
 }
 
-/** @throws Error when the Corefile is invalid, or one of `plugins` cannot start */
-export function startOfflineServer(
-  corefile: string,
-  ports: Ports,
-  plugins?: readonly PluginDefinition<unknown>[],
-): OfflineServer {
-  const plans = serverPlans(corefile, {
-    fileName: 'Corefile',
-    root: '',
-    defaultPort: 53,
-    surroundings: noSurroundings,
-    plugins,
-  })
+/** Every machine has these, and most Corefiles read them without needing them for the cluster's names. */
+const machineFiles = ['/etc/hosts', '/etc/resolv.conf']
+
+/** These fail to start only for lack of a file, and leave the names of the other plugins intact. */
+const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
+
+/** @throws Error when the Corefile or a zone file is invalid, or one of `plugins` cannot start */
+export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
+  const { plugins, env } = options
+  const { imports, missing, ...filePorts } = givenFiles(options.files ?? {})
+  const unset = new Set<string>()
+  const environment = (name: string): string | undefined => {
+    if (env?.[name] === undefined) unset.add(name)
+    return env?.[name]
+  }
+  const surroundings = { environment, files: imports }
+  const plans = serverPlans(corefile, { fileName: 'Corefile', root: '', defaultPort: 53, surroundings, plugins })
   const errors = plans.problems.filter(({ severity }) => severity === 'error')
   if (errors.length > 0) throw new Error(errors.map(printCorefileProblem).join('\n'))
-  const server = createDnsServer(plans.value, ports)
+
+  const server = createDnsServer(plans.value, { ...ports, ...filePorts })
   const fail = (message: string): never => {
     server.close()
     throw new Error(message)
   }
+  const unstarted: Problem[] = []
   for (const { name, plugin } of server.blocks.flatMap((block) => block.plugins)) {
-    const isOwn = plugins?.some((one) => one.name === name)
-    if (isOwn && plugin.startError !== undefined) fail(`plugin/${name}: ${plugin.startError}`)
+    if (plugin.startError === undefined) continue
+    const lacksFile = pluginsOfMachineFiles.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missing))
+    if (!lacksFile) fail(`plugin/${name}: ${plugin.startError}`)
+    unstarted.push(warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError, 'CoreDNS would not start'))
   }
+  const plain = server.listeners.filter(({ scheme }) => scheme === 'dns')
   const listener =
-    server.listeners.find(({ scheme }) => scheme === 'dns') ??
-    fail('expected a Corefile with a server block for plain DNS')
+    plain.find(({ port }) => port === 53) ?? plain[0] ?? fail('expected a Corefile with a server block for plain DNS')
   return {
+    missing: [
+      ...[...missing]
+        .filter((path) => !machineFiles.includes(path))
+        .map((path) =>
+          warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'),
+        ),
+      ...[...unset].map((name) =>
+        warning('DNS_NEEDS_OPTION', 'Variable', name, 'the option env does not set it', 'it is empty'),
+      ),
+    ],
+    unserved: [...unstarted, ...needsNetwork(server, listener)],
     async ask(query) {
       const result = await listener.answer(query)
       if (result.kind === 'none') return []
@@ -50,4 +85,29 @@ export function startOfflineServer(
     },
     close: server.close,
   }
+}
+
+function lacksZoneFile(plans: readonly ServerPlan[], missing: ReadonlySet<string>): boolean {
+  return plans
+    .flatMap(({ plugins }) => plugins.filter(({ definition }) => definition.name === 'file'))
+    .flatMap(({ config }) => (config as FileConfig).sources)
+    .some(({ path, reloadMs }) => reloadMs === 0 && missing.has(path))
+}
+
+function needsNetwork({ listeners }: DnsServer, listener: Listener): readonly Problem[] {
+  const problems = listeners
+    .filter((other) => other !== listener)
+    .map(({ scheme, port }) => `${scheme}://:${port}`)
+    .map((name) =>
+      warning('DNS_NEEDS_NETWORK', 'Listener', name, `only port ${listener.port} is queried`, 'it is ignored'),
+    )
+  if (listener.blocks.some(({ plugins }) => plugins.some(({ name }) => name === 'forward')))
+    problems.push(
+      warning('DNS_NEEDS_NETWORK', 'plugin', 'forward', 'nothing is sent to a network', 'its names get SERVFAIL'),
+    )
+  return problems
+}
+
+function warning(code: string, kind: string, name: string, message: string, fallback: string): Problem {
+  return { code, severity: 'warning', object: { kind, name }, path: '', message, fallback }
 }

@@ -4,7 +4,7 @@ import type { AnyObject, Problem } from '@kubewire/kube-model'
 import { appliedObjects, manifestSnapshot } from '@kubewire/kube-model/infer'
 import { receivedObjects } from '@kubewire/kube-model/internal'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import type { PluginDefinition, Ports } from '../chain/plugin.ts'
+import type { Ports } from '../chain/plugin.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
 import { rcodeName, typeNumber } from '../message/record-types.ts'
@@ -13,25 +13,21 @@ import { decodeMessage } from '../wire/decode-message.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
 import { encodeReply } from '../wire/writer.ts'
 import { printRecord } from '../zone/print-record.ts'
-import { startOfflineServer } from './offline-server.ts'
+import { type OfflineOptions, startOfflineServer } from './offline-server.ts'
 import { plainPorts } from './plain-ports.ts'
 
 /** The query, and the server that answers it. */
-export interface QueryDnsOptions {
+export interface QueryDnsOptions extends OfflineOptions {
   /** The full name to look up. No search list is applied. */
   readonly name: string
   /** The record type. The default is `A`. */
   readonly type?: string
-  /** The text of a Corefile. Its first plain DNS listener is queried. */
+  /** The text of a Corefile. Its listener on port 53 is queried, or else its first one for plain DNS. */
   readonly corefile: string
   /** YAML or JSON text, or parsed objects. Missing cluster IPs, Namespaces and EndpointSlices are inferred. */
   readonly manifests?: string | readonly AnyObject[]
-  /** Files that the Corefile names, such as zone and hosts files, by path. */
-  readonly files?: { readonly [path: string]: string }
   /** The client's IP address. The default is `192.0.2.1`. */
   readonly client?: string
-  /** Your own plugins, made with `definePlugin` or `createPlugins`. */
-  readonly plugins?: readonly PluginDefinition<unknown>[]
 }
 
 /** A DNS response. Records are lines of a zone file, such as `web.example. 30 IN A 192.0.2.7`. */
@@ -41,7 +37,7 @@ export interface DnsResponse {
   readonly answer: readonly string[]
   readonly authority: readonly string[]
   readonly additional: readonly string[]
-  /** Present if objects were skipped for lack of a `kind`. */
+  /** Present if objects were skipped for lack of a `kind`, or the Corefile names files or variables that were not passed. */
   readonly problems?: readonly Problem[]
 }
 
@@ -59,12 +55,12 @@ export interface DnsResponse {
  * ```
  */
 export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
-  const { name, type = 'A', corefile, manifests = [], files = {}, client = '192.0.2.1', plugins } = options
+  const { name, type = 'A', corefile, manifests = [], client = '192.0.2.1' } = options
   const number = typeNumber(type)
   if (number === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
-  const { objects, problems } = receivedObjects(objectsOf(manifests))
-  const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects), files })
+  const { objects, problems: skipped } = receivedObjects(objectsOf(manifests))
+  const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
   const errors: string[] = []
   let hasThrown = false
   const add = (metric: string): void => {
@@ -73,7 +69,8 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const log: Ports['log'] = (level, message) => {
     if (level === 'error') errors.push(message)
   }
-  const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, plugins)
+  const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, options)
+  const problems = [...skipped, ...server.missing]
   try {
     // Over TCP, a large response is not truncated.
     const query = queryOf(absoluteName(name), number, { transport: 'tcp', client: { address: client, port: 53000 } })

@@ -1,0 +1,59 @@
+// The option `files` of `createResolver` and `queryDns` as a file system: paths, globs and directories.
+
+import type { Ports } from '../chain/plugin.ts'
+import type { ImportFiles } from '../corefile/expand-imports.ts'
+
+/** Texts by path. */
+export interface GivenFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'listDirectory'> {
+  readonly imports: ImportFiles
+  /** The paths, globs and directories that were asked for and matched nothing. */
+  readonly missing: ReadonlySet<string>
+}
+
+/** Relative paths start at the directory of the Corefile. */
+export function givenFiles(files: { readonly [path: string]: string }): GivenFiles {
+  const texts = new Map(Object.entries(files).map(([path, text]) => [cleanPath(path), text]))
+  const missing = new Set<string>()
+  const matching = (asked: string, isMatch: (path: string) => boolean): readonly string[] => {
+    const found = [...texts.keys()].filter(isMatch).sort()
+    if (found.length === 0) missing.add(asked)
+    return found
+  }
+  const readFile = (path: string): string | undefined => {
+    const text = texts.get(cleanPath(path))
+    if (text === undefined) missing.add(path)
+    return text
+  }
+  return {
+    missing,
+    readFile,
+    fileStamp: (path) => (readFile(path) === undefined ? undefined : ''),
+    listDirectory(directory) {
+      const prefix = cleanPath(directory).replace(/[^/]$/, '$&/')
+      const isBelow = (path: string): boolean => (prefix === '' ? !path.startsWith('/') : path.startsWith(prefix))
+      return matching(directory, isBelow).map((path) => path.slice(prefix.length))
+    },
+    imports: {
+      read(pattern, importingFile) {
+        const directory = pattern.startsWith('/') ? '' : importingFile.replace(/[^/]*$/, '')
+        const glob = globPattern(cleanPath(directory + pattern))
+        return matching(pattern, (path) => glob.test(path)).map((file) => ({ file, text: texts.get(file) ?? '' }))
+      },
+    },
+  }
+}
+
+/** Without `.`, `..` and repeated slashes. */
+function cleanPath(path: string): string {
+  const parts: string[] = []
+  for (const part of path.split('/')) {
+    if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
+    else if (part !== '' && part !== '.') parts.push(part)
+  }
+  return (path.startsWith('/') ? '/' : '') + parts.join('/')
+}
+
+function globPattern(glob: string): RegExp {
+  const literal = glob.replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
+  return new RegExp(`^${literal.replaceAll('*', '[^/]*').replaceAll('?', '[^/]')}$`)
+}
