@@ -7,6 +7,7 @@ export const nginxProblemCodes = {
   NGX_ANNOTATION_REFERENCE: 'An object that an annotation names cannot be used; the locations answer 503.',
   NGX_ANNOTATION_RISK: 'The Ingress was rejected: the risk of an annotation is above annotations-risk-level.',
   NGX_ANNOTATION_UNAVAILABLE: 'An annotation is ignored: its nginx module is missing, or ingress-nginx has removed it.',
+  NGX_ANNOTATION_UNKNOWN: '`generateNginx` ignores an annotation whose name or prefix is unknown.',
   NGX_ANNOTATION_VALUE:
     'An annotation value is invalid; the message says whether it is ignored, denies requests or rejects the Ingress.',
   NGX_BACKEND: 'A backend is not a Service, or its Service or port does not exist.',
@@ -26,7 +27,8 @@ export const nginxProblemCodes = {
   NGX_INGRESS_NOT_SELECTED:
     'An Ingress is ignored because it names no class, or the objects lack its IngressClass or Namespace.',
   NGX_NEEDS_MODULE: 'A feature needs an nginx module, so `generateNginx` omits it. ingress-ts has the modules.',
-  NGX_NEEDS_OPTION: 'A feature needs an option of `generateNginx`: name servers or a default certificate.',
+  NGX_NEEDS_OPTION:
+    'An option of `generateNginx` is missing, is misspelt, or names an object that is not among the objects.',
   NGX_INGRESS_REFUSED:
     'The Ingress was rejected: a host, path or Secret name is invalid, for example because it contains nginx directives.',
   NGX_SETTING_REFERENCE: 'A ConfigMap or Secret that a key of the main ConfigMap names cannot be used.',

@@ -3,8 +3,9 @@ import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { checkConfig, generateNginx, parseConfig, simulateRequest, translateIngresses } from '../index.ts'
 
+const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
+
 function site(name, annotations = {}, spec = {}) {
-  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
   const prefixed = Object.entries(annotations).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value])
   return ingress(
     `shop/${name}`,
@@ -63,6 +64,11 @@ it.each([
   ],
   ['a name in auth-url', site('a', { 'auth-url': 'http://auth.example.org/' }), 'NGX_NEEDS_OPTION'],
   ['a missing certificate', site('a', {}, { tls: [{ hosts: ['a.test'], secretName: 'a' }] }), 'NGX_NEEDS_OPTION'],
+  [
+    'a redirect of the catch-all host',
+    site('a', {}, { tls: [{ secretName: 'a' }], rules: [{ http: { paths } }] }),
+    'NGX_NEEDS_MODULE',
+  ],
   ['no class', site('a', {}, { ingressClassName: undefined }), 'NGX_INGRESS_NOT_SELECTED'],
   ['an unknown class', site('a', {}, { ingressClassName: 'public' }), 'NGX_INGRESS_NOT_SELECTED'],
 ])('names %s', (_, object, code) => {

@@ -1,15 +1,14 @@
 // From objects to a directory that nginx serves without any added module. It is the configuration of
 // `ingress-ts --dynamic=false`, less what that needs from the controller and from headers-more.
 
-import { type ObjectSource, type Problem, quoteFound, snapshotOf } from '@kubewire/kube-model'
-import { assumeClasses } from '@kubewire/kube-model/infer'
-import { readObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
+import { type ObjectSource, type Problem, quoteFound } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
-import { leftOutProblems } from '../generate/left-out.ts'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { ConfigFile } from '../read/model/tls.ts'
+import { misspeltAnnotations, misspeltOptions } from './misspelt.ts'
+import { readInput } from './read-input.ts'
 import { withoutHeadersMore } from './response-headers.ts'
 import { standalone } from './standalone.ts'
 import { translateForStock } from './translate-for-stock.ts'
@@ -54,7 +53,7 @@ export interface GeneratedNginx {
  * Generates the files with which stock nginx serves Ingresses. Pass their Services, EndpointSlices and Secrets too. Write
  * the files into one directory, and run `nginx -p DIRECTORY -c nginx.conf`.
  *
- * @throws Error for an invalid port. An invalid object is a problem.
+ * @throws Error for an invalid port. An invalid object is a problem, and what it would have protected is denied.
  * @example
  * ```ts
  * import { readFileSync, writeFileSync } from 'node:fs'
@@ -69,9 +68,8 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
       throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
-  const input = readObjects(objects, options)
-  const snapshot = snapshotOf([...withDefaultClass(input.objects), ...assumeClasses(input.objects, flags)])
-  const translation = translateForStock(snapshot, flags)
+  const input = readInput(objects, flags)
+  const translation = translateForStock(input.snapshot, input.flags)
   const model = translation.value
 
   const certificate = defaultCertificateFile(model, '')
@@ -90,12 +88,16 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     ...(model.tls.defaultCertificate === undefined ? [] : [{ ...certificate, content: String(certificate.content) }]),
     { name: 'nginx.conf', content: printConfig(tree), isSecret: true },
   ]
+  const served = translation.accepted.flatMap(
+    ({ name, namespace }) => input.snapshot.ingresses.get(name, namespace) ?? [],
+  )
   return {
     files: files.map(toWritable),
     problems: [
       ...input.problems,
-      ...leftOutProblems(snapshot, model.options),
+      ...misspeltOptions(options),
       ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
+      ...misspeltAnnotations(served, model.options.annotationsPrefix),
       ...unservedProblems(input.objects, translation, resolvers),
     ],
   }

@@ -3,12 +3,11 @@
 
 import {
   type ClusterSnapshot,
-  type ConfigMap,
+  groupBy,
   type Ingress,
-  type KubeObject,
+  keyOf,
   type Problem,
   printRef,
-  refOf,
   snapshotOf,
 } from '@kubewire/kube-model'
 import { predictSnippetFaults } from '../control/admission/snippet-faults.ts'
@@ -16,7 +15,9 @@ import { type Translation, translateIngresses } from '../generate/translate-ingr
 import { snippetNode } from '../language/syntax/set-misc.ts'
 import { nestedDirectives, snippetDirectives } from '../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
-import { denialOf } from '../read/translate/denial.ts'
+import type { Model } from '../read/model/model.ts'
+import { denialOf, effectOfDenial, hostGuardOf, strictDenialOf } from '../read/translate/denial.ts'
+import { allDenied, denyingAll } from './main-config-map.ts'
 import { hasStockForm } from './response-headers.ts'
 
 const ofAddedModule = /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
@@ -28,17 +29,23 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   const faults = [...moduleFaults(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
   if (faults.length === 0) return translation
 
-  const faulty = new Set(faults.map(({ object }) => printRef(object)))
-  const isFaulty = (object: KubeObject): boolean => faulty.has(printRef(refOf(object)))
-  const { ingresses, configMaps } = snapshotOf([
-    ...[...snapshot.ingresses].flatMap((one): Ingress | [] =>
-      isFaulty(one) ? (denialOf(one, translation.value) ?? []) : one,
-    ),
-    ...[...snapshot.configMaps].map((one) => (isFaulty(one) ? denyingAll(one) : one)),
-  ])
+  const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
+  const configMaps = [...snapshot.configMaps]
+  const problems: Problem[] = []
+  for (const own of groupBy(faults, ({ object }) => printRef(object)).values()) {
+    const { object } = own[0] as Problem
+    const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
+    const denial = ingress && standIn(ingress, own, translation.value)
+    // What the administrator wrote for all hosts may be what protects them.
+    if (ingress === undefined) configMaps.push(denyingAll(object))
+    else if (denial === undefined) ingresses.delete(keyOf(ingress))
+    else ingresses.set(keyOf(ingress), denial)
+    problems.push(...own.map((fault) => ({ ...fault, fallback: ingress === undefined ? allDenied : effectOf(denial) })))
+  }
+  const left = snapshotOf([...ingresses.values(), ...configMaps])
   // Another snippet may use a variable that one of these defined. Each round has fewer snippets.
-  const rest = translateForStock({ ...snapshot, ingresses, configMaps }, flags)
-  return { ...rest, problems: [...faults.map(withEffect), ...rest.problems] }
+  const rest = translateForStock({ ...snapshot, ingresses: left.ingresses, configMaps: left.configMaps }, flags)
+  return { ...rest, problems: [...problems, ...rest.problems] }
 }
 
 function moduleFaults(snapshot: ClusterSnapshot, { value: { options, settings }, accepted }: Translation): Problem[] {
@@ -70,15 +77,15 @@ function moduleFaults(snapshot: ClusterSnapshot, { value: { options, settings },
   return faults
 }
 
-/** What the administrator wrote for all hosts may be what protects them. */
-function denyingAll(configMap: ConfigMap): ConfigMap {
-  return { ...configMap, data: { 'server-snippet': 'return 503;' } }
+/** nginx would reject an unknown directive, which may be a misspelt `deny`. */
+function standIn(ingress: Ingress, faults: readonly Problem[], model: Model): Ingress | undefined {
+  const unreadable = faults.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
+  if (unreadable.length === 0) return denialOf(ingress, model)
+  const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
+  const isHostWide = unreadable.some(({ path }) => path === serverSnippet)
+  return strictDenialOf(ingress, model, hostGuardOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined))
 }
 
-function withEffect(fault: Problem): Problem {
-  const fallback =
-    fault.object.kind === 'ConfigMap'
-      ? 'every request gets 503'
-      : 'the Ingress is not served, and its paths get 503 if it has access rules'
-  return { ...fault, fallback }
+function effectOf(denial: Ingress | undefined): string {
+  return `the Ingress is not served${denial === undefined ? '' : `, and ${effectOfDenial(denial)}`}`
 }

@@ -6,6 +6,7 @@ import { staticEndpoints } from '../generate/nginx-conf/static-balancing.ts'
 import type { Translation } from '../generate/translate-ingresses.ts'
 import type { Backend } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
+import { catchAllHost, type Server } from '../read/model/server.ts'
 import { defaultCertificateId } from '../read/model/tls.ts'
 
 /** `objects` are the ones that were translated. */
@@ -33,6 +34,7 @@ export function unservedProblems(
           .flatMap(([key, value]) => settingProblems(refOf(ingress), key.slice(prefix.length), value, resolvers)),
       ),
     ...certificateProblems(model),
+    ...model.servers.flatMap((server) => redirectProblems(server, model)),
   ]
 }
 
@@ -65,6 +67,10 @@ function settingProblems(
   if (value === '' || value === 'false') return []
   if (['ssl-passthrough', 'stream-snippet', 'enable-ocsp'].includes(key))
     return [needsModule(object, key, 'it is ignored')]
+  if (key === 'auth-signin' || key === 'global-auth-signin')
+    return [
+      needsModule(object, `escaping the return address of ${key}`, 'the sign-in page loses what follows the first &'),
+    ]
   const isLookedUp =
     ['auth-url', 'global-auth-url', 'mirror-target'].includes(key) && !/^\w+:\/\/(?:\[|[\d.]+(?:[:/$]|$))/.test(value)
   if (!isLookedUp || resolvers.length > 0) return []
@@ -83,6 +89,19 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
         ? []
         : warning('NGX_NEEDS_OPTION', ingress, message, 'HTTPS connections are rejected')
     })
+}
+
+/** Lua redirects to HTTPS if the name in the request has a certificate. Without it, the server block decides. */
+function redirectProblems({ host, aliases, certificate, locations }: Server, { tls }: Model): readonly Problem[] {
+  const hasCertificate = (name: string): boolean =>
+    name !== catchAllHost && [name, name.replace(/^[^.]+/, '*')].some((one) => Object.hasOwn(tls.hosts, one))
+  const redirects = certificate !== undefined
+  const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
+  if (ingress === undefined) return []
+  const fallback = redirects ? 'HTTP is redirected without a certificate' : 'HTTP is served; list the host under tls'
+  return [host, ...aliases]
+    .filter((name) => hasCertificate(name) !== redirects)
+    .map((name) => needsModule(ingress, `deciding on ssl-redirect for the name ${name}`, fallback))
 }
 
 function needsModule(object: ObjectRef, feature: string, fallback: string): Problem {

@@ -9,16 +9,22 @@ import { withoutCaptureNames } from '../annotations/captures.ts'
 import { annotations } from '../annotations/registry.ts'
 import { isUsablePattern } from '../annotations/rewrite.ts'
 import { restrictsAccess } from '../config-map/security.ts'
+import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { ReadContext } from './drafts.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
 import { inspect } from './select.ts'
 
 const marker: unique symbol = Symbol('denial')
 
+/**
+ * What of its hosts a rejected Ingress protected, besides its paths. Client certificates apply to every request, which
+ * now gets 403. A server-snippet applies only if it is the host's first, and is replaced by one that answers 503.
+ */
+export type HostGuard = 'client-certificates' | 'server-snippet'
+
 /** What a denial does besides answering 503. */
 interface Denial {
-  /** The Ingress asked for client certificates, which protect its whole hosts. */
-  readonly closesHosts: boolean
+  readonly hostGuard: HostGuard | undefined
 }
 
 /** The marker of an Ingress that `denialOf` made, or of a copy. */
@@ -26,22 +32,59 @@ export function denialIn(ingress: Ingress): Denial | undefined {
   return (ingress as { readonly [marker]?: Denial })[marker]
 }
 
+type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOptions }
+type Form = 'whole' | 'prefixes' | 'routed'
+
 /**
  * The Ingress that denies the paths of a rejected one; `undefined` if that has no access rules.
  *
  * @param form - `prefixes` replaces each regex with the text that it starts with, since nginx may not compile it.
  * `routed` also needs no server block.
  */
-export function denialOf(
-  ingress: Ingress,
-  context: Pick<ReadContext, 'options' | 'settings'>,
-  form: 'whole' | 'prefixes' | 'routed' = 'whole',
-): Ingress | undefined {
+export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
+  const own = ownAnnotations(ingress, context)
+  if (isCanary(own) || !hasAccessRules(own, context)) return undefined
+  return buildDenial(ingress, context, form, form === 'routed' ? undefined : hostGuardOf(ingress, context))
+}
+
+/** The denial of an Ingress of which it cannot be told whether it has access rules. */
+export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
+  const own = ownAnnotations(ingress, context)
+  return isCanary(own) ? undefined : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
+}
+
+/** What clients get from a denial, for messages. */
+export function effectOfDenial(denial: Ingress): string {
+  const guard = denialIn(denial)?.hostGuard
+  if (guard === undefined) return 'its paths get 503'
+  return `all requests for its hosts get ${guard === 'server-snippet' ? 503 : 403}`
+}
+
+/** A canary has the access rules of its main Ingress. */
+function isCanary(own: ReadonlyMap<string, string>): boolean {
+  return flag.parse(own.get('canary')?.trim() ?? '') === true
+}
+
+/** By name, without the prefix. */
+function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
+  const prefix = `${options.annotationsPrefix}/`
+  const own = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
+  return new Map(own.map(([key, text]) => [key.slice(prefix.length), text]))
+}
+
+/** Where the administrator allows no snippets, a server-snippet never protected a host, and must not close it. */
+export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
+  const own = ownAnnotations(ingress, context)
+  if (own.has('auth-tls-secret')) return 'client-certificates'
+  const isGuard = context.settings['allow-snippet-annotations'] && restrictsAccess.test(own.get('server-snippet') ?? '')
+  return isGuard ? 'server-snippet' : undefined
+}
+
+function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: HostGuard | undefined): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
-  const all = Object.entries(ingress.metadata?.annotations ?? {})
-  const own = new Map(all.flatMap(([key, text]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), text]] : [])))
-  if (flag.parse(own.get('canary')?.trim() ?? '') || !hasAccessRules(own, context)) return undefined
-  const usesRegex = flag.parse(own.get('use-regex')?.trim() ?? '') || own.has('rewrite-target')
+  const own = ownAnnotations(ingress, context)
+  // An invalid use-regex may have meant true.
+  const usesRegex = flag.parse(own.get('use-regex')?.trim() || 'false') !== false || own.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
   const denied = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
     // Names of groups would cost a variable each, and a server block.
@@ -57,7 +100,7 @@ export function denialOf(
       http: { paths: rule.http.paths.filter((one) => isValid({ rules: [{ http: { paths: [one] } }] })) },
     }))
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
-  const kept = all.filter(([key]) => !key.startsWith(prefix))
+  const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
   const denial = {
     ...ingress,
     metadata: {
@@ -65,7 +108,7 @@ export function denialOf(
       annotations: { ...Object.fromEntries(kept), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
     },
     spec: { ...spec, rules, tls: hasTooManyCertificates(ingress) ? [] : tls.filter((one) => isValid({ tls: [one] })) },
-    [marker]: { closesHosts: own.has('auth-tls-secret') && form !== 'routed' },
+    [marker]: { hostGuard },
   }
   return denial
 }

@@ -5,10 +5,11 @@ import { byteLength } from '../../language/syntax/byte-length.ts'
 import { canary } from '../annotations/canary.ts'
 import { captureNames } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
+import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { denialIn } from './denial.ts'
+import { denialIn, type HostGuard } from './denial.ts'
 import type { ReadContext, ReadIngress } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 import { namespaceOf, Reading } from './reading.ts'
@@ -58,15 +59,18 @@ export function createIngressReader(context: ReadContext): IngressReader {
   return (ingress, isLastGood = false) => {
     if (ingress === undefined) return builtIn
     const denial = denialIn(ingress)
-    return denial === undefined ? read(ingress, isLastGood) : denying(read(ingress, true), denial.closesHosts)
+    return denial === undefined ? read(ingress, isLastGood) : denying(read(ingress, true), denial.hostGuard)
   }
 }
 
 /** The reading of a denial. It names no backend, so it changes none that other Ingresses use. */
-function denying(reading: ReadIngress, closesHosts: boolean): ReadIngress {
+function denying(reading: ReadIngress, hostGuard: HostGuard | undefined): ReadIngress {
   const denied = 'the Ingress is rejected'
-  const closed = { ...reading.features, [clientCertificates.name]: { kind: 'denied', reason: denied } }
-  const features = closesHosts ? closed : reading.features
+  const closing = {
+    'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denied } },
+    'server-snippet': { [snippets.name]: { ...featureOf(reading.features, snippets), server: 'return 503;' } },
+  }
+  const features = hostGuard === undefined ? reading.features : { ...reading.features, ...closing[hostGuard] }
   const paths = reading.paths.map(({ host, location }) => ({
     host,
     location: { ...location, backend: defaultBackendName, denied, features },

@@ -15,7 +15,7 @@ import { budgets } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
-import { denialIn } from './denial.ts'
+import { denialIn, hostGuardOf } from './denial.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 
@@ -37,8 +37,6 @@ const knownWith = oncePerObject((extra: readonly Family<unknown>[]): Known => {
     annotations: new Map(named.map(({ name, annotation }) => [name, annotation])),
   }
 })
-
-const rejected = 'the Ingress is rejected; other Ingresses are not affected'
 
 /** Collects what is found while one Ingress is read. */
 export class Reading {
@@ -180,7 +178,7 @@ export class Reading {
       object,
       path: 'spec',
       message,
-      fallback: rejected,
+      fallback: this.#rejection(),
       effect: 'rejects',
     })
   }
@@ -242,7 +240,13 @@ export class Reading {
     reason: string | AnnotationFault,
   ): void {
     this.isRefused = true
-    this.#report(code, 'rejects', annotation, reason, rejected)
+    this.#report(code, 'rejects', annotation, reason, this.#rejection())
+  }
+
+  #rejection(): string {
+    if (hostGuardOf(this.#ingress ?? {}, this.context) === undefined)
+      return 'the Ingress is rejected; other Ingresses are not affected'
+    return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'
   }
 
   #report(

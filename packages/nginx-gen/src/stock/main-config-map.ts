@@ -1,0 +1,86 @@
+// The ConfigMap that the option `configMap` names. It may protect every host, so where it is missing, or a key that decides
+// about access cannot be used, every request gets 503. A controller would keep its last good version; here there is none.
+
+import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
+import type { ReadObjects } from '@kubewire/kube-model/internal/input'
+import { parseSettings, settingOf } from '../read/config-map/parse.ts'
+import { entriesOf, isMapping, scalarText } from './unread-values.ts'
+
+/** What is translated in the place of the user's ConfigMap. */
+export interface MainConfigMap {
+  readonly configMap: ConfigMap
+  /** Each says what happens now, and replaces a problem of the same object and path. */
+  readonly problems: readonly Problem[]
+}
+
+/** The default of these admits clients that the intended value may not; a deny list loses its invalid entries. */
+const openingKeys: readonly string[] = [
+  'allow-snippet-annotations',
+  'block-cidrs',
+  'block-referers',
+  'block-user-agents',
+  'denylist-source-range',
+  'enable-modsecurity',
+  'enable-real-ip',
+  'use-forwarded-headers',
+  'use-proxy-protocol',
+]
+
+/** Whether a key of the ConfigMap has a say in who is admitted. */
+export function decidesAccess(key: string): boolean {
+  return settingOf(key)?.protective === true || openingKeys.includes(key)
+}
+
+/** @param reference - `namespace/name`, as the user wrote it */
+export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
+  const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
+  const object = { kind: 'ConfigMap', namespace, name: name ?? 'unnamed' }
+  const isNamed = (one: ConfigMap): boolean =>
+    one.kind === 'ConfigMap' && one.metadata?.name === name && (one.metadata?.namespace ?? 'default') === namespace
+  if (name === undefined)
+    return missing(object, `expected namespace/name as the option configMap, got ${quoteFound(reference)}`)
+
+  const read = input.objects.find(isNamed)
+  if (read !== undefined) return checked(object, read, [])
+  const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isNamed(source))
+  if (unread === undefined) return missing(object, 'the option configMap names it, but it is not among the objects')
+
+  const { data } = unread.source as ConfigMap
+  const entries = entriesOf(data).map(([key, value]) => [key, scalarText(value)] as const)
+  if (!isMapping(data) || entries.some(([key, text]) => text === undefined && decidesAccess(key)))
+    return closed(object, [unread.problem])
+  const fallback = 'numbers and booleans are read as text, and other values are ignored'
+  const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
+  return checked(object, { data: readable }, [{ ...unread.problem, fallback }])
+}
+
+function checked(object: ObjectRef, { data }: ConfigMap, problems: readonly Problem[]): MainConfigMap {
+  const opening = parseSettings(data, object).problems.filter(
+    ({ code, path }) => code === 'NGX_SETTING_VALUE' && openingKeys.some((key) => path === `data["${key}"]`),
+  )
+  if (opening.length > 0) return closed(object, [...problems, ...opening])
+  return { configMap: configMapOf(object, data ?? {}), problems }
+}
+
+function missing(object: ObjectRef, message: string): MainConfigMap {
+  return closed(object, [{ code: 'NGX_NEEDS_OPTION', severity: 'error', object, path: '', message, fallback: '' }])
+}
+
+function closed(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
+  return {
+    configMap: denyingAll(object),
+    problems: causes.map((cause) => ({ ...cause, severity: 'error', effect: 'denies', fallback: allDenied })),
+  }
+}
+
+/** The effect of `denyingAll`. */
+export const allDenied = 'every request gets 503'
+
+/** What stands in for a main ConfigMap that cannot be applied. */
+export function denyingAll(object: ObjectRef): ConfigMap {
+  return configMapOf(object, { 'server-snippet': 'return 503;' })
+}
+
+function configMapOf({ name, namespace = 'default' }: ObjectRef, data: NonNullable<ConfigMap['data']>): ConfigMap {
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, data }
+}

@@ -1,0 +1,255 @@
+// One case for each way in which a protection could be dropped. The seeded law is in test/libraries.
+
+import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
+import { describe, expect, it } from 'vitest'
+import { generateNginx, parseConfig, simulateRequest } from '../index.ts'
+
+const prefix = 'nginx.ingress.kubernetes.io'
+const office = { 'whitelist-source-range': '198.51.100.0/24' }
+const backend = { service: { name: 'web', port: { number: 80 } } }
+const rule = (host, path, pathType = 'Prefix') => ({ host, http: { paths: [{ path, pathType, backend }] } })
+
+function site(key, annotations, spec) {
+  const prefixed = Object.entries(annotations).map(([name, value]) => [`${prefix}/${name}`, value])
+  return ingress(key, { ingressClassName: 'nginx', ...spec }, Object.fromEntries(prefixed))
+}
+
+const admin = (annotations = office, spec = {}) =>
+  site('shop/admin', annotations, { rules: [rule('a.test', '/admin')], ...spec })
+const withRule = (one) => admin(office, { rules: [one] })
+const withMetadata = (more) => ({ ...admin(), metadata: { ...admin().metadata, ...more } })
+const main = (data) => ({ kind: 'ConfigMap', metadata: { name: 'main', namespace: 'edge' }, data })
+const ingressClass = (name, controller) => ({ kind: 'IngressClass', metadata: { name }, spec: { controller } })
+const snippetsOn = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+
+/** `statuses` are those of a.test/admin, the rest of a.test, another host of its namespace, and another namespace. */
+function generate(objects, options = {}, openHost = 'a.test') {
+  const open = [
+    site('shop/open', {}, { rules: [rule(openHost, '/'), rule('b.test', '/')] }),
+    site('blog/open', {}, { rules: [rule('c.test', '/')] }),
+    ['shop/web', 'blog/web'].map((key) => [service(key), endpointSlice(key, ['10.244.0.1'])]),
+  ]
+  const { files, problems } = generateNginx([open, objects], options)
+  const text = files.at(-1).content
+  const tree = parseConfig(text).value
+  const statusOf = (host, path) => {
+    const { outcome } = simulateRequest(tree, { host, path })
+    return outcome.status ?? (outcome.upstream === 'upstream-default-backend' ? 404 : 200)
+  }
+  const statuses = [
+    statusOf('a.test', '/admin'),
+    statusOf('a.test', '/'),
+    statusOf('b.test', '/admin'),
+    statusOf('c.test', '/admin'),
+  ]
+  return { statuses: statuses.join(' '), statusOf, problems, text }
+}
+
+describe('an Ingress that cannot be used', () => {
+  const [pathDenied, hostClosed, untouched] = ['503 200 200 200', '403 403 200 200', '200 200 200 200']
+  const unquoted = { ...office, 'ssl-redirect': false }
+
+  it.each([
+    ['an unquoted annotation', admin(unquoted), pathDenied],
+    ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
+    ['an empty protection', admin({ 'auth-url': null }), pathDenied],
+    ['a removed API', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
+    ['a misspelt kind', { ...admin(), kind: 'ingress' }, pathDenied],
+    ['no kind', { ...admin(), kind: undefined }, pathDenied],
+    ['no name', withMetadata({ name: undefined }), pathDenied],
+    ['a name like that of another Ingress', withMetadata({ name: ['open'] }), pathDenied],
+    ['a forgotten dash', admin(office, { rules: rule('a.test', '/admin') }), pathDenied],
+    ['a list of hosts', withRule(rule(['a.test'], '/admin')), pathDenied],
+    ['a URL as host', withRule(rule('https://a.test/\n', '/admin')), pathDenied],
+    ['a path without a backend', withRule({ host: 'a.test', http: { paths: [{ path: '/admin' }] } }), pathDenied],
+    ['an unknown class', admin(office, { ingressClassName: 'ngnix' }), pathDenied],
+    ['no class', admin(office, { ingressClassName: undefined }), pathDenied],
+    ['a class that is no string', admin(office, { ingressClassName: 5 }), pathDenied],
+    ['a host that cannot be told', withRule(rule(5, '/admin')), '503 200 503 200'],
+    ['a path without its slash', withRule(rule('a.test', 'admin')), hostClosed],
+    ['a path with a line break', withRule(rule('a.test', '/admin\n')), hostClosed],
+    ['a path that is no string', withRule(rule('a.test', 5)), hostClosed],
+    ['paths that are text', withRule({ host: 'a.test', http: { paths: '/admin' } }), hostClosed],
+    ['http that is text', withRule({ host: 'a.test', http: '/admin' }), hostClosed],
+    ['annotations that are text', withMetadata({ annotations: 'a=b' }), hostClosed],
+    ['metadata that is text', { ...admin(), metadata: 'admin' }, hostClosed],
+    ['a snippet that is no string', admin({ 'server-snippet': 5 }), hostClosed],
+    ['broken YAML', 'kind: Ingress\nspec:\n  rules:\n  - host: a.test\n   http: [', hostClosed],
+    ['broken JSON', JSON.stringify(admin()).slice(0, -1), hostClosed],
+    ['rules that are text', admin(office, { rules: 'a' }), '403 403 403 200'],
+    ['a spec that is text', { ...admin(), spec: 'a' }, '403 403 403 200'],
+  ])('with %s denies what it may have protected', (_, object, statuses) => {
+    const result = generate(object)
+    expect(result.statuses).toBe(statuses)
+    expect(result.problems).toMatchObject([
+      { effect: 'denies', fallback: expect.stringMatching(/get [45]03 \(a\.test/) },
+    ])
+  })
+
+  it.each([
+    ['has no access rules', admin({ 'ssl-redirect': false })],
+    ['is a canary', admin({ ...office, canary: true })],
+    ['belongs to another controller', [admin(unquoted, { ingressClassName: 'b' }), ingressClass('b', 'example.org/b')]],
+    [
+      'may be the internal twin of a served one',
+      admin(office, { ingressClassName: 'b', rules: [rule('a.test', '/')] }),
+    ],
+    [
+      'may belong to another controller, as does its host',
+      admin(office, { ingressClassName: 'b', rules: [rule('d.test', '/')] }),
+    ],
+    ['is a broken document of another kind', 'kind: Role\nrules: [\nhost: a.test'],
+    ['is a broken document that only mentions one', 'kind: Ingress\nhost: a.test\na: ['],
+    ['is another kind with rules', { ...admin(), kind: 'Secret', data: 5 }],
+  ])('changes nothing if it %s', (_, objects) => {
+    const { statuses, text } = generate(objects)
+    expect([statuses, text]).toEqual([untouched, generate([]).text])
+  })
+
+  it.each([
+    ['*.test', '503 503 200 200'],
+    ['', '503 503 200 200'],
+    ['*.example', '404 404 200 200'],
+  ])('of an unknown class is not replaced by the host %s', (openHost, statuses) => {
+    expect(generate(admin(office, { ingressClassName: 'b' }), {}, openHost).statuses).toBe(statuses)
+  })
+
+  it.each([
+    ['Exact', 200, 200],
+    ['Prefix', 503, 200],
+    ['exact', 503, 200],
+  ])('denies as much as the pathType %s matches', (pathType, ...statuses) => {
+    const { statusOf } = generate(admin(unquoted, { rules: [rule('a.test', '/admin', pathType)] }))
+    expect([statusOf('a.test', '/admin/x'), statusOf('a.test', '/admins')]).toEqual(statuses)
+  })
+
+  it('denies on the catch-all host, and on a host that it has alone', () => {
+    const { statusOf } = generate(admin(unquoted, { rules: [rule(undefined, '/admin'), rule('localhost', '/')] }))
+    expect([statusOf('d.test', '/admin'), statusOf('localhost', '/')]).toEqual([503, 503])
+  })
+
+  it('keeps its age, and so its path', () => {
+    const aged = (one, year) => ({
+      ...one,
+      metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` },
+    })
+    const rival = aged(site('shop/rival', {}, { rules: [rule('a.test', '/admin')] }), 2020)
+    expect(generate([aged(admin(unquoted), 2019), rival]).statuses).toBe(pathDenied)
+    expect(generate([aged(admin(unquoted), 2021), rival]).statuses).toBe(untouched)
+  })
+
+  it('keeps its host on HTTPS', () => {
+    const tls = [{ hosts: ['a.test'], secretName: 'pair' }]
+    expect(generate(admin(unquoted, { tls })).statusOf('a.test', '/')).toBe(308)
+  })
+
+  it.each([
+    [
+      { 'server-snippet': 'location /m { deny all; }', 'configuration-snippet': 'more_set_input_headers "A: b";' },
+      '503 503 200 200',
+      'hosts get 503',
+    ],
+    [{ 'server-snippet': 'dney all;' }, '503 503 200 200', 'hosts get 503'],
+    [{ 'configuration-snippet': 'dney all;' }, pathDenied, 'paths get 503'],
+    [{ 'configuration-snippet': 'more_set_input_headers "A: b";' }, untouched, /not served$/],
+  ])('with the snippets %j', (annotations, statuses, effect) => {
+    const result = generate([admin(annotations), main(snippetsOn)], { configMap: 'edge/main' })
+    expect(result).toMatchObject({ statuses, problems: [{ fallback: expect.stringMatching(effect) }] })
+  })
+})
+
+describe('the main ConfigMap', () => {
+  const allDenied = {
+    statuses: '503 503 503 503',
+    problems: [{ severity: 'error', effect: 'denies', fallback: 'every request gets 503' }],
+  }
+
+  it.each(['edge/mian', 'egde/main', 'main', 'edge/main/', '/edge/main', 5])(
+    'named %s denies everything',
+    (configMap) => {
+      expect(generate(main(office), { configMap })).toMatchObject(allDenied)
+    },
+  )
+
+  it.each([
+    'text',
+    { 'whitelist-source-range': ['10.0.0.0/8'] },
+    { 'whitelist-source-range': null },
+    { 'use-proxy-protocol': {} },
+    { 'block-cidrs': '10.0.0.0/8,192.0.2.1/33' },
+    { 'denylist-source-range': '10.0.0.0/8,192.0.2.1/33' },
+    { 'block-user-agents': 'a,~(' },
+    { 'block-referers': 'a,~(' },
+    ...['allow-snippet-annotations', 'enable-modsecurity', 'enable-real-ip', 'use-forwarded-headers'].map((key) => ({
+      [key]: 'ture',
+    })),
+  ])('with %j denies everything', (data) => {
+    expect(generate(main(data), { configMap: 'edge/main' })).toMatchObject(allDenied)
+  })
+
+  it.each([
+    [{ 'use-gzip': true, 'keep-alive': 7 }, true],
+    [{ 'use-gzip': ['true'] }, false],
+    [{ 'use-gzip': 'ture' }, false],
+  ])('with %j keeps its other keys', (data, isCompressed) => {
+    const { statuses, problems, text } = generate(main({ ...office, ...data }), { configMap: 'edge/main' })
+    expect([statuses, problems.length, text.includes('gzip on')]).toEqual(['403 403 403 403', 1, isCompressed])
+  })
+
+  it('is not taken for a Secret of its name, and may be in the default namespace', () => {
+    const objects = [
+      { ...main({}), kind: 'Secret', metadata: { name: 'main' } },
+      { ...main({ ...office, a: 1 }), metadata: { name: 'main' } },
+    ]
+    expect(generate(objects, { configMap: 'default/main' }).statuses).toBe('403 403 403 403')
+  })
+
+  it('is optional', () => {
+    expect(generate(main(office), { configMap: '' })).toMatchObject({ statuses: '200 200 200 200', problems: [] })
+  })
+})
+
+it.each([
+  [admin({ 'whitelist-source-ranges': 'a' }), {}, 'NGX_ANNOTATION_UNKNOWN', `mean ${prefix}/whitelist-source-range?`],
+  [admin({ colour: 'a' }), {}, 'NGX_ANNOTATION_UNKNOWN', /unknown annotation$/],
+  [
+    withMetadata({ annotations: { 'nginx.org/auth-url': 'a' } }),
+    {},
+    'NGX_ANNOTATION_UNKNOWN',
+    `mean ${prefix}/auth-url?`,
+  ],
+  [
+    admin({ 'auth-url': 'http://10.0.0.1/', 'auth-signin': 'https://a.test/in' }),
+    {},
+    'NGX_NEEDS_MODULE',
+    'return address',
+  ],
+  [[], { configmap: 'edge/main' }, 'NGX_NEEDS_OPTION', 'mean configMap?'],
+  [[], { defaultCertificate: 'pair' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
+  [[], { defaultBackendService: 'a/b/c' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
+  [ingressClass('b', 'example.org/b'), {}, 'MODEL_ASSUMED', 'not this one'],
+])('warns of %j with %j', (objects, options, code, text) => {
+  const message = typeof text === 'string' ? expect.stringContaining(text) : expect.stringMatching(text)
+  expect(generate(objects, options).problems).toContainEqual(
+    expect.objectContaining({ code, severity: 'warning', message }),
+  )
+})
+
+it('says nothing of what other programs read', () => {
+  const annotations = {
+    ...admin().metadata.annotations,
+    'b.org/whitelist-source-range': 'a',
+    'b.org/app-root': 'a',
+    'b.org/c': null,
+  }
+  const options = {
+    isPreview: false,
+    resolvers: [],
+    defaultCertificate: '',
+    defaultBackendService: 'shop/web',
+    colour: 1,
+  }
+  expect(
+    generate([withMetadata({ annotations }), ingressClass('nginx', 'k8s.io/ingress-nginx')], options).problems,
+  ).toEqual([])
+})

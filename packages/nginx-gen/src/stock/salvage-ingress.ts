@@ -1,0 +1,102 @@
+// What an Ingress that cannot be read was meant to protect: its annotations, hosts and paths, as far as they can be told.
+
+import { type Ingress, type IngressPath, isOneEditAway, type KubeObject } from '@kubewire/kube-model'
+import { inspect } from '../read/translate/select.ts'
+import { entriesOf, fieldOf, isMapping, itemsOf, scalarText } from './unread-values.ts'
+
+/** A rule. Its hosts or its paths are `undefined` where they cannot be told. The host `''` is the catch-all. */
+export interface SalvagedRule {
+  readonly hosts: readonly string[] | undefined
+  readonly paths: readonly IngressPath[] | undefined
+}
+
+/** An Ingress without rules, and what is known of them. */
+export interface Salvaged {
+  readonly ingress: Ingress
+  readonly rules: readonly SalvagedRule[]
+  /** Without them, it is not known whether the Ingress has access rules. */
+  readonly hasAllAnnotations: boolean
+}
+
+/** `undefined` if it does not look like an Ingress. */
+export function salvageIngress(source: KubeObject | string): Salvaged | undefined {
+  if (typeof source === 'string') return salvageDocument(source)
+  const [metadata, spec] = [fieldOf(source, 'metadata'), fieldOf(source, 'spec')]
+  const kind = typeof source.kind === 'string' ? source.kind : ''
+  const isIngress =
+    kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress' || isOneEditAway(kind, 'Ingress')
+  if (!isIngress) return undefined
+
+  const annotations = fieldOf(metadata, 'annotations') ?? {}
+  const texts = entriesOf(annotations).map(([key, value]) => [key, scalarText(value) ?? JSON.stringify(value) ?? ''])
+  const tls = itemsOf(fieldOf(spec, 'tls')).map((one) => ({
+    hosts: hostsIn(fieldOf(one, 'hosts')),
+    secretName: scalarText(fieldOf(one, 'secretName')) ?? '',
+  }))
+  const className = fieldOf(spec, 'ingressClassName')
+  const { creationTimestamp } = source.metadata ?? {}
+  return {
+    ingress: {
+      kind: 'Ingress',
+      metadata: {
+        ...(creationTimestamp && { creationTimestamp }),
+        name: nameIn(fieldOf(metadata, 'name')) ?? 'unnamed',
+        namespace: nameIn(fieldOf(metadata, 'namespace')) ?? 'default',
+        annotations: Object.fromEntries(texts),
+      },
+      spec: { tls, ...(typeof className === 'string' && { ingressClassName: className }) },
+    },
+    rules: isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule],
+    hasAllAnnotations: isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations),
+  }
+}
+
+const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
+
+function salvageRule(rule: unknown): SalvagedRule {
+  if (!isMapping(rule)) return unknownRule
+  const host = fieldOf(rule, 'host') ?? ''
+  const hosts = typeof host === 'string' && isPlain({ host }) ? [host] : hostsIn(host)
+  const http = fieldOf(rule, 'http') ?? {}
+  const paths = itemsOf(fieldOf(http, 'paths')).map(salvagePath)
+  return {
+    hosts: hosts.length > 0 ? hosts : undefined,
+    paths: isMapping(http) && paths.every((one) => one !== undefined) ? paths : undefined,
+  }
+}
+
+function salvagePath(entry: unknown): IngressPath | undefined {
+  const path = fieldOf(entry, 'path') ?? '/'
+  if (!isMapping(entry) || typeof path !== 'string' || !path.startsWith('/')) return undefined
+  const salvaged = { path, pathType: fieldOf(entry, 'pathType') === 'Exact' ? 'Exact' : 'Prefix' } as const
+  return isPlain({ http: { paths: [salvaged] } }) ? salvaged : undefined
+}
+
+/** A document that is not YAML, or lacks its kind. Only the hosts that it mentions can be told. */
+function salvageDocument(text: string): Salvaged | undefined {
+  if (!/\brules"?\s*:/.test(text) || !/\b(?:Ingress|paths)\b/.test(text)) return undefined
+  const hosts = hostsIn([...text.matchAll(/\bhost"?\s*:\s*([^\s,]+)/g)].map(([, value]) => value))
+  return {
+    ingress: { kind: 'Ingress', metadata: { name: 'unnamed', namespace: 'default' } },
+    rules: [{ hosts: hosts.length > 0 ? hosts : [''], paths: undefined }],
+    hasAllAnnotations: false,
+  }
+}
+
+function hasUnreadSnippet(annotations: unknown): boolean {
+  return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof value !== 'string')
+}
+
+/** The domain names anywhere in a value, such as `a.example` in `[https://a.example/]`. */
+function hostsIn(value: unknown): readonly string[] {
+  const text = JSON.stringify(value ?? '').replaceAll(/\\[a-z]/g, ' ')
+  return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []
+}
+
+function nameIn(value: unknown): string | undefined {
+  return JSON.stringify(value)?.match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
+}
+
+function isPlain(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {
+  return inspect({ spec: { rules: [rule] } }, { deepInspect: true }) === undefined
+}
