@@ -412,16 +412,9 @@ importers:
       '@kubewire/nginx-gen':
         specifier: workspace:^
         version: link:../../packages/nginx-gen
-      dns-packet:
-        specifier: 'catalog:'
-        version: 5.6.1
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
-    devDependencies:
-      '@types/dns-packet':
-        specifier: 'catalog:'
-        version: 5.6.5
 
   examples/names-of-a-service:
     dependencies:

@@ -5,7 +5,7 @@ import { createResolver } from '@kubewire/dns-core'
 import { coalesce, createInformer } from '@kubewire/informer'
 import { connectCluster } from '@kubewire/informer/connect'
 import { EndpointSlices, Services } from '@kubewire/informer/resources'
-import { decode, encode } from 'dns-packet'
+import { printProblem } from '@kubewire/kube-model'
 import { merge, startWith } from 'rxjs'
 
 const cluster = await connectCluster()
@@ -19,12 +19,13 @@ merge(services.changes$, slices.changes$)
   .pipe(startWith('synced'), coalesce({ minMs: 200, maxMs: Number.POSITIVE_INFINITY }))
   .subscribe(() => {
     resolver = createResolver([services.store, slices.store])
+    for (const problem of resolver.problems) console.warn(printProblem(problem))
   })
 
 const socket = createSocket('udp4', async (bytes, { address, port }) => {
   try {
-    const response = await resolver.answer(decode(bytes), { address, port, transport: 'udp' })
-    if (response !== undefined) socket.send(encode(response), port, address)
+    const [response] = await resolver.answerBytes(bytes, { address, port, transport: 'udp' })
+    if (response !== undefined) socket.send(response, port, address)
   } catch (error) {
     console.warn(`ignoring a packet from ${address}: ${error}`)
   }

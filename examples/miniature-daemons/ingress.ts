@@ -4,13 +4,13 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { coalesce, createInformer, type KubeObject } from '@kubewire/informer'
 import { connectCluster } from '@kubewire/informer/connect'
-import { EndpointSlices, Ingresses, Secrets, Services } from '@kubewire/informer/resources'
+import { ConfigMaps, EndpointSlices, IngressClasses, Ingresses, Secrets, Services } from '@kubewire/informer/resources'
 import { printProblem } from '@kubewire/kube-model'
 import { generateNginx } from '@kubewire/nginx-gen'
 import { merge, retry, startWith, tap } from 'rxjs'
 
 const cluster = await connectCluster()
-const kinds = [Ingresses, Services, EndpointSlices, Secrets]
+const kinds = [Ingresses, IngressClasses, Services, EndpointSlices, Secrets, ConfigMaps]
 const informers = kinds.map((kind) => createInformer(cluster.source<KubeObject>(kind)))
 merge(...informers.map((one) => one.errors$)).subscribe((error) => console.warn(error.message))
 await Promise.all(informers.map((one) => one.start().synced()))
