@@ -2,19 +2,19 @@
 // differ from its daemon only where `problems` says what it lacks.
 
 import { createResolver } from '@kubewire/dns-core'
-import { runDnsCase } from '@kubewire/dns-core/cases'
+import { fillCorefile, questionBytes, readReply, runDnsCase } from '@kubewire/dns-core/cases'
 import { buildNftTable, buildRuleset, generateRules, planNftLoad, printSave } from '@kubewire/iptables-gen'
 import { configureCase, familiesOf, nodeOf } from '@kubewire/iptables-gen/cases'
 import { parseCidr, snapshotOf } from '@kubewire/kube-model'
-import { controllerOptionsOfArgs, generateNginx, parseConfig, translateIngresses } from '@kubewire/nginx-gen'
+import {
+  controllerOptionsOfArgs,
+  generateNginx,
+  parseConfig,
+  sourceTree,
+  translateIngresses,
+} from '@kubewire/nginx-gen'
 import { createObjectCompleter, fillPlaceholders, simulateProbe } from '@kubewire/nginx-gen/cases'
 import { describe, expect, it } from 'vitest'
-import { questionBytes } from '../../packages/dns-core/src/cases/case-server.ts'
-import { readReply } from '../../packages/dns-core/src/cases/compare-reply.ts'
-import { fillCorefile } from '../../packages/dns-core/src/cases/dns-case.ts'
-import { sourceTree } from '../../packages/nginx-gen/src/simulate/source-tree.ts'
-import { secret } from '../../packages/nginx-gen/src/testing/objects.ts'
-import { pem } from '../../packages/nginx-gen/src/testing/pem.ts'
 import { loadArea } from './area-table.ts'
 import { casesOfArea } from './find-cases.ts'
 import { makeCertificates } from './ingress/certificates.ts'
@@ -90,9 +90,14 @@ describe('generateRules', () => {
   })
 })
 
-describe('generateNginx', () => {
+describe('generateNginx', async () => {
   // The daemon makes a self-signed one.
-  const defaultCertificate = secret('kubewire-test/default', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
+  const { cert, key } = (await makeCertificates([{ name: 'default', cn: 'default.example' }])).get('default')
+  const defaultCertificate = {
+    kind: 'Secret',
+    metadata: { namespace: 'kubewire-test', name: 'default' },
+    stringData: { 'tls.crt': cert, 'tls.key': key },
+  }
 
   it.each(ingressCases.filter(([, { data }]) => data.requests !== undefined))('%s', async (_, file) => {
     const certificates = await makeCertificates(file.data.certificates ?? [])

@@ -1,8 +1,7 @@
 // Random clusters in which one client is refused somewhere, and served elsewhere.
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
-import { secret } from '../../packages/nginx-gen/src/testing/objects.ts'
-import { pem } from '../../packages/nginx-gen/src/testing/pem.ts'
+import { makeCertificates } from '../conformance/ingress/certificates.ts'
 import type { Seeded } from '../differential/seeded.ts'
 import type { Input, Loose } from './damage.ts'
 
@@ -11,6 +10,9 @@ export const outsider = '192.0.2.1'
 /** The one endpoint. It answers 401 under /check, as an auth service. */
 export const pod = '10.244.0.7'
 
+const [{ cert = '', key = '' } = {}] = (
+  await makeCertificates([{ name: 'shop', dns: ['shop.example.org'], cn: 'shop' }])
+).values()
 const office = '198.51.100.0/24'
 const guards: readonly { readonly annotations?: object; readonly data?: object; readonly path?: string }[] = [
   { annotations: { 'whitelist-source-range': office } },
@@ -44,8 +46,8 @@ export function protectedSite(
     metadata: { name: 'main', namespace: 'edge' },
     data: { ...settings, ...data },
   }
-  const keys = secret('shop/keys', { auth: 'ann:{PLAIN}x', 'ca.crt': pem.certificate })
-  const pair = secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
+  const keys = secret('keys', { auth: 'ann:{PLAIN}x', 'ca.crt': cert })
+  const pair = secret('pair', { 'tls.crt': cert, 'tls.key': key })
   return {
     protecting: [admin, main, keys, pair],
     others: [
@@ -57,6 +59,11 @@ export function protectedSite(
     refused: ['http', 'https'].map((scheme) => `${scheme}://shop.example.org${path}`),
     served: data === undefined ? ['http://blog.example.com/'] : [],
   }
+}
+
+function secret(name: string, texts: { readonly [key: string]: string }): Loose {
+  const data = Object.fromEntries(Object.entries(texts).map(([field, text]) => [field, btoa(text)]))
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'shop' }, data }
 }
 
 function site(key: string, host: string | undefined, path: string, annotations: object): Loose {
