@@ -2,8 +2,9 @@
 // every entry as TypeScript would. `node tools/check/check-packages.mjs`.
 
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { basename } from 'node:path'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join } from 'node:path'
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
@@ -20,6 +21,7 @@ const faults = (
     ...libraries.map(resolveEntries),
     tarballs.flatMap(contentFaults),
     tarballs.flatMap(versionFaults),
+    tarballs.flatMap((path) => unpackedFaults(path, libraries.includes(path))),
   ])
 ).flat()
 for (const fault of faults) console.log(fault)
@@ -41,6 +43,42 @@ function contentFaults(path) {
   return [...missing, ...unwanted.map((file) => `${file} should not be there`)].map(
     (text) => `${basename(path)}: ${text}`,
   )
+}
+
+function unpackedFaults(path, isLibrary) {
+  const scratch = mkdtempSync(join(tmpdir(), 'kubewire-unpacked-'))
+  try {
+    execFileSync('tar', ['-xzf', path, '-C', scratch, '--strip-components=1'])
+    const faults = [...deadLinks(scratch), ...(isLibrary ? unreachedFiles(scratch) : [])]
+    return faults.map((text) => `${basename(path)}: ${text}`)
+  } finally {
+    rmSync(scratch, { recursive: true })
+  }
+}
+
+function deadLinks(directory) {
+  const links = readFileSync(join(directory, 'README.md'), 'utf8').matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)
+  return [...links]
+    .filter(([, target]) => target.startsWith('..') || !existsSync(join(directory, target)))
+    .map(([, target]) => `the README's link to ${target} is dead`)
+}
+
+/** The modules that no entry imports, such as fixtures of tests, and those that are imported but not there. */
+function unreachedFiles(directory) {
+  const { exports, bin = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
+  const moduleOf = (file) => /^(?:\.\/)?(?:src|dist)\/(.*?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(file)?.[1]
+  const entries = [...Object.values(exports).map((entry) => entry.default ?? entry), ...Object.values(bin)]
+  const reached = new Set(entries.flatMap((file) => moduleOf(file) ?? []))
+  const missing = []
+  for (const name of reached) {
+    const source = join(directory, 'src', `${name}.ts`)
+    if (!existsSync(source)) missing.push(`src/${name}.ts is imported, but missing`)
+    else
+      for (const [, target] of readFileSync(source, 'utf8').matchAll(/(?:from |import ?\(?|URL\()'(\.[^']*)\.ts'/g))
+        reached.add(join(dirname(name), target))
+  }
+  const modules = new Set(readdirSync(directory, { recursive: true }).flatMap((file) => moduleOf(file) ?? []))
+  return [...missing, ...[...modules].filter((name) => !reached.has(name)).map((name) => `no entry reaches ${name}`)]
 }
 
 /** Our packages ask for each other in their own version. */

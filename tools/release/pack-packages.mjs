@@ -1,8 +1,8 @@
 // Packs what is published, as it would be published. Needs the builds of `pnpm build`.
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
@@ -26,27 +26,43 @@ export function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } 
     .filter((name) => name.endsWith('.tgz'))
     .sort()
     .map((name) => join(outDir, name))
-  for (const path of tarballs) unlinkFromRegistry(path, join(outDir, 'unpacked'))
+  for (const path of tarballs) makeSelfContained(path, join(outDir, 'unpacked'))
   return tarballs
+}
+
+function makeSelfContained(tarball, scratch) {
+  const files = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' })
+  mkdirSync(scratch)
+  execFileSync('tar', ['-xzf', tarball, '-C', scratch])
+  const [manifestFile, readmeFile] = ['package.json', 'README.md'].map((name) => join(scratch, 'package', name))
+  const manifest = JSON.parse(readFileSync(manifestFile, 'utf8'))
+  writeFileSync(manifestFile, `${JSON.stringify(unlinkedFromRegistry(manifest), undefined, 2)}\n`)
+  writeFileSync(readmeFile, withoutOuterLinks(readFileSync(readmeFile, 'utf8'), manifest.name, files.split('\n')))
+  execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files })
+  rmSync(scratch, { recursive: true })
 }
 
 // Nobody owns the @kubewire names in a registry. An optional peer is the one kind of dependency that npm, pnpm and yarn
 // all take from the project and never look up.
-function unlinkFromRegistry(tarball, scratch) {
-  const manifest = JSON.parse(execFileSync('tar', ['-xzOf', tarball, 'package/package.json'], { encoding: 'utf8' }))
+function unlinkedFromRegistry(given) {
+  const manifest = structuredClone(given)
   const siblings = Object.entries(manifest.dependencies ?? {}).filter(([name]) => name.startsWith('@kubewire/'))
-  if (siblings.length === 0) return
   for (const [name, range] of siblings) {
     delete manifest.dependencies[name]
     manifest.peerDependencies = { ...manifest.peerDependencies, [name]: range }
     manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } }
   }
-  const files = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' })
-  mkdirSync(scratch)
-  execFileSync('tar', ['-xzf', tarball, '-C', scratch])
-  writeFileSync(join(scratch, 'package/package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
-  execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files })
-  rmSync(scratch, { recursive: true })
+  return manifest
+}
+
+/** A link to a file that is not in the tarball would be dead once installed, so it becomes that file's path. */
+function withoutOuterLinks(readme, packageName, files) {
+  const name = posix.basename(packageName)
+  const directory = `${existsSync(join(root, 'apps', name)) ? 'apps' : 'packages'}/${name}`
+  return readme.replaceAll(/!?\[([^\]]+)\]\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g, (link, text, path, anchor = '') => {
+    if (files.includes(posix.join('package', path))) return link
+    return `${text} (\`${posix.join(directory, path)}${anchor}\` in the repository)`
+  })
 }
 
 /** The pnpm that runs this script, else one that npx brings: only npm is there for sure. */
