@@ -831,6 +831,9 @@ importers:
       dns-packet:
         specifier: 'catalog:'
         version: 5.6.1
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       fast-check:
         specifier: 'catalog:'
         version: 4.11.0

@@ -1,5 +1,5 @@
 // examples/miniature-daemons in a project of its own: installed from tarballs, compiled under `strict`, and serving real
-// traffic while an endpoint changes.
+// traffic while an endpoint changes, and while protected objects break. KUBEWIRE_FUZZ_SECONDS lengthens the latter.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -43,13 +43,7 @@ describe.skipIf(whyNoNetns() !== undefined)('the miniature daemons', () => {
   let netns: Netns
 
   beforeAll(async () => {
-    cwd = install(
-      ['informer', 'dns-core', 'iptables-gen', 'nginx-gen'],
-      'typescript@5',
-      '@types/node@20',
-      'rxjs@7',
-      'dns-packet@5',
-    )
+    cwd = install(['informer', 'dns-core', 'iptables-gen', 'nginx-gen'], 'typescript@5', '@types/node@20', 'rxjs@7')
     const sources = ['dns.ts', 'proxy.ts', 'ingress.ts']
     for (const name of sources)
       cpSync(join(import.meta.dirname, '../../examples/miniature-daemons', name), join(cwd, name))
@@ -87,5 +81,30 @@ describe.skipIf(whyNoNetns() !== undefined)('the miniature daemons', () => {
     await example.waitUntil(reaches('10.244.0.1'), 60_000)
     await moveTo('10.244.0.2')
     await expect.poll(reaches('10.244.0.2'), { timeout: 60_000, interval: 200 }).toBe(true)
+  })
+
+  const seconds = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 4)
+  it('admit no refused client while objects break', { timeout: 180_000 + 1000 * seconds }, async () => {
+    const curl = async (...args) => (await netns.run('curl', ['-s', '--noproxy', '*', ...args])).stdout
+    const viaIngress = (path) => curl('-m', '10', '-H', 'Host:shop.example.org', `127.0.0.1:8080${path}`)
+    const dig = ['+short', '@127.0.0.1', '-p', '1053', 'web.shop.svc.cluster.local']
+    const firstSeed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
+    const endMs = Date.now() + 1000 * seconds
+    let seed = firstSeed
+    for (; Date.now() < endMs; seed++) {
+      await curl('-X', 'PUT', `10.244.0.2:3000/${seed}`)
+      for (let look = 0; look < 4; look++) {
+        expect(await viaIngress('/admin'), `seed ${seed}`).not.toMatch(/^10\./)
+        expect(await curl('--connect-timeout', '0.3', '10.100.0.5'), `seed ${seed}`).toBe('')
+      }
+      expect(await curl('-m', '10', '10.96.4.4'), `seed ${seed}`).toBe('10.244.0.2')
+      expect(await netns.mustRun('dig', dig), `seed ${seed}`).toBe('10.96.4.4\n')
+    }
+    // A daemon that died would have admitted nobody either.
+    await netns.mustRun('curl', ['-sfX', 'POST', '--noproxy', '*', '10.244.0.1:3000'])
+    await expect.poll(() => curl('-m', '10', '10.96.4.4'), { timeout: 60_000 }).toBe('10.244.0.1')
+    await curl('-X', 'PUT', '10.244.0.2:3000/0')
+    await expect.poll(() => viaIngress('/'), { timeout: 60_000 }).toBe('10.244.0.1')
+    console.log(`seeds ${firstSeed} to ${seed - 1} hold`)
   })
 })
