@@ -7,9 +7,9 @@ import { nodeProgram } from '../../tools/setup/newer-nodes.mjs'
 import { useNode } from '../harness/daemon.ts'
 
 const mainJobs = {
-  'coredns-ts': () => import('../dns/daemon.kernel.ts'),
-  'kube-proxy-ts': () => import('../proxy/daemon.kernel.ts'),
-  'ingress-ts': () => import('../ingress/daemon.kernel.ts'),
+  'coredns-ts': '../dns/daemon.kernel.ts',
+  'kube-proxy-ts': '../proxy/daemon.kernel.ts',
+  'ingress-ts': '../ingress/daemon.kernel.ts',
 }
 
 export function describeMainJobs(major: number): void {
@@ -19,14 +19,14 @@ export function describeMainJobs(major: number): void {
       expect(execFileSync(program, ['--version'], { encoding: 'utf8' })).toMatch(`v${major}.`)
     })
 
-    for (const [daemon, defineTests] of Object.entries(mainJobs))
+    for (const [daemon, testFile] of Object.entries(mainJobs))
       describe(daemon, async () => {
         const options = imageVariable(daemon, 'NODE_OPTIONS')
         const flags = imageVariable(daemon, 'KUBEWIRE_V8_FLAGS')?.split(' ') ?? []
         beforeAll(() => useNode({ command: [program, ...flags], env: { NODE_OPTIONS: options } }))
         afterAll(() => useNode(undefined))
         it('has options in its image', () => expect(options).toMatch(/^--/))
-        await defineTests()
+        await import(testFile)
       })
   })
 }
