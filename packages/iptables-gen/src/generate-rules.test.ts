@@ -138,3 +138,9 @@ describe('in nftables mode', () => {
     expect([text.includes('10.96.0.0/12'), text.includes('fd00')]).toEqual([true, false])
   })
 })
+
+it('cannot plan without the filter table, but without one that it does not use', () => {
+  const unprinted = (table) => ({ installed: `# Table \`${table}' is incompatible, use 'nft' tool.\n` })
+  expect(() => generateRules([], unprinted('filter'))).toThrow('table filter')
+  expect(generateRules([], unprinted('mangle')).command[0]).toBe('iptables-restore')
+})

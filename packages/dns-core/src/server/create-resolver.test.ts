@@ -261,3 +261,33 @@ it('answerBytes repeats a question with a dot inside a label', async () => {
   const [response, ...more] = await createResolver(tea).answerBytes(bytes)
   expect([Buffer.from(response.subarray(12, bytes.length)), more]).toEqual([bytes.subarray(12), []])
 })
+
+it('sets TC and keeps the OPT record when it truncates', async () => {
+  const addresses = Array.from({ length: 20 }, (_, at) => `10.244.0.${at}`)
+  const { answer } = createResolver([headless, endpointSlice('shop/tea', addresses)])
+  const withLimit = (udpPayloadSize) =>
+    answer({ ...query('A', name), additionals: [{ type: 'OPT', name: '.', udpPayloadSize }] }, { transport: 'udp' })
+  expect(await withLimit(600)).toMatchObject({ flag_tc: true, flag_aa: true, additionals: [{ type: 'OPT' }] })
+  expect(decode(encode(await withLimit(600))).flag_aa).toBe(true)
+  expect(await withLimit(1232)).toMatchObject({ flag_tc: false, answers: { length: 20 } })
+})
+
+it('asks as 192.0.2.1 over TCP, and sends nothing for a dropped query', async () => {
+  const resolver = createResolver(tea, { corefile: block('acl {\ndrop net 192.0.2.1\n}') })
+  expect([await resolver.answer(query('A', name)), await resolver.answerBytes(new Uint8Array(3))]).toEqual([
+    undefined,
+    [],
+  ])
+  const { additionals } = await createResolver([], { corefile: '. {\nwhoami\n}' }).answer(query('A', name))
+  expect(additionals.map((record) => record.name)).toContain(`_tcp.${name}`)
+})
+
+it('throws for a broken zone file, also beside one that is missing', () => {
+  const corefile = `a.test {\nfile broken {\nreload 0\n}\n}\nb.test {\nfile missing\n}`
+  expect(() => createResolver([], { corefile, files: { broken: 'bad A 1.2.3' } })).toThrow('plugin/file')
+})
+
+it('joins the messages of a zone transfer', async () => {
+  const { answer } = createResolver(tea, { corefile: 'cluster.local {\nkubernetes\ntransfer {\nto *\n}\n}' })
+  expect((await answer(query('AXFR', 'cluster.local'))).answers.map(({ type }) => type)).toContain('SRV')
+})

@@ -23,6 +23,15 @@ it.each([
 
 it.each([
   ['a copied list item', { ...item }, 'MODEL_NOT_AN_OBJECT', 'kind'],
+  ['null', null, 'MODEL_NOT_AN_OBJECT', 'kind'],
+  ['a list without a kind', { items: [item] }, 'MODEL_NOT_AN_OBJECT', 'kind'],
+  [
+    'a list of a removed API',
+    { apiVersion: 'extensions/v1beta1', kind: 'IngressList', items: [item] },
+    'MODEL_FIELD_TYPE',
+    'apiVersion',
+  ],
+  ['fields that only look like parsed manifests', { objects: [], problems: 5 }, 'MODEL_NOT_AN_OBJECT', 'kind'],
   ['undefined', undefined, 'MODEL_NOT_AN_OBJECT', 'kind'],
   ['a file name', 'cluster.yaml', 'MODEL_NOT_AN_OBJECT', ''],
   ['broken YAML', 'a: [', 'MODEL_YAML', ''],
@@ -79,6 +88,16 @@ it.each([
   [withSpec('Ingress', { tls: [{ hosts: ['a.example;'] }] }), 'spec.tls.0.hosts.0', 'expected a host name'],
   [withPath({ path: 'admin/', backend }), `${inPath}.path`, 'starts with /'],
   [withPath({ pathType: 'prefix', backend }), `${inPath}.pathType`, '"Prefix"'],
+  [
+    withPath({ backend: { service: { name: 5, port: { number: 80 } } } }),
+    `${inPath}.backend.service.name`,
+    'got number',
+  ],
+  [
+    withPath({ backend: { service: { name: 'a', port: { number: '80' } } } }),
+    `${inPath}.backend.service.port.number`,
+    'got string',
+  ],
   [withPath({ path: '/' }), `${inPath}.backend`, 'got undefined'],
   [withPath({ backend: {} }), `${inPath}.backend`, 'expected a resource, or a service'],
   [withPath({ backend: { service: { name: 'web' } } }), `${inPath}.backend`, 'a port'],
@@ -133,6 +152,7 @@ it('takes null for an absent value, except in a protection', () => {
 
 it.each([
   ['a: [\n---\nGOOD', 'a: ['],
+  ['--- # one\nb: 1\nc: 2\n--- # two\nGOOD', 'b: 1\nc: 2'],
   ['GOOD\n---\nb: 1\na: [\n---\nGOOD', 'b: 1\na: ['],
   ['GOOD\n---\nb: 1', 'b: 1'],
 ])('hands back the text of the broken document in %j', (text, source) => {

@@ -2,6 +2,8 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { checkConfig, generateNginx, parseConfig, simulateRequest, translateIngresses } from '../index.ts'
+import { configMap, secret } from '../testing/objects.ts'
+import { pem } from '../testing/pem.ts'
 
 const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
 
@@ -16,8 +18,8 @@ function site(name, annotations = {}, spec = {}) {
 
 function generate(objects, settings = {}) {
   const data = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical', ...settings }
-  const configMap = { kind: 'ConfigMap', metadata: { name: 'main', namespace: 'edge' }, data }
-  const rest = [site('other'), service('shop/web'), endpointSlice('shop/web', ['10.244.0.1']), configMap]
+  const main = { kind: 'ConfigMap', metadata: { name: 'main', namespace: 'edge' }, data }
+  const rest = [site('other'), service('shop/web'), endpointSlice('shop/web', ['10.244.0.1']), main]
   const { files, problems } = generateNginx([rest, objects], { configMap: 'edge/main' })
   const text = files.at(-1).content
   const tree = parseConfig(text).value
@@ -75,8 +77,41 @@ it.each([
   expect(generate(object).codes).toContain(code)
 })
 
-it('rejects an invalid port', () => {
-  expect(() => generateNginx([], { httpPort: Number.NaN })).toThrow('httpPort')
+it.each([Number.NaN, 0, 65_536, 80.5, '80'])('rejects the port %j', (httpPort) => {
+  expect(() => generateNginx([], { httpPort })).toThrow('httpPort')
+})
+
+it('takes the first and the last port', () => {
+  expect(generateNginx([], { httpPort: 1, httpsPort: 65_535 }).files[0].content).toContain('listen 1 ')
+})
+
+it('names no path outside its directory, and lets the workers read only the password hashes', () => {
+  const ticketKey = Uint8Array.from({ length: 48 }, (_, at) => 200 + at)
+  const objects = [
+    site('a', { 'auth-type': 'basic', 'auth-secret': 'keys' }),
+    secret('shop/keys', { auth: 'a:b', 'tls.crt': pem.certificate, 'tls.key': pem.key }),
+    configMap('edge/main', { 'ssl-session-ticket-key': Buffer.from(ticketKey).toString('base64') }),
+  ]
+  const { files } = generateNginx(objects, { configMap: 'edge/main', defaultCertificate: 'shop/keys' })
+  const byKind = Object.fromEntries(files.map((file) => [file.name.split('-')[0], file]))
+  expect(byKind).toMatchObject({
+    passwd: { mode: 0o644 },
+    ticket: { mode: 0o600, content: ticketKey },
+    default: { mode: 0o600, content: expect.stringContaining(pem.key.trim()) },
+    'nginx.conf': { mode: 0o600 },
+  })
+  const text = byKind['nginx.conf'].content
+  expect(text).not.toMatch(/^\s*(?:pid|\w+_log|\w+_path|ssl_\w+|auth_basic_user_file) "?\//m)
+  for (const line of ['pid nginx.pid;', 'access_log access.log', 'error_log error.log']) expect(text).toContain(line)
+  expect(files.filter(({ name }) => name.includes('/'))).toEqual([])
+})
+
+it('takes out each Ingress that needs a module, and no other', () => {
+  const needing = { 'configuration-snippet': 'js_content a; deny all;' }
+  const foreign = site('c', { 'upstream-vhost': 'js_a' })
+  foreign.metadata.annotations['example.org/server-snippet'] = 'js_content a;'
+  const { statusOf } = generate([site('a', needing), site('b', needing), foreign], { 'use-forwarded-headers': 'true' })
+  expect(['a', 'b', 'c'].map(statusOf)).toEqual([503, 503, 'proxied'])
 })
 
 it('translateIngresses names what it leaves out, unless it belongs to another controller', () => {

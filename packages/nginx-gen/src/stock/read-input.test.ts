@@ -3,6 +3,8 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { generateNginx, parseConfig, simulateRequest } from '../index.ts'
+import { secret } from '../testing/objects.ts'
+import { pem } from '../testing/pem.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io'
 const office = { 'whitelist-source-range': '198.51.100.0/24' }
@@ -52,6 +54,7 @@ describe('an Ingress that cannot be used', () => {
   it.each([
     ['an unquoted annotation', admin(unquoted), pathDenied],
     ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
+    ['an empty protection under its other name', admin({ 'whitelist-source-range': null }), pathDenied],
     ['an empty protection', admin({ 'auth-url': null }), pathDenied],
     ['a removed API', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
     ['a misspelt kind', { ...admin(), kind: 'ingress' }, pathDenied],
@@ -76,6 +79,22 @@ describe('an Ingress that cannot be used', () => {
     ['a snippet that is no string', admin({ 'server-snippet': 5 }), hostClosed],
     ['broken YAML', 'kind: Ingress\nspec:\n  rules:\n  - host: a.test\n   http: [', hostClosed],
     ['broken JSON', JSON.stringify(admin()).slice(0, -1), hostClosed],
+    [
+      'one path of two that is no string',
+      withRule({ host: 'a.test', http: { paths: [{ path: '/x', backend }, { path: 5 }] } }),
+      hostClosed,
+    ],
+    [
+      'one rule of two with such a path',
+      admin(office, { rules: [rule('a.test', '/x'), rule('a.test', 5)] }),
+      hostClosed,
+    ],
+    ['a path that looks like configuration', withRule(rule('a.test', '/admin root x;')), hostClosed],
+    [
+      'one snippet among its annotations that is no string',
+      admin({ 'app-root': '/a', 'server-snippet': 5 }),
+      hostClosed,
+    ],
     ['rules that are text', admin(office, { rules: 'a' }), '403 403 403 200'],
     ['a spec that is text', { ...admin(), spec: 'a' }, '403 403 403 200'],
   ])('with %s denies what it may have protected', (_, object, statuses) => {
@@ -101,6 +120,15 @@ describe('an Ingress that cannot be used', () => {
     ['is a broken document of another kind', 'kind: Role\nrules: [\nhost: a.test'],
     ['is a broken document that only mentions one', 'kind: Ingress\nhost: a.test\na: ['],
     ['is another kind with rules', { ...admin(), kind: 'Secret', data: 5 }],
+    [
+      'is a twin that would win its path',
+      site('shop/twin', office, { ingressClassName: 'b', rules: [rule('a.test', '/')] }),
+    ],
+    [
+      'has no access rules, and a path that cannot be read',
+      admin({ 'configuration-snippet': 'expires 1h;' }, { rules: [rule('a.test', 5)] }),
+    ],
+    ['has neither a kind nor rules', { metadata: 'a' }],
   ])('changes nothing if it %s', (_, objects) => {
     const { statuses, text } = generate(objects)
     expect([statuses, text]).toEqual([untouched, generate([]).text])
@@ -128,6 +156,35 @@ describe('an Ingress that cannot be used', () => {
     expect([statusOf('d.test', '/admin'), statusOf('localhost', '/')]).toEqual([503, 503])
   })
 
+  it('of an unknown class is denied a path that only another host has', () => {
+    const other = site('blog/more', {}, { rules: [rule('c.test', '/admin'), { host: 'a.test' }] })
+    expect(generate([admin(office, { ingressClassName: 'b' }), other]).statuses).toBe(pathDenied)
+  })
+
+  it('of an unknown class is not replaced by a default backend', () => {
+    const rest = site('blog/rest', {}, { defaultBackend: backend })
+    const unknown = admin(office, { ingressClassName: 'b', rules: [rule('d.test', '/admin')] })
+    expect(generate([unknown, rest]).statusOf('d.test', '/admin')).toBe(503)
+  })
+
+  it('in a broken document without a host closes the catch-all host', () => {
+    expect(generate('kind: Ingress\nrules: [', {}, '').statusOf('d.test', '/')).toBe(403)
+  })
+
+  it('is denied where it is the only Ingress', () => {
+    const tree = parseConfig(generateNginx(admin(unquoted)).files[0].content).value
+    expect(simulateRequest(tree, { host: 'a.test', path: '/admin' }).outcome.status).toBe(503)
+  })
+
+  it('has a problem for each of its mistakes', () => {
+    const { problems } = generate([admin(unquoted, { tsl: [] }), site('shop/b', unquoted, {})])
+    expect(problems.map(({ code, object }) => `${code} ${object.name}`)).toEqual([
+      'MODEL_FIELD_TYPE admin',
+      'MODEL_FIELD_UNKNOWN admin',
+      'MODEL_FIELD_TYPE b',
+    ])
+  })
+
   it('keeps its age, and so its path', () => {
     const aged = (one, year) => ({
       ...one,
@@ -139,8 +196,18 @@ describe('an Ingress that cannot be used', () => {
   })
 
   it('keeps its host on HTTPS', () => {
-    const tls = [{ hosts: ['a.test'], secretName: 'pair' }]
-    expect(generate(admin(unquoted, { tls })).statusOf('a.test', '/')).toBe(308)
+    const tls = [{ hosts: ['tea.example'], secretName: 'pair' }]
+    const pair = secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
+    const { statusOf, text } = generate(
+      [admin(unquoted, { tls, rules: [rule('tea.example', '/admin')] }), pair],
+      {},
+      'tea.example',
+    )
+    expect([statusOf('tea.example', '/'), statusOf('b.test', '/'), text.includes('ssl_certificate ')]).toEqual([
+      308,
+      200,
+      true,
+    ])
   })
 
   it.each([
@@ -175,7 +242,7 @@ describe('the main ConfigMap', () => {
     'text',
     { 'whitelist-source-range': ['10.0.0.0/8'] },
     { 'whitelist-source-range': null },
-    { 'use-proxy-protocol': {} },
+    { 'use-proxy-protocol': {}, 'use-gzip': 'true' },
     { 'block-cidrs': '10.0.0.0/8,192.0.2.1/33' },
     { 'denylist-source-range': '10.0.0.0/8,192.0.2.1/33' },
     { 'block-user-agents': 'a,~(' },
@@ -204,6 +271,15 @@ describe('the main ConfigMap', () => {
     expect(generate(objects, { configMap: 'default/main' }).statuses).toBe('403 403 403 403')
   })
 
+  it('is not taken for another object that cannot be read', () => {
+    const other = { ...main({ a: 1 }), metadata: { name: 'other', namespace: 'edge' } }
+    const { statuses, problems } = generate([other, 'a: [', { kind: 'ConfigMap' }], { configMap: 'edge/main' })
+    expect([statuses, problems.at(-1)]).toMatchObject([
+      allDenied.statuses,
+      { code: 'NGX_NEEDS_OPTION', object: { kind: 'ConfigMap', name: 'main' } },
+    ])
+  })
+
   it('is optional', () => {
     expect(generate(main(office), { configMap: '' })).toMatchObject({ statuses: '200 200 200 200', problems: [] })
   })
@@ -225,6 +301,8 @@ it.each([
     'return address',
   ],
   [[], { configmap: 'edge/main' }, 'NGX_NEEDS_OPTION', 'mean configMap?'],
+  [[], { resolver: [] }, 'NGX_NEEDS_OPTION', 'mean resolvers?'],
+  [[], { ispreview: true }, 'NGX_NEEDS_OPTION', 'mean isPreview?'],
   [[], { defaultCertificate: 'pair' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
   [[], { defaultBackendService: 'a/b/c' }, 'NGX_NEEDS_OPTION', 'namespace/name'],
   [ingressClass('b', 'example.org/b'), {}, 'MODEL_ASSUMED', 'not this one'],
@@ -252,4 +330,8 @@ it('says nothing of what other programs read', () => {
   expect(
     generate([withMetadata({ annotations }), ingressClass('nginx', 'k8s.io/ingress-nginx')], options).problems,
   ).toEqual([])
+})
+
+it('does not name an assumed class that no Ingress uses', () => {
+  expect(generateNginx([ingressClass('b', 'example.org/b'), admin({}, { ingressClassName: 'b' })]).problems).toEqual([])
 })
