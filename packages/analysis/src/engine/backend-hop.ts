@@ -1,7 +1,8 @@
 // The Service port that an Ingress, a route or a ConfigMap names.
 
-import { isOneEditAway, keyOf, printRef } from '@kubewire/kube-model'
+import { keyOf, printRef } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
+import { similarServices } from '../input/similar-services.ts'
 import { type Edit, withField } from './edit.ts'
 import type { BackendReference } from './entrance.ts'
 import { fails } from './hop.ts'
@@ -13,16 +14,23 @@ export function backendHop(scene: Scene, { from, reference }: Legs['backend']): 
   const { owner, field, service: ref, port, protocol = 'TCP' } = reference
   const service = scene.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) {
-    const close = [...scene.snapshot.services].find(
-      ({ metadata }) => metadata?.namespace === ref.namespace && isOneEditAway(metadata?.name ?? '', ref.name),
-    )
-    const fix = close ? `name ${close.metadata?.name}` : 'correct the name, or create the Service'
+    const similar = similarServices(scene.snapshot.services, ref.name, ref.namespace)
+    const neighbour = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
+    const close = neighbour ?? similar[0]
+    let fix = 'correct the name, or create the Service'
+    if (neighbour) fix = `name ${neighbour.metadata?.name}`
+    else if (close) fix = `move the ${owner.kind} to namespace ${close.metadata?.namespace}, or create the Service`
     return [
       missing(
         scene,
         'service',
         ref,
-        { object: owner, field, fix, edits: close ? editsOf(scene, reference, 'name', close.metadata?.name, fix) : [] },
+        {
+          object: owner,
+          field,
+          fix,
+          edits: neighbour ? editsOf(scene, reference, 'name', neighbour.metadata?.name, fix) : [],
+        },
         close ? `; there is Service ${keyOf(close)}` : '',
       ),
     ]

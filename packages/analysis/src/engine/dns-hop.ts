@@ -1,9 +1,10 @@
 // From a name to addresses: the way to the cluster's DNS Pods, the Pod's search list, and the Corefile.
 
-import { type Explanation, isOneEditAway, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
+import { similarServices } from '../input/similar-services.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
 import { rulesOf, usualDnsPod } from '../policy/network-policy.ts'
@@ -169,11 +170,7 @@ function whyNoRecord(
   if (service === undefined) {
     const isApi = keyOf({ metadata: meant }) === keyOf(apiService)
     const all = [...scene.snapshot.services, ...(isApi ? [] : [apiService])]
-    const close =
-      all.find(({ metadata }) => metadata?.name === meant.name) ??
-      all.find(
-        ({ metadata }) => metadata?.namespace === meant.namespace && isOneEditAway(metadata?.name ?? '', meant.name),
-      )
+    const [close] = similarServices(all, meant.name, meant.namespace)
     const better = close && `${close.metadata?.name}.${close.metadata?.namespace}`
     return missing(
       scene,

@@ -2,6 +2,7 @@
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
+import { strayPods } from '../input/stray-pods.ts'
 import { type Flow, rulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
 import { type Hop, passes, type Trouble, unknown } from './hop.ts'
@@ -70,7 +71,8 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
-  if (!lacksPort(pod, port)) {
+  const wide = call && wideSelector(scene, pod, port, call)
+  if (wide === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       assume(scene, 'backend', [pod.ref], `${name} does not declare port ${port}; it is assumed to listen there`)
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
@@ -78,7 +80,7 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
   const entry = call && portOf(call.service, call.port, protocol)
   return unknown('backend', {
-    what: `the connection goes to port ${port} of ${name}, which declares only ${declared}`,
+    what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
     ...(call && entry
       ? {
           object: refOf(call.service, 'Service'),
@@ -86,17 +88,21 @@ function podHop(scene: Scene, pod: KnownPod, { from, port, protocol }: Flow, cal
         }
       : { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
-    ...(call && wideSelector(scene, pod, port, call)),
+    ...wide,
   })
 }
 
 /** If other selected Pods do have the port, the selector is at fault. */
-function wideSelector({ pods }: Scene, stray: KnownPod, port: number, { service }: ServiceCall): Partial<Trouble> {
+function wideSelector(
+  { pods }: Scene,
+  stray: KnownPod,
+  port: number,
+  { service }: ServiceCall,
+): Partial<Trouble> | undefined {
   const { selector = {} } = service.spec ?? {}
-  const selected = Object.keys(selector).length === 0 ? [] : pods.select(stray.namespace, { matchLabels: selector })
-  const meant = selected.filter((pod) => declaredPorts(pod).some((one) => one.port === port))
+  const { meant, strays } = strayPods(pods, service, port)
   const [first] = meant
-  if (first === undefined) return {}
+  if (first === undefined || !strays.includes(stray)) return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
     .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
     .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))

@@ -76,7 +76,7 @@ describe('a named targetPort', () => {
       [declaring({ name: 'web', protocol: 'UDP' })],
       {},
       wrong,
-      { fix: /name the container's port/ },
+      { fix: /protocol: TCP/ },
     ],
     [
       'of UDP, where it has the name for TCP',

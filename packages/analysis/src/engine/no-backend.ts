@@ -2,7 +2,7 @@
 
 import { type KubeObject, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { howToKnow } from '../input/knows.ts'
-import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
 import { printLabels, selectorMiss } from '../input/selector-miss.ts'
 import { readyEndpoints, slicesOf } from '../input/slices-of.ts'
 import { withField } from './edit.ts'
@@ -54,15 +54,16 @@ export function whyNoBackend(scene: Scene, service: Service, port?: ServicePort)
       protocol === (port?.protocol ?? 'TCP') ? (name ?? []) : [],
     )
     if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
-      const fix =
-        names.length > 0
-          ? `use one of its port names (${names.join(', ')}) or a number`
-          : "use the port's number, or name the container's port"
+      const { targetPort, protocol = 'TCP' } = port
+      let fix = "use the port's number, or name the container's port"
+      if (names.length > 0) fix = `use one of its port names (${names.join(', ')}) or a number`
+      else if (declaredPorts(ready).some(({ name }) => name === targetPort))
+        fix = `declare the container's port with protocol: ${protocol}, or use its number`
       return fails('backend', {
         what,
         object,
         field: `${portField}.targetPort`,
-        message: `${printRef(ready.ref)} has no port named "${port.targetPort}"`,
+        message: `${printRef(ready.ref)} ${whyNoNamedPort(ready, targetPort, protocol)}`,
         fix,
         edits: (names.length === 1 ? names : []).map((name) => ({
           text: `use its port name ${name}, or a number`,

@@ -49,6 +49,8 @@ export interface ServiceCall {
   readonly via: 'clusterIP' | 'loadBalancer' | 'nodePort' | 'endpoints'
   /** The address, if the client uses a certain one. */
   readonly ip?: Ip | undefined
+  /** The node whose rules the packet meets, if that is given. Default: that of the client or of the address. */
+  readonly node?: string
   /** Absent if the endpoint is the end of the path. */
   readonly purpose?: Purpose
 }

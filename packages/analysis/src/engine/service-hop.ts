@@ -1,6 +1,6 @@
 // A connection to a Service: its port, its load balancer, kube-proxy's rules, and on to each endpoint.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
-import { hasInternalAnnotation } from '../input/access.ts'
+import { hasInternalAnnotation, isInternalName } from '../input/access.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { meshRouteFor } from '../input/vendor-objects.ts'
 import type { Flow, Peer } from '../policy/network-policy.ts'
@@ -28,7 +28,7 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
     ]
   const port = portOf(service, call.port, call.protocol)
   if (port === undefined) return [noSuchPort(scene, service, call)]
-  if (via === 'clusterIP' && isOutsider(scene, from))
+  if (via === 'clusterIP' && call.node === undefined && isOutsider(scene, from))
     return [
       fails('service', {
         what: 'a cluster IP cannot be reached from outside the cluster',
@@ -94,12 +94,14 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
 function balancerHops(scene: Scene, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
-  if (ip === undefined && isOutsider(scene, from) && hasInternalAnnotation(service.metadata?.annotations))
+  const isOfInternalClass = isInternalName(service.spec.loadBalancerClass)
+  const isInternal = isOfInternalClass || hasInternalAnnotation(service.metadata?.annotations)
+  if (ip === undefined && isOutsider(scene, from) && isInternal)
     return [
       fails('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
         object,
-        field: 'metadata.annotations',
+        field: isOfInternalClass ? 'spec.loadBalancerClass' : 'metadata.annotations',
         fix: 'connect from the private network, and ask with --from such an address',
       }),
     ]

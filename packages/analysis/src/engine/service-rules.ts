@@ -39,10 +39,12 @@ export function throughRules(
   const addressed = [...scene.snapshot.nodes].find(({ status }) =>
     status?.addresses?.some(({ address }) => address === call.ip?.text),
   )
-  const first = via === 'nodePort' && addressed ? keyOf(addressed) : from.kind === 'pod' ? from.pod.nodeName : undefined
+  const ofClient = from.kind === 'pod' ? from.pod.nodeName : undefined
+  const first = call.node ?? (via === 'nodePort' && addressed ? keyOf(addressed) : ofClient)
   const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && first === undefined
   const node = isBalanced ? backends[0]?.nodeName : first
-  const isPlaced = node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined)
+  const isPlaced =
+    call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(scene, call, port, slices, isPlaced ? node : undefined)
   // A load balancer's health checks choose every node that has an endpoint.
   const others =
@@ -63,7 +65,9 @@ export function throughRules(
     reached: reached.length > 0 ? reached : backends,
     isSnat,
   })
-  const ranges = via === 'loadBalancer' ? (spec.loadBalancerSourceRanges ?? []) : []
+  // An external IP is not the load balancer's.
+  const isBalancer = via === 'loadBalancer' && !spec.externalIPs?.includes(call.ip?.text ?? '')
+  const ranges = isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
   if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
     const trouble = { object, field: 'spec.loadBalancerSourceRanges', steps }
@@ -93,7 +97,10 @@ export function throughRules(
     const trouble = { object, field: `spec.${field}`, steps, fix, edits }
     if (reached.length === 0 && isPlaced)
       return result(
-        fails('service', { ...trouble, what: `the policy is Local, and node ${node} has no ready endpoint` }),
+        fails('service', {
+          ...trouble,
+          what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
+        }),
       )
     const isEverywhere = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
     if (!isPlaced && !isEverywhere && via !== 'loadBalancer')
@@ -146,7 +153,7 @@ function traceService(
   const spec = {
     ...service.spec,
     ...(node === undefined ? { internalTrafficPolicy: 'Cluster', externalTrafficPolicy: 'Cluster' } : {}),
-    ...(isSourceKnown ? {} : { loadBalancerSourceRanges: [] }),
+    ...((!isSourceKnown || service.spec?.externalIPs?.includes(destination.text)) && { loadBalancerSourceRanges: [] }),
   }
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
   const alone = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])

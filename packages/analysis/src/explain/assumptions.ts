@@ -1,8 +1,9 @@
 // `reaches` means that the configuration allows a connection. This is what it cannot show, with a command for each.
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import type { Assumption, Diagnosis } from '../engine/hop.ts'
+import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import type { Scene } from '../engine/scene.ts'
+import type { KnownPod } from '../input/pod-index.ts'
 import { shellWord } from '../report/escape.ts'
 
 /** The most likely first: in reports of unreachable Services, most faults that objects do not show are in the process. */
@@ -29,6 +30,7 @@ export function assumptionsOf(
       what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
       check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
     },
+    readiness(scene, clients, backends[0]),
     request && {
       what: `it answers ${request.path ?? '/'}${isRouted ? ' in the protocol that the controller uses' : isTls ? ' over TLS' : ' without TLS'}${isTls ? ', and the client accepts the certificate' : ''}`,
       check: asClient(...connect),
@@ -39,6 +41,32 @@ export function assumptionsOf(
     !request && !isService && { what: 'no firewall or network fault drops the packets', check: asClient(...connect) },
   ]
   return all.filter((one) => typeof one === 'object')
+}
+
+/** Files do not show whether a readiness probe passes. Peers that need each other to pass it never start. */
+function readiness(
+  { input, snapshot, pods }: Scene,
+  clients: ReturnType<typeof readClients>,
+  { service: ref, workload }: Partial<Arrival> = {},
+): Assumption | undefined {
+  const service = ref && snapshot.services.get(ref.name, ref.namespace)
+  if (input.isCluster || workload === undefined || service === undefined || service.spec?.publishNotReadyAddresses)
+    return undefined
+  const isBackend = (pod: KnownPod): boolean => printRef(pod.ref) === printRef(workload)
+  const containers = pods.select(workload.namespace, {}).find(isBackend)?.spec.containers ?? []
+  if (!containers.some((container) => 'readinessProbe' in container)) return undefined
+  const isPeer = !('stage' in clients) && clients.some((one) => one.kind === 'pod' && isBackend(one.pod))
+  const ofPeers = '; if its Pods must find each other first, the Service needs publishNotReadyAddresses: true'
+  return {
+    what: `${printRef(workload)} passes its readiness probe${isPeer ? ofPeers : ''}`,
+    check: command(
+      'kubectl',
+      'get',
+      '-n',
+      workload.namespace ?? 'default',
+      `${workload.kind.toLowerCase()}/${workload.name}`,
+    ),
+  }
 }
 
 function inPod({ kind, namespace = 'default', name }: ObjectRef, ...words: readonly string[]): string {

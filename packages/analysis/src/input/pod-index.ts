@@ -103,6 +103,14 @@ export function declaredPorts({ spec }: KnownPod): readonly { name?: string; por
   )
 }
 
+/** Why a named targetPort does not lead to this Pod, as the end of a sentence about the Pod. */
+export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): string {
+  const other = declaredPorts(pod).find((one) => one.name === name)
+  return other === undefined
+    ? `has no port named "${name}"`
+    : `declares its port "${name}" as ${other.protocol}, but the Service's port is ${protocol}`
+}
+
 /** The commands and arguments of a Pod's containers. */
 export function wordsOf({ spec }: KnownPod): readonly string[] {
   return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [...command, ...args]).map(String)
@@ -113,12 +121,17 @@ export function lacksPort(pod: KnownPod, port: number): boolean {
   const declared = declaredPorts(pod).filter(
     ({ name = '' }) => !/metric|prom|health|probe|admin|debug|telemetry/.test(name),
   )
+  return declared.length > 0 && !mentionsPort(pod, port)
+}
+
+/** Whether a port, probe, argument or variable of the Pod has this number. */
+export function mentionsPort(pod: KnownPod, port: number): boolean {
   const containers = [...(pod.spec.containers ?? []), ...(pod.spec.initContainers ?? [])]
   const mention = new RegExp(`(?<![\\w.])${port}(?![\\w.])`)
   const withoutImages = JSON.stringify(containers, (key, value: unknown) =>
     /^(?:image|resources|securityContext)$/.test(key) ? undefined : value,
   )
-  return declared.length > 0 && !mention.test(withoutImages)
+  return mention.test(withoutImages)
 }
 
 function templateOf(object: KubeObject): Pod | undefined {

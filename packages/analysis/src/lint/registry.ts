@@ -36,6 +36,7 @@ import { routeInvalid } from './rules/route-invalid.ts'
 import { routeNotAttached } from './rules/route-not-attached.ts'
 import { routePolicyIgnored } from './rules/route-policy-ignored.ts'
 import { routeShadowedByIngress } from './rules/route-shadowed-by-ingress.ts'
+import { selectorTooWide } from './rules/selector-too-wide.ts'
 import { serviceWithoutEndpoints } from './rules/service-without-endpoints.ts'
 import { shadowedPath } from './rules/shadowed-path.ts'
 import { snippetInvalid } from './rules/snippet-invalid.ts'
@@ -83,6 +84,7 @@ export const lintRules: readonly LintRule[] = [
   routeNotAttached,
   routePolicyIgnored,
   routeShadowedByIngress,
+  selectorTooWide,
   serviceWithoutEndpoints,
   shadowedPath,
   snippetInvalid,

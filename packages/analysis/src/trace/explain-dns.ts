@@ -1,5 +1,6 @@
 // One DNS lookup over manifests.
 
+import { sceneOf } from '../engine/scene.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/proxy-place.ts'
@@ -43,7 +44,11 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
         : [
             ...aliasHints(last.explanation),
             ...(await blockHints(listener, snapshot, last.query, last.explanation)),
-            ...nameHints(snapshot, name, last.explanation),
+            ...(await nameHints(
+              sceneOf({ ...input, snapshot }, { corefile: lookup.corefile }),
+              name,
+              last.explanation,
+            )),
           ]
     const asked = answer.tried.flatMap(
       (one) => /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.$/.exec(one.name)?.slice(1, 3).join('/') ?? [],

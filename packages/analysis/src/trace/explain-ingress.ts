@@ -2,7 +2,9 @@
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import { explainOtherController } from '../engine/other-controller.ts'
+import { sceneOf } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
 import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -12,7 +14,7 @@ import { parsePlace } from '../layers/proxy-place.ts'
 import { simulateIngress } from '../layers/simulate-ingress.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
-import { noEndpointReason, whyDenied } from './hints/no-endpoint-reason.ts'
+import { noEndpointReason } from './hints/no-endpoint-reason.ts'
 import { runtimeDoubts } from './hints/runtime-doubts.ts'
 import { unservedHost } from './hints/unserved-host.ts'
 import { resolvePlace } from './resolve-place.ts'
@@ -66,18 +68,14 @@ export function explainIngress(
       notes: [...client.notes, ...other.notes],
     }
   }
-  const backend = model.backends.find(({ name }) => name === trace.variables['proxy_upstream_name'])
+  const decision = decideRequest(model, request, trace)
+  const [target] = decision.targets
   const isUnseen =
-    !input.isCluster &&
-    trace.outcome.kind === 'answer' &&
-    trace.outcome.status === 503 &&
-    backend !== undefined &&
-    backend.service === undefined &&
-    whyDenied(model, trace) === undefined
+    !input.isCluster && decision.kind === 'no-endpoints' && target && target.backend.service === undefined
   const doubt = isUnseen ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
-    ...noEndpointReason(snapshot, model, trace),
+    ...noEndpointReason(sceneOf({ ...input, snapshot }, {}), decision),
     ...runtimeDoubts(snapshot, model, trace, traced),
     ...unservedHost(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, traced),

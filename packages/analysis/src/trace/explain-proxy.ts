@@ -8,7 +8,7 @@ import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote, firstPortNote } from '../layers/proxy-place.ts'
 import { nodeAsked, packetOf } from './ask-packet.ts'
 import type { Explained } from './explained.ts'
-import { dropReasons, unknownPort } from './hints/drop-reasons.ts'
+import { packetHints } from './hints/packet-hints.ts'
 import { policyHints } from './hints/policy-hints.ts'
 import { resolvePlace } from './resolve-place.ts'
 import { traceNftOnNode } from './trace-nft-on-node.ts'
@@ -44,10 +44,8 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isTranslated = accepted.some((outcome) => outcome.packet.isDnat)
-  const reasons = [
-    ...(accepted.length < trace.outcomes.length ? dropReasons(snapshot, settings, packet) : []),
-    ...(isTranslated ? [] : unknownPort(snapshot, packet)),
-  ]
+  const hasArrived = isTranslated && accepted.length === trace.outcomes.length
+  const reasons = hasArrived || rules !== undefined ? [] : packetHints({ ...input, snapshot }, settings, packet)
   const policies = policyHints(
     input,
     packet,
@@ -61,7 +59,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
       ...explanation,
       what:
         policy === undefined ? explanation.what : `${policy.what}; by the Service rules alone it ${explanation.what}`,
-      steps: [...(explanation.steps ?? []), ...(rules === undefined ? reasons : []), ...policies],
+      steps: [...(explanation.steps ?? []), ...reasons, ...policies],
     },
     problems: [...input.problems, ...problems],
     notes: [

@@ -1,7 +1,8 @@
 // A Service port whose name no slice has: endpoints are there, the port reaches none of them (kube-proxy and
 // ingress-nginx join both by name).
 
-import { sortedObjects } from '@kubewire/kube-model'
+import { printRef, type Service, sortedObjects } from '@kubewire/kube-model'
+import { declaredPorts, type PodIndex, podIndex, whyNoNamedPort } from '../../input/pod-index.ts'
 import { slicesOf } from '../../input/slices-of.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
@@ -25,12 +26,12 @@ addressType: IPv4
 ports: [{name: web, port: 8080}]
 endpoints: [{addresses: [10.244.1.11]}]
 `,
-  check: (snapshot) =>
+  check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services).flatMap((service) => {
       const slices = slicesOf(snapshot, service).filter(({ endpoints = [] }) => endpoints.length > 0)
       const names = new Set(slices.flatMap(({ ports = [] }) => ports.map(({ name = '' }) => name)))
       if (slices.length === 0 || service.spec?.clusterIP === 'None') return []
-      return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort }, i) => {
+      return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort, protocol = 'TCP' }, i) => {
         if (names.has(name)) return []
         // Endpoints are made from what containers name; a slice by hand has names of its own.
         return typeof targetPort === 'string'
@@ -38,7 +39,7 @@ endpoints: [{addresses: [10.244.1.11]}]
               finding(
                 service,
                 `spec.ports[${i}].targetPort`,
-                `no container has a port named "${targetPort}": port ${port} has no endpoints`,
+                `${whyUnnamed(podIndex(objects), service, targetPort, protocol)}: port ${port} has no endpoints`,
               ),
             ]
           : [
@@ -50,4 +51,13 @@ endpoints: [{addresses: [10.244.1.11]}]
             ]
       })
     }),
+}
+
+function whyUnnamed(pods: PodIndex, { metadata, spec }: Service, name: string, protocol: string): string {
+  const pod = pods
+    .select(metadata?.namespace, { matchLabels: spec?.selector ?? {} })
+    .find((one) => declaredPorts(one).some((port) => port.name === name && port.protocol !== protocol))
+  return pod === undefined
+    ? `no container has a port named "${name}"`
+    : `${printRef(pod.ref)} ${whyNoNamedPort(pod, name, protocol)}`
 }

@@ -1,18 +1,20 @@
 import type { QueryExplanation } from '@kubewire/dns-core'
-import { snapshotOf } from '@kubewire/kube-model'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { sceneOf } from '../../engine/scene.ts'
+import { toInput } from '../../input/to-input.ts'
 import { nameHints } from './name-hints.ts'
 
-const snapshot = snapshotOf([
+const objects = [
   service('shop/orders'),
   service('data/orders'),
   service('shop/tea'),
   service('shop/away', { type: 'ExternalName', externalName: '192.0.2.7' }),
   service('shop/database', { clusterIP: 'None' }),
-])
-const hint = (name: string, outcome: QueryExplanation['outcome']): string | undefined =>
-  nameHints(snapshot, name, { outcome })[0]?.what
+]
+const scene = sceneOf(toInput(objects), { isComplete: true })
+const hint = async (name: string, outcome: QueryExplanation['outcome']): Promise<string | undefined> =>
+  (await nameHints(scene, name, { outcome }))[0]?.what
 
 it.each<[string, string, QueryExplanation['outcome'], string | undefined]>([
   [
@@ -29,6 +31,8 @@ it.each<[string, string, QueryExplanation['outcome'], string | undefined]>([
   ],
   ['a letter too few, too', 'order.shop.svc.cluster.local', 'failure', 'did you mean orders.shop.svc.cluster.local?'],
   ['what nobody is called gets no hint', 'coffee.shop.svc.cluster.local.', 'failure', undefined],
+  ['a word too many', 'blue-tea.shop.svc.cluster.local', 'failure', 'did you mean tea.shop.svc.cluster.local?'],
+  ['a name that only lacks this type gets none', 'database.shop.svc.cluster.local', 'no records', undefined],
   ['what is answered gets none', 'tea.', 'records', undefined],
   [
     'the zone itself has the name servers that run',
@@ -40,18 +44,18 @@ it.each<[string, string, QueryExplanation['outcome'], string | undefined]>([
     'an ExternalName with an address says so',
     'away.shop.svc.cluster.local',
     'failure',
-    'Service shop/away exists, but its externalName 192.0.2.7 is an IP address; a CNAME target must be a DNS name',
+    '192.0.2.7 is an address, but an ExternalName must be a DNS name (spec.externalName)',
   ],
   [
     'a headless Service without ready endpoints says so',
     'database.shop.svc.cluster.local.',
     'failure',
-    'Service shop/database is headless and has no ready endpoints, so it has no records',
+    'Service shop/database has no ready endpoint: it has no selector and no ready endpoint in an EndpointSlice (spec.selector)',
   ],
-])('%s', (_, name, what, wanted) => {
-  expect(hint(name, what)).toBe(wanted)
+])('%s', async (_, name, what, wanted) => {
+  expect(await hint(name, what)).toBe(wanted)
 })
 
-it('leads nowhere from a zone that has a block of its own', () => {
-  expect(nameHints(snapshot, 'orders.example.org', { outcome: 'failure', zone: 'example.org.' })).toEqual([])
+it('leads nowhere from a zone that has a block of its own', async () => {
+  expect(await nameHints(scene, 'orders.example.org', { outcome: 'failure', zone: 'example.org.' })).toEqual([])
 })

@@ -1,0 +1,46 @@
+// A selector that takes Pods which declare the targetPort, and others which do not.
+
+import { printRef, sortedObjects } from '@kubewire/kube-model'
+import { podIndex } from '../../input/pod-index.ts'
+import { strayPods } from '../../input/stray-pods.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+
+/** A note, since a process may listen on a port that it does not declare. */
+export const selectorTooWide: LintRule = {
+  id: 'selector-too-wide',
+  severity: 'note',
+  summary: 'a Service also selects Pods that do not declare its port',
+  docs:
+    'Every ready Pod that the selector matches gets a share of the connections, whether or not it listens on the port. ' +
+    'This happens when a worker or a Job has the labels of the server. Add a label to the selector that only the ' +
+    'server has, or use a named `targetPort`, which skips the Pods without it.',
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: web, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: web, image: tea, ports: [{containerPort: 8080}]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: worker, namespace: shop, labels: {app: tea}}
+spec: {containers: [{name: worker, image: tea}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: tea, namespace: shop}
+spec: {selector: {app: tea}, ports: [{port: 80, targetPort: 8080}]}
+`,
+  check: (snapshot, objects = []) =>
+    sortedObjects(snapshot.services).flatMap((service) => {
+      const { ports = [], clusterIP, type } = service.spec ?? {}
+      // The clients of a headless Service often choose a Pod by its name.
+      if (clusterIP === 'None' || type === 'ExternalName') return []
+      const messages = ports.flatMap(({ port, targetPort = port }) => {
+        if (typeof targetPort !== 'number') return []
+        const { meant, strays } = strayPods(podIndex(objects), service, targetPort)
+        if (meant[0] === undefined || strays[0] === undefined) return []
+        const [server, stray] = [printRef(meant[0].ref), printRef(strays[0].ref)]
+        return `${server} declares port ${targetPort}, but the selector also takes ${stray}, which does not: a share of the connections may be refused`
+      })
+      return messages.slice(0, 1).map((message) => finding(service, 'spec.selector', message))
+    }),
+}

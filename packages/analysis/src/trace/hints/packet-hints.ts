@@ -1,0 +1,62 @@
+// A packet for a Service that does not arrive: why, and on which other nodes it would.
+
+import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubewire/iptables-gen'
+import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
+import { follow } from '../../engine/hops.ts'
+import { next, type ServiceCall } from '../../engine/plan.ts'
+import { externalAddresses, isNode, peerAt, portOf, type Scene, sceneOf, servicesAt } from '../../engine/scene.ts'
+import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
+import type { Input } from '../../input/input.ts'
+import { localAddresses, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
+import { why } from './why.ts'
+
+// Each node's rules are built anew.
+const mostNodes = 3
+
+/** Steps to add to the explanation of a packet; none when no Service is concerned. */
+export function packetHints(input: Input, settings: ProxySettings, packet: Packet): readonly Explanation[] {
+  const scene = sceneOf(input, { proxy: settings })
+  const node = nodeOf(input.snapshot, settings)?.metadata?.name ?? settings.node ?? ''
+  const call = callOf(scene, packet)
+  if (call === undefined) return []
+  const port = portOf(call.service, call.port, call.protocol)
+  const backends = port === undefined ? [] : endpointsOf(scene, slicesFor(scene, call.service), port)
+  const others = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
+  return [
+    ...why(
+      follow(scene, [next('service', { ...call, node })]),
+      'service',
+      ...(backends.length === 0 ? ['backend' as const] : []),
+    ),
+    ...others
+      .sort()
+      .slice(0, mostNodes)
+      .flatMap((other) => elsewhere(input.snapshot, { ...settings, node: other }, packet)),
+  ]
+}
+
+/** The Service whose address or node port the packet is for. Several may share an external address. */
+function callOf(
+  scene: Scene,
+  { source, destination: ip, destinationPort: port = 0, ...packet }: Packet,
+): ServiceCall | undefined {
+  const protocol = packet.protocol.toUpperCase()
+  const call = { from: peerAt(scene, source), protocol, ip }
+  const addressed = servicesAt(scene, ip.text)
+  const owner = addressed.find((one) => portOf(one, port, protocol))
+  if (owner === undefined && isNode(scene, { kind: 'address', ip }))
+    for (const service of sortedObjects(scene.snapshot.services)) {
+      const entry = service.spec?.ports?.find((one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol)
+      if (entry !== undefined) return { ...call, service, port: entry.port, via: 'nodePort' }
+    }
+  const service = owner ?? addressed[0]
+  if (service === undefined || service.spec?.type === 'ExternalName') return undefined
+  return { ...call, service, port, via: externalAddresses(service).includes(ip.text) ? 'loadBalancer' : 'clusterIP' }
+}
+
+function elsewhere(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
+  const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, packet.destination.family))
+  const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(nodeOf(snapshot, settings)) })
+  if (!trace.outcomes.every(({ verdict, packet: { isDnat } }) => verdict === 'accept' && isDnat)) return []
+  return [{ where: `on node ${settings.node}`, what: explainPacket(trace).what }]
+}
