@@ -1,4 +1,4 @@
-// The traces in docs/packet-traces.md are what the commands above them print. `UPDATE_DOCS=1` writes them anew.
+// The traces in docs/trace-node-rules.md are what the commands above them print. `UPDATE_DOCS=1` writes them anew.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -7,10 +7,10 @@ import { expect, it } from 'vitest'
 import { runCli } from '../apps/kubewire/src/run-cli.ts'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const page = join(root, 'docs/packet-traces.md')
+const page = join(root, 'docs/trace-node-rules.md')
 const trace = /```sh\n(kubewire [^\n]*)\n```\n\n```text\n([^`]*)```/g
 
-it('docs/packet-traces.md shows what its commands print', async () => {
+it('docs/trace-node-rules.md shows what its commands print', async () => {
   const before = readFileSync(page, 'utf8')
   const printed = new Map<string, string>()
   for (const [, command = ''] of before.matchAll(trace)) printed.set(command, await run(command))
@@ -18,7 +18,7 @@ it('docs/packet-traces.md shows what its commands print', async () => {
     return `\`\`\`sh\n${command}\n\`\`\`\n\n\`\`\`text\n${printed.get(command)}\`\`\``
   })
   if (process.env['UPDATE_DOCS'] !== undefined) writeFileSync(page, after)
-  expect(printed.size).toBe(5)
+  expect(printed.size).toBe(2)
   expect(readFileSync(page, 'utf8')).toBe(after)
 })
 
