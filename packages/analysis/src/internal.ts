@@ -1,9 +1,9 @@
 // What the kubewire command line and its page need beyond the main entry. Not covered by the compatibility promise.
 
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'
-export { type ChangedValues, changedValues } from './diff/changed-values.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'
-export { unrenderedChanges } from './diff/uncompared.ts'
+export { type ChangedValues, changedValues } from './diff/uncompared/changed-values.ts'
+export { unrenderedChanges } from './diff/uncompared/uncompared.ts'
 export { type CalledPorts, type Callers, callersOfServices, type ServiceCallers } from './engine/callers.ts'
 export { isDeniedByGateway } from './engine/dns-hop.ts'
 export { furtherFailures } from './engine/hop.ts'

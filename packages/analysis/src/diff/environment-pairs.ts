@@ -4,7 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
-import { changedNames, contentOf, type Version } from './not-modelled.ts'
+import { changedNames, contentOf, type Version } from './uncompared/not-modelled.ts'
 
 /** The environments to compare. */
 export interface EnvironmentPairs {

@@ -7,13 +7,13 @@ import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
+import { gatewaySides, type Side } from './answers/sides.ts'
 import { differenceOf, lossesOf } from './compare-observations.ts'
 import { diffEffects, type Effect, type EffectChange, leafEffects } from './effect.ts'
+import { faultEffects, limitsOf, unservedRoutes } from './fields/gateway-gaps.ts'
 import { withSortedKeys } from './flatten-value.ts'
-import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
-import { gatewaySides, type Side } from './gateway-sides.ts'
 import { createObserver } from './observe-request.ts'
-import { sampleRequests } from './sample-requests.ts'
+import { sampleRequests } from './questions/sample-requests.ts'
 
 /** The result. */
 export interface GatewayDiff {

@@ -3,7 +3,7 @@ import { toInput } from '../input/to-input.ts'
 import { controllerSettings, secret } from '../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, to } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
-import { gatewaySides } from './gateway-sides.ts'
+import { gatewaySides } from './answers/sides.ts'
 import { createObserver } from './observe-request.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })

@@ -21,8 +21,8 @@ import {
 import { type Protections, protectionsOf, simulateGateway } from '@kubewire/nginx-gen/gateway'
 import { decideRequest } from '@kubewire/nginx-gen/internal'
 import { simulateIngress } from '../layers/simulate-ingress.ts'
+import { type Side, unknownPortsLabel } from './answers/sides.ts'
 import { flattenValue } from './flatten-value.ts'
-import { type Side, unknownPortsLabel } from './gateway-sides.ts'
 import { admits, clientsAround, outsideClient } from './lost-protections.ts'
 
 /** The fate of a request from a client that passes the source ranges and the authentication. */

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { findController } from '../input/find-controller.ts'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings, secret, told } from '../testing/changes.ts'
-import { configMap, ingress, service, slice } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
-import { diffEffects } from './effect.ts'
+import { findController } from '../../input/find-controller.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings, secret, told } from '../../testing/changes.ts'
+import { configMap, ingress, service, slice } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { diffEffects } from '../effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
 const base = [

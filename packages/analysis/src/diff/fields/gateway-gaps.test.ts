@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings } from '../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, slice, to } from '../testing/objects.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings } from '../../testing/changes.ts'
+import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
+import { gatewaySides } from '../answers/sides.ts'
 import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
-import { gatewaySides } from './gateway-sides.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const routed = [edge(), route('x', [to('tea')])]

@@ -1,11 +1,11 @@
 // What differs between two inputs, may affect networking, and is in no model. A diff that cannot know must say so.
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { isReadKind } from '../input/api-versions.ts'
-import { digestOf, leafDigests } from '../input/digest.ts'
-import { nameOfObject } from '../input/environments.ts'
-import type { Input } from '../input/input.ts'
-import { isOfOtherApi, isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
+import { isReadKind } from '../../input/api-versions.ts'
+import { digestOf, leafDigests } from '../../input/digest.ts'
+import { nameOfObject } from '../../input/environments.ts'
+import type { Input } from '../../input/input.ts'
+import { isOfOtherApi, isVendorNetworking, vendorAnnotations } from '../../input/vendor-objects.ts'
 import { type ChangedValues, changedTemplates, changedValues, type Valued } from './changed-values.ts'
 import { contentOf, type Version } from './not-modelled.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { told } from '../testing/changes.ts'
-import { object, service, slice } from '../testing/objects.ts'
+import { toInput } from '../../input/to-input.ts'
+import { told } from '../../testing/changes.ts'
+import { object, service, slice } from '../../testing/objects.ts'
 import { proxyChanges } from './proxy-effects.ts'
 
 const changes = (before, after, settings = {}) =>

@@ -16,12 +16,12 @@ import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { isReadKind } from '../input/api-versions.ts'
-import { type Controller, controllerConfigMaps, findController, nginxClasses } from '../input/find-controller.ts'
-import { routesOf } from '../input/gateway-input.ts'
-import type { IngressOptions } from '../input/ingress-input.ts'
-import type { Input } from '../input/input.ts'
-import { toInput } from '../input/to-input.ts'
+import { isReadKind } from '../../input/api-versions.ts'
+import { type Controller, controllerConfigMaps, findController, nginxClasses } from '../../input/find-controller.ts'
+import { routesOf } from '../../input/gateway-input.ts'
+import type { IngressOptions } from '../../input/ingress-input.ts'
+import type { Input } from '../../input/input.ts'
+import { toInput } from '../../input/to-input.ts'
 
 /** One side, ready for requests. */
 export interface Side extends Controller {

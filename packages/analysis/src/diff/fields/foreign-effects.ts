@@ -1,10 +1,10 @@
 // Objects that the controller's model does not show in full are compared as they are written, so that no change hides.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { type Controller, controllerConfigMaps } from '../input/find-controller.ts'
-import type { Effect } from './effect.ts'
-import { leafEffects } from './effect.ts'
-import { withSortedKeys } from './flatten-value.ts'
+import { type Controller, controllerConfigMaps } from '../../input/find-controller.ts'
+import type { Effect } from '../effect.ts'
+import { leafEffects } from '../effect.ts'
+import { withSortedKeys } from '../flatten-value.ts'
 
 /** Ingresses that are rejected or denied here, perhaps only for want of a Secret or setting; and those of others. */
 export function foreignEffects(

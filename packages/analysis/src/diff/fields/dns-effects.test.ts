@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { told } from '../testing/changes.ts'
-import { configMap, service, slice } from '../testing/objects.ts'
+import { toInput } from '../../input/to-input.ts'
+import { told } from '../../testing/changes.ts'
+import { configMap, service, slice } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, corefile) =>

@@ -1,7 +1,7 @@
 // What no model covers is compared value by value, so that a report can name the values and a team can excuse some.
 import { deepEqual, groupBy } from '@kubewire/kube-model'
-import { digestOf } from '../input/digest.ts'
-import type { Input } from '../input/input.ts'
+import { digestOf } from '../../input/digest.ts'
+import type { Input } from '../../input/input.ts'
 
 /** A name, and a digest of each of its values by path. */
 export type Valued = readonly [name: string, values: { readonly [path: string]: string }]

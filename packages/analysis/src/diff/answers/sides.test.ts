@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings, secret } from '../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, to } from '../testing/objects.ts'
-import { gatewaySides } from './gateway-sides.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings, secret } from '../../testing/changes.ts'
+import { configMap, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
+import { gatewaySides } from './sides.ts'
 
 const sidesOf = (before, after = [], isConversion = true, options = {}) =>
   gatewaySides([toInput([before].flat()), toInput([after].flat())], options, isConversion)

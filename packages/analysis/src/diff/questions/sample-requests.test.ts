@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { findController } from '../input/find-controller.ts'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings } from '../testing/changes.ts'
-import { gateway, ingress, object, route, service, to } from '../testing/objects.ts'
+import { findController } from '../../input/find-controller.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings } from '../../testing/changes.ts'
+import { gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
 import { sampleRequests } from './sample-requests.ts'
 
 const https = { name: 'https', protocol: 'HTTPS', port: 8443, tls: { certificateRefs: [{ name: 'tls' }] } }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { findController } from '../input/find-controller.ts'
-import { toInput } from '../input/to-input.ts'
-import { told } from '../testing/changes.ts'
-import { ingress, service, slice } from '../testing/objects.ts'
+import { findController } from '../../input/find-controller.ts'
+import { toInput } from '../../input/to-input.ts'
+import { told } from '../../testing/changes.ts'
+import { ingress, service, slice } from '../../testing/objects.ts'
 import { ingressChanges } from './ingress-effects.ts'
 
 const served = (name, ...addresses) => [service(name), slice(name, addresses)]

@@ -3,12 +3,12 @@
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type GatewayKind, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { isReadKind } from '../input/api-versions.ts'
-import { listNames } from '../input/describe-skipped.ts'
-import { servedRules, unhandledParents } from '../input/gateway-input.ts'
-import type { Input } from '../input/input.ts'
-import type { Effect } from './effect.ts'
-import type { Side } from './gateway-sides.ts'
+import { isReadKind } from '../../input/api-versions.ts'
+import { listNames } from '../../input/describe-skipped.ts'
+import { servedRules, unhandledParents } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
+import type { Side } from '../answers/sides.ts'
+import type { Effect } from '../effect.ts'
 
 const ownLimits = [
   'UnsupportedAddress',

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { findController } from '../input/find-controller.ts'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings, secret, told } from '../testing/changes.ts'
-import { configMap, ingress } from '../testing/objects.ts'
-import { diffEffects } from './effect.ts'
+import { findController } from '../../input/find-controller.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings, secret, told } from '../../testing/changes.ts'
+import { configMap, ingress } from '../../testing/objects.ts'
+import { diffEffects } from '../effect.ts'
 import { foreignEffects } from './foreign-effects.ts'
 
 const changes = (before, after, includesOthers = true) =>

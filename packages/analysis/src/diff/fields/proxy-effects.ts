@@ -17,13 +17,13 @@ import {
   type Service,
   snapshotOf,
 } from '@kubewire/kube-model'
-import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../input/proxy-input.ts'
-import { slicesOf, unknownTargets } from '../input/slices-of.ts'
-import { summarizeOutcomes } from '../layers/packet-summary.ts'
-import type { Effect } from './effect.ts'
-import { diffEffects, type EffectChange, leafEffects } from './effect.ts'
-import { flattenValue, nothing } from './flatten-value.ts'
-import { balancerEffects } from './not-modelled.ts'
+import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
+import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
+import { summarizeOutcomes } from '../../layers/packet-summary.ts'
+import type { Effect } from '../effect.ts'
+import { diffEffects, type EffectChange, leafEffects } from '../effect.ts'
+import { flattenValue, nothing } from '../flatten-value.ts'
+import { balancerEffects } from '../uncompared/not-modelled.ts'
 
 /** Compares the Services that differ, or all of them if the node does. */
 export function proxyChanges(

@@ -4,8 +4,8 @@
 import { groupBy } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedMatch, type ValueMatch } from '@kubewire/kube-model/gateway'
 import { type Backend, backendsByName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { servedRules } from '../input/gateway-input.ts'
-import { regexExample } from '../layers/regex-example.ts'
+import { servedRules } from '../../input/gateway-input.ts'
+import { regexExample } from '../../layers/regex-example.ts'
 
 /** What a rule matches. */
 interface Sample {

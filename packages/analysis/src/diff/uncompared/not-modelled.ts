@@ -1,11 +1,11 @@
 // Changes that no model shows: load balancer settings, which the cloud reads, and the objects of other products.
 
 import { groupBy, type KubeObject, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { digestOf } from '../input/digest.ts'
-import { nameOfObject } from '../input/environments.ts'
-import type { Input } from '../input/input.ts'
-import { trafficAnnotations, vendorAnnotations } from '../input/vendor-objects.ts'
-import { type Effect, leafEffects } from './effect.ts'
+import { digestOf } from '../../input/digest.ts'
+import { nameOfObject } from '../../input/environments.ts'
+import type { Input } from '../../input/input.ts'
+import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
+import { type Effect, leafEffects } from '../effect.ts'
 
 /** A name with one of its definitions. */
 export type Version = readonly [name: string, content: unknown]
