@@ -2,7 +2,7 @@
 
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'
-export { type ChangedValues, changedValues } from './diff/uncompared/changed-values.ts'
+export { type ChangedValues, changedValues, listed } from './diff/uncompared/changed-values.ts'
 export { unrenderedChanges } from './diff/uncompared/uncompared.ts'
 export { type CalledPorts, type Callers, callersOfServices, type ServiceCallers } from './engine/callers.ts'
 export { isDeniedByGateway } from './engine/dns-hop.ts'

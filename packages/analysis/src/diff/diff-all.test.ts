@@ -16,7 +16,8 @@ import {
   to,
 } from '../testing/objects.ts'
 import { diffProxy } from './diff.ts'
-import { diff, printDiff } from './diff-all.ts'
+import { diff } from './diff-all.ts'
+import { printDiff } from './report/print-diff.ts'
 
 const base = [...app('web'), deployment('client')]
 const compare = (before, after, options) => diff([...base, ...before], [...base, ...after], options)
@@ -28,7 +29,7 @@ const headlines = (result) =>
 const site = (annotations, more) => [ingress('x', ['/ Prefix web'], annotations, more)]
 
 describe('sections', () => {
-  const only = (name) => [policy('p', 'web', { ingress: [{ from: [peer(name)] }] })]
+  const only = (name) => [policy('p', 'web', { ingress: name && [{ from: [peer(name)] }] })]
   const sso = { 'auth-url': 'http://sso.test/' }
   const routed = [gateway('edge', { gatewayClassName: 'kubewire' }), route('x', [to('web')])]
   const balancer = (spec) => service('web', { type: 'LoadBalancer', ...spec })
@@ -41,20 +42,28 @@ describe('sections', () => {
   it.each([
     ['a new host', [], site(), ['exposed: host shop.test /']],
     ['a deleted host', site(), [], ['cut: host shop.test /']],
-    ['a client that is admitted', only('other'), only('client'), ['opened: Service web TCP 80 from Deployment client']],
-    ['one that no longer is', only('client'), only('other'), ['cut: Service web TCP 80 from Deployment client']],
-    ['lost isolation', [policy('p', 'client')], [], ['lostProtections: Deployment client ingress']],
+    ['a client that is admitted', only(), only('client'), ['opened: Service web TCP 80 from Deployment client']],
+    ['one that no longer is', only('client'), only(), ['cut: Service web TCP 80 from Deployment client']],
+    [
+      'lost isolation',
+      [policy('p', 'client')],
+      [],
+      [
+        'lostProtections: Deployment client ingress',
+        'opened: Deployment client ingress: TCP 8080 from any Pod in any namespace',
+      ],
+    ],
     [
       'lost authentication',
       site(sso),
       site(),
-      ['lostProtections: host shop.test /: nginx.ingress.kubernetes.io/auth-url'],
+      ['lostProtections: host shop.test external authentication on GET http://shop.test/'],
     ],
     [
       'authentication that is lost in a move to a route, once',
       site(sso),
       routed,
-      ['lostProtections: lost protections external authentication on GET http://shop.test/'],
+      ['lostProtections: host shop.test external authentication on GET http://shop.test/'],
     ],
     [
       'ranges of a load balancer that are lost in the same move',
@@ -208,7 +217,8 @@ describe('overlays', () => {
     ['all, once', { a: [], z: [] }, 'Deployment web'],
   ])('tell a policy that is lost in %s', (_, after, subject) => {
     const result = changed({ a: guarded, z: guarded }, after)
-    expect([result.hasChanges, headlines(result)]).toEqual([true, [`lostProtections: ${subject} ingress`]])
+    expect([result.hasChanges, headlines(result)[0]]).toEqual([true, `lostProtections: ${subject} ingress`])
+    expect(result.lostProtections).toHaveLength(1)
   })
 
   it('are no change if they stay', () => {

@@ -1,46 +1,26 @@
-// One comparison for a pull request: exposure first, then every other change, then what was not compared.
+// One comparison for a pull request: who gets in first, then every other change, then what was not compared.
 
-import { escapeLine, groupBy, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import type { Corefile } from '../input/cluster-dns.ts'
 import { listNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { rulesOf } from '../policy/network-policy.ts'
-import { networkPolicies } from '../policy/policy-index.ts'
-import { markdownList, printJson } from '../report/escape.ts'
-import { connectionChanges } from './connections.ts'
-import { diffDns, diffIngress, diffProxy, policiesNotCompared } from './diff.ts'
-import { diffEffects, type Effect, type EffectChange, leafEffects, printChanges } from './effect.ts'
+import { connectionEntries } from './access/connections.ts'
+import { type Entry, inSection } from './access/entry.ts'
+import { portEntries } from './access/ports.ts'
+import { judgeRequests, requestEntries } from './access/requests.ts'
+import { wayEntries } from './access/ways.ts'
+import { completeSides } from './answers/sides.ts'
+import { diffDns, diffProxy, ingressResult, policiesNotCompared } from './diff.ts'
 import { environmentPairs } from './environment-pairs.ts'
-import { exposureChanges } from './exposure.ts'
-import { withSortedKeys } from './flatten-value.ts'
-import { fateOf, resolverEffects, verdictChanges } from './verdicts.ts'
+import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
+import { diffEffects, type EffectChange } from './report/effect.ts'
+import { type NetworkDiff, sectionNames } from './report/print-diff.ts'
+import { uncomparedOf } from './uncompared/uncompared.ts'
+import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
-/** The result of `diff`. */
-export interface NetworkDiff {
-  /** Whether anything differs, including networking objects that could not be compared. */
-  readonly hasChanges: boolean
-  /** What becomes reachable from outside the cluster. */
-  readonly exposed: readonly EffectChange[]
-  /** Authentication, source ranges, TLS and NetworkPolicy isolation that no longer apply. */
-  readonly lostProtections: readonly EffectChange[]
-  /** Connections that no longer work, from outside or inside. */
-  readonly cut: readonly EffectChange[]
-  /** Connections inside the cluster that NetworkPolicy now allows. */
-  readonly opened: readonly EffectChange[]
-  /** Every other change of policies, routes, Service rules and DNS records. */
-  readonly changes: readonly EffectChange[]
-  /** Descriptions of input that could not be compared and may differ. */
-  readonly notCompared: readonly string[]
-  /** Whether some of that does differ, or a connection may be cut and the input does not decide it. */
-  readonly hasUncomparedChanges?: boolean
-  /** What could not be read, on either side. */
-  readonly problems: readonly Problem[]
-}
-
-/** Compares the networking of two sets of manifests, and puts changes of exposure first. */
+/** Compares the networking of two sets of manifests, and puts changes of access first. */
 export function diff(
   before: Source,
   after: Source,
@@ -63,11 +43,17 @@ export function diff(
     )
     return [section, [...whole[section], ...more]] as const
   })
+  const values = [whole, ...environments.map(({ result }) => result)].flatMap((one) => one.uncomparedValues ?? [])
+  const hasUncomparedChanges =
+    whole.hasUncomparedChanges === true ||
+    left.length > 0 ||
+    environments.some(({ result }) => result.doubts.length > 0)
   const shadowed = `objects with several definitions that differ: ${left.length} (${left.join(', ')})`
   return {
     ...whole,
     ...Object.fromEntries(sections),
-    hasChanges: whole.hasChanges || left.length > 0 || sections.some(([, changes]) => changes.length > 0),
+    ...(values.length > 0 && { uncomparedValues: [...new Set(values)] }),
+    hasChanges: whole.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
     notCompared: [
       ...new Set([
         ...(left.length > 0 ? [shadowed] : []),
@@ -75,10 +61,7 @@ export function diff(
         ...environments.flatMap(({ result }) => result.doubts),
       ]),
     ],
-    hasUncomparedChanges:
-      whole.hasUncomparedChanges === true ||
-      left.length > 0 ||
-      environments.some(({ result }) => result.doubts.length > 0),
+    hasUncomparedChanges,
   }
 }
 
@@ -86,66 +69,68 @@ function compare(
   inputs: readonly [Input, Input],
   options: NonNullable<Parameters<typeof diff>[2]>,
 ): NetworkDiff & { readonly doubts: readonly string[] } {
+  const [before, after] = inputs
+  const sides = completeSides(inputs, options.ingress ?? {})
+  const requests = judgeRequests(sides, { hasAllControllers: true })
   const parts = [
-    diffIngress(...inputs, options.ingress),
-    diffProxy(...inputs, options.proxy),
-    diffDns(...inputs, options.corefile),
+    ingressResult(sides, requests.findings, options.ingress ?? {}),
+    diffProxy(before, after, options.proxy),
+    diffDns(before, after, options.corefile),
   ]
-  const exposure = exposureChanges(...inputs, options.ingress)
-  const connections = connectionChanges(...inputs)
-  const modelled = parts.flatMap((part) => part.changes)
-  const ofRequests = modelled.filter(({ verdict }) => verdict === 'lost-protection')
-  // In a move to Gateway API, only the requests show whether a protection has moved too.
-  const hasMoved = inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
-  const ofObjects = exposure.lostProtections.filter(({ url }) => !(hasMoved && url !== undefined))
-  const verdicts = verdictChanges(...inputs, options)
-  const unrendered = onlyUnrendered(inputs[1], inputs[0])
-  const closed = groupBy(exposure.closed, ({ url, after }) => {
-    if (after !== undefined) return 'cut'
-    return unrendered.length > 0 ? 'not known' : url === undefined ? 'cut' : fateOf(url, inputs[1], options)
-  })
-  const doubtful = [
-    ...withUnknownSide(closed.get('not known') ?? [], 'after', unrendered),
-    ...verdicts.doubtful,
-    ...connections.doubtful,
-  ]
-  const doubts =
-    doubtful.length === 0
-      ? []
-      : [
-          `connections that may be cut (see the other changes): ${listNames(
-            doubtful.map(({ subject }) => subject),
-            20,
-          )}`,
-        ]
-  const groups = {
-    exposed: withUnknownSide(exposure.exposed, 'before', onlyUnrendered(inputs[0], inputs[1])),
-    lostProtections: [...ofRequests, ...ofObjects, ...connections.lostIsolation],
-    cut: [...(closed.get('cut') ?? []), ...connections.cut, ...verdicts.cut],
-    opened: connections.opened,
+  const unrendered = onlyUnrendered(after, before)
+  const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)].map((entry) =>
+    entry.section === 'cut' && entry.change.after === undefined && unrendered.length > 0
+      ? { section: 'doubtful' as const, change: withUnknownSide(entry.change, 'after', unrendered) }
+      : entry,
+  )
+  const connections = connectionEntries(inputs)
+  const ways = wayEntries(inputs, options)
+  const entries = [...fromOutside, ...connections.entries, ...withoutToldUrls(ways.entries, fromOutside)]
+  const doubtful = inSection(entries, 'doubtful')
+  const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
+  const doubts = [...unsimulated.differing]
+  if (doubtful.length > 0) {
+    const subjects = doubtful.map(({ subject }) => subject)
+    doubts.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
+  }
+
+  const onlyBefore = onlyUnrendered(before, after)
+  const sections = {
+    exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', onlyBefore)),
+    lostProtections: inSection(entries, 'lostProtections'),
+    cut: inSection(entries, 'cut'),
+    opened: inSection(entries, 'opened'),
     changes: [
       ...doubtful.map((change) => ({
         ...change,
         after: change.after ?? 'unknown: something that is not evaluated may serve it',
       })),
-      ...(closed.get('served') ?? []).map((change) => ({ ...change, after: 'another rule serves it' })),
-      ...verdicts.other,
-      ...diffEffects(resolverEffects(inputs[0], inputs[1]), resolverEffects(inputs[1], inputs[0])),
-      ...diffEffects(policyEffects(inputs[0]), policyEffects(inputs[1])),
-      ...modelled.filter(({ verdict }) => verdict !== 'lost-protection'),
+      ...inSection(entries, 'changes'),
+      ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
+      ...diffEffects(policyEffects(before), policyEffects(after)),
+      ...parts.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
+  const hasUncomparedChanges = doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges)
+  const values = [...unsimulated.paths, ...uncomparedOf(inputs).paths]
   return {
-    hasChanges:
-      Object.values(groups).some(({ length }) => length > 0) || parts.some((part) => part.hasUncomparedChanges),
-    ...groups,
-    notCompared: [...doubts, ...notCompared, ...connections.notCompared, ...verdicts.notCompared],
-    hasUncomparedChanges: doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges),
+    hasChanges: Object.values(sections).some(({ length }) => length > 0) || hasUncomparedChanges,
+    ...sections,
+    notCompared: [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared],
+    hasUncomparedChanges,
+    ...(values.length > 0 && { uncomparedValues: values }),
     doubts,
     problems: parts[0]?.problems ?? [],
   }
+}
+
+/** A URL that is cut at its entrance need not be named again for the rest of its way. */
+function withoutToldUrls(entries: readonly Entry[], told: readonly Entry[]): readonly Entry[] {
+  const placeOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
+  const places = new Set(inSection(told, 'cut').flatMap((change) => placeOf(change) ?? []))
+  return entries.filter(({ change }) => !places.has(placeOf(change) ?? ''))
 }
 
 /** The parts that may hold Services and routes, and that only `input` has without rendering them. */
@@ -158,58 +143,7 @@ function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[
 }
 
 /** What a side seems to lack may be in its parts that were not rendered. */
-function withUnknownSide(
-  changes: readonly EffectChange[],
-  side: 'before' | 'after',
-  unrendered: readonly string[],
-): readonly EffectChange[] {
-  if (unrendered.length === 0) return changes
-  const doubt = `none, unless in what was not rendered: ${listNames(unrendered)}`
-  return changes.map((change) => ({ ...change, [side]: change[side] ?? doubt }))
-}
-
-function policyEffects({ objects }: Input): readonly Effect[] {
-  return networkPolicies(objects).flatMap((policy) => {
-    const rules = (['ingress', 'egress'] as const).map((direction) => [
-      direction,
-      rulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),
-    ])
-    return leafEffects(printRef(refOf(policy)), {
-      podSelector: JSON.stringify(withSortedKeys(policy.spec?.podSelector ?? {})),
-      ...Object.fromEntries(rules),
-    })
-  })
-}
-
-const titles = {
-  exposed: 'Newly reachable from outside',
-  lostProtections: 'Protections lost',
-  cut: 'Connections cut',
-  opened: 'Connections opened',
-  changes: 'Other changes',
-} as const
-
-const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
-
-/** Prints the result of `diff` for a terminal, for a pull request comment, or as JSON. */
-export function printDiff(result: NetworkDiff, format: 'text' | 'markdown' | 'json'): string {
-  if (format === 'json') return printJson(result)
-  const { notCompared } = result
-  const keys = sectionNames.filter((key) => result[key].length > 0)
-  const sections = keys.map((key) => {
-    const body = printChanges(result[key], format)
-    if (format === 'text') return `${titles[key]}:\n${body.replaceAll(/^(?=.)/gm, '  ')}`
-    const isFolded = key === 'changes' && keys.length > 1
-    return isFolded
-      ? `<details><summary>${titles[key]} (${result[key].length})</summary>\n\n${body}\n</details>\n`
-      : `### ${titles[key]}\n\n${body}`
-  })
-  const none = result.hasChanges
-    ? 'Something differs that could not be compared.\n'
-    : `No difference${notCompared.length === 0 ? '' : ' in what was compared'}.\n`
-  const gaps =
-    format === 'markdown'
-      ? markdownList('Not compared:', notCompared)
-      : notCompared.map((line) => `not compared: ${escapeLine(line)}\n`).join('')
-  return (sections.join('\n') || none) + gaps
+function withUnknownSide(change: EffectChange, side: 'before' | 'after', unrendered: readonly string[]): EffectChange {
+  if (unrendered.length === 0 || change[side] !== undefined) return change
+  return { ...change, [side]: `none, unless in what was not rendered: ${listNames(unrendered)}` }
 }

@@ -7,17 +7,19 @@ import { describeSkipped, listNames } from '../input/describe-skipped.ts'
 import { findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Input, isUnreadable } from '../input/input.ts'
-import { oncePer } from '../input/knows.ts'
 import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { diffEffects, type EffectChange } from './effect.ts'
+import { judgeRequests, requestChanges } from './access/requests.ts'
+import { completeSides, type Side } from './answers/sides.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
 import { foreignEffects } from './fields/foreign-effects.ts'
+import { diffGateways } from './fields/gateway-effects.ts'
 import { ingressChanges } from './fields/ingress-effects.ts'
 import { proxyChanges } from './fields/proxy-effects.ts'
-import { diffGateways } from './gateway-changes.ts'
+import type { JudgedRequest } from './judgement/judge-requests.ts'
+import { diffEffects, type EffectChange, sortedChanges } from './report/effect.ts'
 import { changedObjects } from './uncompared/not-modelled.ts'
-import { uncomparedChanges } from './uncompared/uncompared.ts'
+import { uncomparedOf } from './uncompared/uncompared.ts'
 
 /** The outcome of a comparison. */
 export interface DiffResult {
@@ -50,20 +52,33 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
  */
 export function diffIngress(before: Source, after: Source, options: IngressOptions = {}): DiffResult {
   const inputs = [toInput(before), toInput(after)] as const
-  const gateways = diffGateways(inputs, options)
-  if (gateways?.isConversion) return resultOf(inputs, gateways.changes, gateways.notCompared)
+  const sides = completeSides(inputs, options)
+  return ingressResult(sides, judgeRequests(sides, { hasAllControllers: false }).findings, options)
+}
+
+/** The result of `diffIngress`, given what the requests have shown. */
+export function ingressResult(
+  sides: readonly [Side, Side],
+  findings: readonly JudgedRequest[],
+  options: IngressOptions,
+): DiffResult {
+  const inputs = [sides[0].input, sides[1].input] as const
+  const gateways = diffGateways(sides)
+  const requests = requestChanges(inputs, findings)
+  const ofRoutes = [...requests.lost, ...(gateways?.faults ?? []), ...requests.ofRoutes, ...(gateways?.fields ?? [])]
+  if (gateways?.isConversion) return resultOf(inputs, [...ofRoutes, ...requests.ofIngresses], gateways.notCompared)
   const [old, now] = [findController(inputs[0], options), findController(inputs[1], options)]
   const comparesOthers = options.ingressClass === undefined
   const others = [...old.others, ...now.others].map(keyOf)
   const changes = [
-    ...ingressChanges(old, now),
+    ...sortedChanges([...ingressChanges(old, now), ...requests.ofIngresses]),
     ...diffEffects(foreignEffects(old, comparesOthers), foreignEffects(now, comparesOthers)),
   ]
   const hasSettings = [old, now].some(({ snapshot, translation }) =>
     [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
   )
   const couldHaveSettings = options.configMap !== undefined || now.snapshot.configMaps.size > 0
-  const all = [...(gateways?.changes ?? []), ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
+  const all = [...ofRoutes, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
   return resultOf(inputs, all, [
     ...(gateways?.notCompared ?? []),
     ...(others.length === 0
@@ -81,9 +96,6 @@ export function policiesNotCompared(inputs: readonly [Input, Input]): readonly s
   return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${listNames(policies, 20)}`]
 }
 
-// `diff` asks once for each area.
-const uncomparedOf = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
-
 function resultOf(
   inputs: readonly [Input, Input],
   changes: readonly EffectChange[],
@@ -94,7 +106,7 @@ function resultOf(
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
     return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
   }
-  const uncompared = uncomparedOf(inputs[0])(inputs[1])
+  const uncompared = uncomparedOf(inputs)
   const notCompared = [
     ...more,
     ...policiesNotCompared(inputs),

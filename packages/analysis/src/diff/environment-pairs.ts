@@ -16,41 +16,56 @@ export interface EnvironmentPairs {
 // Each costs a whole comparison.
 const mostPairs = 6
 
+/** One directory, as each side has it. A side lacks one that is new or deleted. */
+interface DirectoryPair {
+  readonly old: Input | undefined
+  readonly now: Input | undefined
+}
+
 /** One pair for each directory in which an object with several definitions has changed. */
 export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
   const repeated = new Set([...repeatedNames(before), ...repeatedNames(after)])
-  const versions = (input: Input | undefined): readonly Version[] =>
-    (input?.objects ?? [])
-      .filter((one) => repeated.has(nameOfObject(one)))
-      .map((one) => [nameOfObject(one), networkingOf(one)])
   if (repeated.size === 0) return { pairs: [], left: [] }
-  const [old, now] = [before.directories?.() ?? [], after.directories?.() ?? []]
-  if (old.length === 0 || now.length === 0) return { pairs: [], left: changedNames(versions(before), versions(after)) }
-  const twins = now.map((is) => {
-    const was = closest(is, old)
-    return { is, was: was && closest(was, now) === is ? was : undefined }
-  })
-  const gone = old.filter((was) => !twins.some((one) => one.was === was)).map((was) => ({ was, is: undefined }))
+  const repeatedIn = (input: Input | undefined): readonly Version[] =>
+    (input?.objects ?? [])
+      .filter((object) => repeated.has(nameOfObject(object)))
+      .map((object) => [nameOfObject(object), networkingOf(object)])
+
+  const oldDirectories = before.directories?.() ?? []
+  const newDirectories = after.directories?.() ?? []
+  if (oldDirectories.length === 0 || newDirectories.length === 0)
+    return { pairs: [], left: changedNames(repeatedIn(before), repeatedIn(after)) }
+
   const pairs: EnvironmentPairs['pairs'][number][] = []
   const left: string[] = []
-  for (const { was, is } of [...twins, ...gone]) {
-    const changed = changedNames(versions(was), versions(is))
+  for (const { old, now } of pairDirectories(oldDirectories, newDirectories)) {
+    const changed = changedNames(repeatedIn(old), repeatedIn(now))
     if (changed.length === 0) continue
-    const { directory = '' } = is ?? was ?? {}
-    if (was === undefined || is === undefined || pairs.length === mostPairs)
+    const directory = now?.directory ?? old?.directory ?? ''
+    if (old === undefined || now === undefined || pairs.length === mostPairs) {
       left.push(...changed.map((name) => `${name} in ${directory}`))
-    else {
-      const names = new Set(
-        [...versions(was), ...versions(is)].map(([name]) => name).filter((name) => !name.startsWith('Namespace ')),
-      )
-      const inputs = [
-        environmentOf(before, was, directoriesWith(before, names)),
-        environmentOf(after, is, directoriesWith(after, names)),
-      ] as const
-      pairs.push({ directory, inputs })
+      continue
     }
+    // Another directory that defines one of these is another environment. Sharing a Namespace does not make it one.
+    const defined = [...repeatedIn(old), ...repeatedIn(now)].map(([name]) => name)
+    const contested = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
+    const oldEnvironment = environmentOf(before, old, directoriesWith(before, contested))
+    const newEnvironment = environmentOf(after, now, directoriesWith(after, contested))
+    pairs.push({ directory, inputs: [oldEnvironment, newEnvironment] })
   }
   return { pairs, left }
+}
+
+/** Two directories are the same one if each is the other's closest: `old/prod` and `new/prod`, but not `new/eu/prod` as well. */
+function pairDirectories(oldDirectories: readonly Input[], newDirectories: readonly Input[]): readonly DirectoryPair[] {
+  const keptOrAdded = newDirectories.map((now) => {
+    const candidate = closestDirectory(now, oldDirectories)
+    const isMutual = candidate !== undefined && closestDirectory(candidate, newDirectories) === now
+    return { old: isMutual ? candidate : undefined, now }
+  })
+  const kept = new Set(keptOrAdded.map(({ old }) => old))
+  const deleted = oldDirectories.filter((old) => !kept.has(old)).map((old) => ({ old, now: undefined }))
+  return [...keptOrAdded, ...deleted]
 }
 
 /** A new image is no reason for a comparison. */
@@ -70,13 +85,22 @@ function networkingOf(object: KubeObject): unknown {
 }
 
 /** The directory whose path has the longest end in common with this one's, since the two sides have different roots. */
-function closest({ directory = '' }: Input, others: readonly Input[]): Input | undefined {
-  const parts = directory.split(/[/:]/).reverse()
-  const shared = others.map((other) => {
-    const theirs = (other.directory ?? '').split(/[/:]/).reverse()
-    const at = parts.findIndex((part, index) => part !== theirs[index])
-    return at < 0 ? parts.length : at
-  })
-  const most = Math.max(...shared)
-  return most > 0 ? others[shared.indexOf(most)] : undefined
+function closestDirectory({ directory = '' }: Input, candidates: readonly Input[]): Input | undefined {
+  let closest: Input | undefined
+  let longest = 0
+  for (const candidate of candidates) {
+    const length = commonEndLength(directory, candidate.directory ?? '')
+    if (length <= longest) continue
+    closest = candidate
+    longest = length
+  }
+  return closest
+}
+
+/** How many of their last components two paths share. A colon ends the revision in `REVISION:PATH`. */
+function commonEndLength(path: string, otherPath: string): number {
+  const components = path.split(/[/:]/).reverse()
+  const otherComponents = otherPath.split(/[/:]/).reverse()
+  const firstDifference = components.findIndex((component, at) => component !== otherComponents[at])
+  return firstDifference < 0 ? components.length : firstDifference
 }

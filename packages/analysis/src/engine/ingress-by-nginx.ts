@@ -2,10 +2,10 @@
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
+import { askIngresses } from '../layers/ask-controller.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
 import { simulateIngress } from '../layers/simulate-ingress.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -31,8 +31,7 @@ export function throughNginx(
   const { value: model, problems } = controller.translation
   // The controller's Service maps its ports to nginx's.
   const { port: _, ...asked } = { ...request, clientAddress: request.clientIp?.text ?? '192.0.2.99' }
-  const trace = simulateIngress(model, asked)
-  const decision = decideRequest(model, asked, trace, problems)
+  const { trace, decision } = askIngresses(model, asked, problems)
   const { targets, location } = decision
   const steps = explainAnswer(asked, trace, model).steps ?? []
   const owner = location?.route.ingress

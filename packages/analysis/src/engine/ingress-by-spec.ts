@@ -9,7 +9,7 @@ import { hostRank, noPath, type Rule, rulesIn, toBackend } from './ingress-rules
 import type { RouteResult } from './plan.ts'
 import type { Scene } from './scene.ts'
 
-/** Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress. */
+/** Follows the request to the backend of its rule. */
 export function bySpecification(
   scene: Scene,
   ingresses: readonly Ingress[],
@@ -19,28 +19,7 @@ export function bySpecification(
 ): RouteResult {
   const [path = '/'] = request.path.split('?')
   const rules = rulesIn(ingresses).filter(({ host }) => hostRank(host, request.host) !== undefined)
-  const isUnder = (prefix: string): boolean => `${path}/`.startsWith(`${prefix.replace(/\/$/, '')}/`)
-  const literal = (rule: Rule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
-  // Under a vendor's annotation a path may be a pattern, whatever its type.
-  const isOpen = (rule: Rule): boolean =>
-    rule.path !== path &&
-    rule.pathType !== 'default' &&
-    (rule.pathType === 'ImplementationSpecific' || /[*(]/.test(rule.path))
-  const [rule] = rules
-    .filter((one) =>
-      isOpen(one)
-        ? `${path}/`.startsWith(literal(one))
-        : one.pathType === 'Exact'
-          ? one.path === path
-          : isUnder(one.path),
-    )
-    .sort(
-      (a, b) =>
-        Number(a.pathType === 'default') - Number(b.pathType === 'default') ||
-        (hostRank(a.host, request.host) ?? 0) - (hostRank(b.host, request.host) ?? 0) ||
-        literal(b).length - literal(a).length ||
-        Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact'),
-    )
+  const [rule] = matchingRules(rules, request.host, path)
   const ingress = rule?.ingress ?? first
   const object = refOf(ingress)
   const annotations = vendorAnnotations(ingress)
@@ -66,7 +45,7 @@ export function bySpecification(
   }
   const guard = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
   const doubts = [
-    ...(isOpen(rule)
+    ...(mayBePattern(rule, path)
       ? [
           unknown('route', {
             what: `the controller decides whether ${rule.path} matches ${path}`,
@@ -93,4 +72,35 @@ export function bySpecification(
     [object],
   )
   return { hops: andThen([matched, ...doubts], () => toBackend(from, rule)) }
+}
+
+/**
+ * The rules that match a request, or may, the one that takes it first.
+ *
+ * Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress.
+ */
+export function matchingRules(rules: readonly Rule[], host: string, path: string): readonly Rule[] {
+  const literal = (rule: Rule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
+  const matches = (rule: Rule): boolean => {
+    if (mayBePattern(rule, path)) return `${path}/`.startsWith(literal(rule))
+    return rule.pathType === 'Exact' ? rule.path === path : `${path}/`.startsWith(`${rule.path.replace(/\/$/, '')}/`)
+  }
+  return rules
+    .filter((rule) => hostRank(rule.host, host) !== undefined && matches(rule))
+    .sort(
+      (a, b) =>
+        Number(a.pathType === 'default') - Number(b.pathType === 'default') ||
+        (hostRank(a.host, host) ?? 0) - (hostRank(b.host, host) ?? 0) ||
+        literal(b).length - literal(a).length ||
+        Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact'),
+    )
+}
+
+/** Under a vendor's annotation a path may be a pattern, whatever its type. */
+function mayBePattern(rule: Rule, path: string): boolean {
+  return (
+    rule.path !== path &&
+    rule.pathType !== 'default' &&
+    (rule.pathType === 'ImplementationSpecific' || /[*(]/.test(rule.path))
+  )
 }

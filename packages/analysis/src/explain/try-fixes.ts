@@ -2,8 +2,10 @@
 
 import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { connectionChanges } from '../diff/connections.ts'
-import type { EffectChange } from '../diff/effect.ts'
+import { serviceEntries, workloadEntries } from '../diff/access/connections.ts'
+import { inSection } from '../diff/access/entry.ts'
+import { lostEndpoints } from '../diff/access/ways.ts'
+import type { EffectChange } from '../diff/report/effect.ts'
 import { followQuestion } from '../engine/diagnosis.ts'
 import type { Edit } from '../engine/edit.ts'
 import type { Hop, UntriedHop } from '../engine/hop.ts'
@@ -42,7 +44,9 @@ async function objectionTo(
   hop: Hop,
 ): Promise<string | undefined> {
   const changed = applied(input, edit.object)
-  const { cut, doubtful, lostIsolation } = connectionChanges(input, changed)
+  const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
+  const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]
+  const lostIsolation = workloadEntries([input, changed]).flatMap((one) => (one.isIsolationLost ? one.change : []))
   const listed = (changes: readonly EffectChange[]): string =>
     changes
       .slice(0, 3)

@@ -15,7 +15,7 @@ import { type GatewayRoute, type GatewaySnapshot, parentKey } from '@kubewire/ku
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
 import { decideRequest } from '@kubewire/nginx-gen/internal'
-import { withSortedKeys } from '../diff/flatten-value.ts'
+import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type Rule, rulesIn } from '../engine/ingress-rules.ts'
 import { sampleUrl } from '../engine/publications.ts'

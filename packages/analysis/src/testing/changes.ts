@@ -1,6 +1,6 @@
 // What the tests of `diff` share.
 import type { KubeObject } from '@kubewire/kube-model'
-import type { EffectChange } from '../diff/effect.ts'
+import type { EffectChange } from '../diff/report/effect.ts'
 import { configMap, object } from './objects.ts'
 
 /** Each change as `subject | question | before → after`, without the namespace `default`. An absent side is `–`. */

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
-import { gatewaySides } from './sides.ts'
+import { completeSides } from './sides.ts'
 
 const sidesOf = (before, after = [], isConversion = true, options = {}) =>
-  gatewaySides([toInput([before].flat()), toInput([after].flat())], options, isConversion)
+  completeSides([toInput([before].flat()), toInput([after].flat())], options, isConversion)
 const site = (annotations, more) => ingress('x', ['/ Prefix tea'], annotations, more)
 const portsOf = ({ snapshot }) =>
   [...snapshot.services]

@@ -1,80 +1,103 @@
-// The two sides of a diff with Gateway API objects. A converter's output has only Gateways and routes, and repositories
+// The two sides of a diff, ready for requests. A converter's output has only Gateways and routes, and repositories
 // lack Secrets and Pods, so both sides are completed in the same way.
 
 import {
-  type ClusterSnapshot,
   type ConfigMap,
   groupBy,
+  type Ingress,
   type KubeObject,
   objectKey,
   printRef,
   type Secret,
   type Service,
-  snapshotOf,
 } from '@kubewire/kube-model'
 import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
-import { appliedObjects } from '@kubewire/kube-model/infer'
+import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
+import { nginx } from '../../engine/ingress-rules.ts'
 import { isReadKind } from '../../input/api-versions.ts'
 import { type Controller, controllerConfigMaps, findController, nginxClasses } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { toInput } from '../../input/to-input.ts'
+import { vendorAnnotations } from '../../input/vendor-objects.ts'
 
-/** One side, ready for requests. */
+/** One side, ready for requests. It extends the controller that serves its Gateways. */
 export interface Side extends Controller {
-  /** Every Service has an endpoint here. */
+  /** As it was given. */
+  readonly input: Input
   readonly model: Model
   /** The same for Gateways of another implementation, which does not read the controller's ConfigMap. */
   readonly foreignModel: Model
   /** Gateways of another implementation, by `printRef`. */
   readonly foreign: ReadonlySet<string>
+  /** The controllers of further classes that look like those of ingress-nginx. */
+  readonly otherControllers: readonly Controller[]
 }
 
 /** Marks an assumed Service that is referred to by a port name: its port numbers cannot be compared. */
 export const unknownPortsLabel = 'kubewire/unknown-ports'
 
+/** Whether there are Gateway API objects, and only one side has Ingresses. */
+export function isConversion(inputs: readonly Input[]): boolean {
+  return inputs.some(hasGatewayObjects) && inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
+}
+
+/** Whether an input has any object of Gateway API. */
+export function hasGatewayObjects({ objects }: Input): boolean {
+  return objects.some((one) => gatewayKindOf(one) !== undefined)
+}
+
 /** Completes both inputs. In a conversion, each side borrows the supporting objects that only the other has. */
-export function gatewaySides(
+export function completeSides(
   inputs: readonly [Input, Input],
   options: IngressOptions,
-  isConversion: boolean,
+  converts: boolean = isConversion(inputs),
 ): readonly [Side, Side] {
-  const all = inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind)))
-  const known = snapshotOf(all)
-  const assumed = [
-    ...assumedServices(inputs, known),
-    ...assumedPasswords(inputs, known),
-    ...(controllerConfigMaps(known).length === 0 ? [permissiveSettings] : []),
-  ]
-  const borrowed = isConversion ? all.filter((one) => one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) : []
-  const sideOf = ({ objects }: Input): Side => {
-    const input = toInput([...assumed, ...borrowed, ...objects.map((one) => withAssumedCa(one, known))])
-    const own = findController(input, { watchWithoutClass: isConversion, ...options })
-    const [ingressClass] =
-      options.ingressClass === undefined && own.translation.accepted.length === 0 ? nginxClasses(own) : []
-    const withAll = {
-      watchWithoutClass: isConversion,
-      ...options,
-      ...(ingressClass === undefined ? {} : { ingressClass }),
-      gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] },
-    }
-    const controller = findController(input, withAll)
-    const gatewaysOf = ({ translation }: Controller): readonly string[] =>
-      translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
-    const handled = new Set(gatewaysOf(own))
-    const foreign = new Set(gatewaysOf(controller).filter((name) => !handled.has(name)))
-    const model = withEndpoints(controller)
-    return {
-      ...controller,
-      model,
-      foreign,
-      foreignModel: foreign.size === 0 ? model : withEndpoints(findController(input, { ...withAll, configMap: '' })),
-    }
+  const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
+  const hasSettings = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
+  const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
+  const added: KubeObject[] = [...assumedServices(inputs), ...assumedSecrets(inputs)]
+  if (hasSnippet && !hasSettings) added.push(permissiveSettings)
+  if (converts)
+    for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
+      if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
+
+  const isMeantForNginx = (ingress: Ingress): boolean =>
+    classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginx))
+  const flags = converts || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...options } : options
+  return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
+}
+
+function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): Side {
+  const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
+  const own = findController(completed, options)
+  const classes = options.ingressClass === undefined ? nginxClasses(own) : []
+  const mainClass = own.translation.accepted.length === 0 ? classes[0] : undefined
+  const flags: IngressOptions = {
+    ...options,
+    ...(mainClass !== undefined && { ingressClass: mainClass }),
+    ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
-  return [sideOf(inputs[0]), sideOf(inputs[1])]
+  const controller = findController(completed, flags)
+  const gatewaysOf = ({ translation }: Controller): readonly string[] =>
+    translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
+  const handled = new Set(gatewaysOf(own))
+  const foreign = new Set(gatewaysOf(controller).filter((name) => !handled.has(name)))
+  const model = controller.translation.value
+  const { watchWithoutClass: _takenByMain, ...ofOthers } = options
+  return {
+    ...controller,
+    input,
+    model,
+    foreign,
+    foreignModel: foreign.size === 0 ? model : findController(completed, { ...flags, configMap: '' }).translation.value,
+    otherControllers: classes
+      .filter((name) => name !== mainClass)
+      .map((ingressClass) => findController(completed, { ...ofOthers, ingressClass })),
+  }
 }
 
 // An Ingress with a snippet would otherwise be rejected, and its protections would go unnoticed.
@@ -85,12 +108,7 @@ const permissiveSettings: ConfigMap = {
   data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
 }
 
-function withEndpoints({ translation: { value: model } }: Controller): Model {
-  const endpoints = [{ address: '192.0.2.1', port: 80 }]
-  return { ...model, backends: model.backends.map((one) => (one.service === undefined ? one : { ...one, endpoints })) }
-}
-
-function assumedServices(inputs: readonly Input[], { services }: ClusterSnapshot): readonly Service[] {
+function assumedServices(inputs: readonly Input[]): readonly Service[] {
   const uses = inputs.flatMap(({ snapshot }) => [
     ...[...snapshot.ingresses].flatMap(({ metadata, spec }) =>
       [
@@ -105,7 +123,7 @@ function assumedServices(inputs: readonly Input[], { services }: ClusterSnapshot
     ),
   ])
   const absent = groupBy(
-    uses.filter(({ name, namespace }) => services.get(name, namespace) === undefined),
+    uses.filter(({ name, namespace }) => !inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))),
     ({ namespace, name }) => objectKey(namespace, name),
   )
   return [...absent].map(([key, ofService]) => {
@@ -128,32 +146,23 @@ function assumedServices(inputs: readonly Input[], { services }: ClusterSnapshot
   })
 }
 
-/** Without its CA Secret an Ingress would deny everything. The annotation gets the prefix `assumed-` instead. */
-function withAssumedCa(object: KubeObject, { secrets }: ClusterSnapshot): KubeObject {
-  if (object.kind !== 'Ingress') return object
-  const annotations = Object.entries(object.metadata?.annotations ?? {}).map(([key, value]) => {
-    const [name = '', namespace] = String(value).split('/').reverse()
-    return [secrets.get(name, namespace) ? key : key.replace(/(auth-tls|proxy-ssl)-secret$/, 'assumed-$&'), value]
-  })
-  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(annotations) } }
-}
+/** An empty ASN.1 sequence. It passes for a certificate, since nothing is verified offline. */
+const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
 
-function assumedPasswords(inputs: readonly Input[], { secrets }: ClusterSnapshot): readonly Secret[] {
+/** Without its passwords or its CA, an Ingress or route would deny everything. */
+function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
   return inputs
     .flatMap(({ snapshot }): readonly ConfigMap[] => [...snapshot.ingresses, ...snapshot.configMaps])
     .flatMap(({ metadata, data }) =>
       Object.entries(data ?? metadata?.annotations ?? {})
-        .filter(([key]) => /(^|\/)auth-secret$/.test(key))
-        .flatMap(([, value]) => {
+        .filter(([key]) => /(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key))
+        .flatMap(([key, value]) => {
           const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
-          return secrets.get(name, namespace)
-            ? []
-            : {
-                apiVersion: 'v1',
-                kind: 'Secret',
-                metadata: { namespace, name },
-                data: { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) },
-              }
+          if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) return []
+          const content = key.endsWith('auth-secret')
+            ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
+            : { 'ca.crt': btoa(assumedAuthority) }
+          return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content }
         }),
     )
 }

@@ -3,7 +3,7 @@
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { annotations, ingressFeatures, type Model } from '@kubewire/nginx-gen'
-import { flattenValue } from '../flatten-value.ts'
+import { flattenValue } from '../report/flatten-value.ts'
 
 /** The annotations behind a leaf of the settings of an Ingress, for people. */
 export type AnnotationsBehind = (ingress: ObjectRef, leaf: string) => readonly string[]

@@ -3,8 +3,8 @@
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { type Corefile, corefileOf, forwardZones, startClusterDns } from '../../input/cluster-dns.ts'
-import type { Effect } from '../effect.ts'
-import { diffEffects, type EffectChange } from '../effect.ts'
+import type { Effect } from '../report/effect.ts'
+import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { hostnameEffects } from './hostname-effects.ts'
 
 /** The records that differ. What the zones do not list (forwarding, rewrites, TTLs) differs only with the Corefile. */

@@ -3,7 +3,7 @@ import { findController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, told } from '../../testing/changes.ts'
 import { configMap, ingress } from '../../testing/objects.ts'
-import { diffEffects } from '../effect.ts'
+import { diffEffects } from '../report/effect.ts'
 import { foreignEffects } from './foreign-effects.ts'
 
 const changes = (before, after, includesOthers = true) =>

@@ -2,9 +2,9 @@
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type Controller, controllerConfigMaps } from '../../input/find-controller.ts'
-import type { Effect } from '../effect.ts'
-import { leafEffects } from '../effect.ts'
-import { withSortedKeys } from '../flatten-value.ts'
+import type { Effect } from '../report/effect.ts'
+import { leafEffects } from '../report/effect.ts'
+import { withSortedKeys } from '../report/flatten-value.ts'
 
 /** Ingresses that are rejected or denied here, perhaps only for want of a Secret or setting; and those of others. */
 export function foreignEffects(

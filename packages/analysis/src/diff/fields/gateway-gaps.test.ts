@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
-import { gatewaySides } from '../answers/sides.ts'
+import { completeSides } from '../answers/sides.ts'
 import { faultEffects, limitsOf, unservedRoutes } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
@@ -10,7 +10,7 @@ const routed = [edge(), route('x', [to('tea')])]
 const site = (annotations, more) => ingress('x', ['/ Prefix tea'], annotations, more)
 const sidesOf = (objects, options = {}) => {
   const inputs = [toInput([]), toInput([objects].flat())]
-  return { inputs, sides: gatewaySides(inputs, options, false) }
+  return { inputs, sides: completeSides(inputs, options, false) }
 }
 const matching = (lines) => lines.map((line) => expect.stringMatching(line))
 

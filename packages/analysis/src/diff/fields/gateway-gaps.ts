@@ -8,7 +8,7 @@ import { listNames } from '../../input/describe-skipped.ts'
 import { servedRules, unhandledParents } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import type { Side } from '../answers/sides.ts'
-import type { Effect } from '../effect.ts'
+import type { Effect } from '../report/effect.ts'
 
 const ownLimits = [
   'UnsupportedAddress',

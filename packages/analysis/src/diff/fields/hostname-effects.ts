@@ -3,7 +3,7 @@
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { routesOf } from '../../input/gateway-input.ts'
-import type { Effect } from '../effect.ts'
+import type { Effect } from '../report/effect.ts'
 
 /** One effect for each hostname in the plugin's zones. One without an address counts too, since manifests have no status. */
 export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly Effect[] {

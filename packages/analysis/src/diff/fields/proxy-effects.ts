@@ -20,9 +20,9 @@ import {
 import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
-import type { Effect } from '../effect.ts'
-import { diffEffects, type EffectChange, leafEffects } from '../effect.ts'
-import { flattenValue, nothing } from '../flatten-value.ts'
+import type { Effect } from '../report/effect.ts'
+import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
+import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { balancerEffects } from '../uncompared/not-modelled.ts'
 
 /** Compares the Services that differ, or all of them if the node does. */

@@ -4,7 +4,7 @@ import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, told } from '../../testing/changes.ts'
 import { configMap, ingress, service, slice } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { diffEffects } from '../effect.ts'
+import { diffEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
 const base = [

@@ -4,9 +4,9 @@
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
-import type { Effect } from '../effect.ts'
-import { leafEffects } from '../effect.ts'
-import { flattenValue, nothing } from '../flatten-value.ts'
+import type { Effect } from '../report/effect.ts'
+import { leafEffects } from '../report/effect.ts'
+import { flattenValue, nothing } from '../report/flatten-value.ts'
 import { type AnnotationsBehind, createAnnotationsBehind } from './annotations-behind.ts'
 
 /** One effect for each setting of each location and host, and for each key of the ConfigMap. */

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { findController } from '../../input/find-controller.ts'
+import { servedRules } from '../../input/gateway-input.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
-import { sampleRequests } from './sample-requests.ts'
+import { routeSamples, sampleRequests, serverSamples } from './sample-requests.ts'
 
 const https = { name: 'https', protocol: 'HTTPS', port: 8443, tls: { certificateRefs: [{ name: 'tls' }] } }
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
@@ -13,7 +14,12 @@ const base = [
   controllerSettings({ 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }),
 ]
 const modelOf = (objects) => findController(toInput([...base, objects].flat())).translation.value
-const requestsOf = (...sides) => [...sampleRequests(sides.map(modelOf))].flatMap(([, requests]) => requests)
+const requestsOf = (...sides) =>
+  sampleRequests(
+    sides.map(modelOf).flatMap((model) => [...serverSamples(model), ...routeSamples(servedRules(model))]),
+  ).flatMap(({ sockets, requests }) =>
+    sockets.flatMap((socket) => requests.map((request) => ({ ...socket, ...request }))),
+  )
 const distinct = (objects, print) => [...new Set(requestsOf(objects).map(print))]
 
 const site = (path, annotations, more) => ingress('x', [`${path} ImplementationSpecific tea`], annotations, more)
@@ -56,22 +62,24 @@ describe('paths', () => {
 
 describe('hosts', () => {
   const secured = { tls: [{ hosts: ['shop.test'] }] }
+  const both = (...hosts) =>
+    [hosts.map((host) => `http://${host}:80`), hosts.map((host) => `https://${host}:443`)].flat()
 
   it.each([
     ['nothing', [], []],
-    ['an Ingress', site('/'), ['http://shop.test:80']],
+    ['an Ingress', site('/'), both('shop.test')],
     ['one with TLS', site('/', {}, secured), ['https://shop.test:443', 'http://shop.test:80']],
-    ['one for any host', site('/', {}, { host: '' }), ['http://unknown.invalid:80']],
-    ['a wildcard', site('/', {}, { host: '*.test' }), ['http://any.test:80', 'http://deep.any.test:80']],
+    ['one for any host', site('/', {}, { host: '' }), both('unknown.invalid')],
+    ['a wildcard', site('/', {}, { host: '*.test' }), both('any.test', 'deep.any.test')],
     [
-      'aliases, but for a regex',
+      'aliases, and an example of a regex',
       site('/', { 'server-alias': 'a.test,~^b\\d+\\.test$' }),
-      ['http://a.test:80', 'http://shop.test:80'],
+      ['a.test', 'b7.test', 'shop.test'].flatMap((host) => both(host)),
     ],
     [
       'a redirect from www',
       site('/', { 'from-to-www-redirect': 'true' }),
-      ['http://shop.test:80', 'http://www.shop.test:80'],
+      [...both('shop.test'), ...both('www.shop.test')],
     ],
     ['a listener', [edge({ listeners: [https] }), path('/')], ['https://shop.test:8443']],
   ])('of %s', (_, objects, origins) => {

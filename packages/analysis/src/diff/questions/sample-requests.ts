@@ -1,51 +1,90 @@
 // One set of requests for both sides of a diff: each path with its near misses, each condition met and unmet, on each
 // host and port that either side serves.
 
-import { groupBy } from '@kubewire/kube-model'
+import { groupBy, type Ingress } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedMatch, type ValueMatch } from '@kubewire/kube-model/gateway'
-import { type Backend, backendsByName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { servedRules } from '../../input/gateway-input.ts'
+import { type Backend, backendsByName, type Model, type Server, type SimulatedRequest } from '@kubewire/nginx-gen'
+import { rulesIn } from '../../engine/ingress-rules.ts'
+import type { ServedRule } from '../../input/gateway-input.ts'
 import { regexExample } from '../../layers/regex-example.ts'
+import { firstOfEach } from './clients.ts'
 
 /** What a rule matches. */
-interface Sample {
+export interface Sample {
   readonly hostname: string
-  readonly scheme: 'http' | 'https'
-  readonly port: number
+  readonly sockets: readonly Socket[]
   readonly paths: readonly string[]
   readonly conditions: readonly Conditions[]
 }
 
+/** Where a request is sent. */
+export interface Socket {
+  readonly scheme: 'http' | 'https'
+  readonly port: number
+}
+
 type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly query?: string }
 
-/** The requests by host; for each rule the plainest comes first. */
-export function* sampleRequests(
-  models: readonly Model[],
-): Generator<readonly [hostname: string, requests: readonly SimulatedRequest[]]> {
-  const samples = groupBy(
-    models.flatMap((model) => [...ingressSamples(model), ...routeSamples(model)]),
-    ({ hostname }) => hostname,
+/** The questions about one hostname. Each request is sent to each socket. */
+export interface HostQuestions {
+  readonly hostname: string
+  readonly sockets: readonly Socket[]
+  /** For each rule the plainest comes first. */
+  readonly requests: readonly SimulatedRequest[]
+}
+
+const plain: Socket = { scheme: 'http', port: 80 }
+/** The usual port of HTTPS. */
+export const secure: Socket = { scheme: 'https', port: 443 }
+
+/** The questions about each hostname of these samples that `isWanted`. */
+export function sampleRequests(
+  all: readonly Sample[],
+  isWanted: (hostname: string) => boolean = () => true,
+): readonly HostQuestions[] {
+  const samples = groupBy(all, ({ hostname }) => hostname)
+  return [...samples.keys()]
+    .filter(isWanted)
+    .sort()
+    .map((hostname) => {
+      const hosts =
+        hostname === anyHostname
+          ? ['unknown.invalid']
+          : [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
+      const covering = [...new Set(coveringHostnames(hostname))].flatMap((name) => samples.get(name) ?? [])
+      const shapes = covering.flatMap(({ paths, conditions }) => [
+        ...paths.map((path) => ({ path })),
+        ...conditions.map(({ query = '', ...rest }) => ({ ...rest, path: paths[0] + query })),
+      ])
+      const misses = covering.flatMap(({ paths: [path = '/'] }) => nearMisses(path)).map((path) => ({ path }))
+      const distinct = firstOfEach([...shapes, ...misses], (shape) => shape)
+      const sockets = covering.flatMap((sample) => sample.sockets)
+      return {
+        hostname,
+        sockets: firstOfEach(sockets, (socket) => socket),
+        requests: hosts.flatMap((host) => distinct.map((shape) => ({ host, ...shape }))),
+      }
+    })
+}
+
+/** A controller serves an Ingress under both schemes. The one that it is written for comes first. */
+export function pathSample(host: string, path: string, isRegex: boolean, hasTls: boolean): Sample {
+  const sockets = hasTls ? [secure, plain] : [plain, secure]
+  return { hostname: hostnameOf(host), sockets, paths: pathsOf(path, isRegex), conditions: [] }
+}
+
+/** The name under which a server name of nginx is sampled. For a pattern that is an example. */
+export function hostnameOf(name: string): string {
+  if (name === '' || name === '_') return anyHostname
+  return name.startsWith('~') ? regexExample(name.slice(1)).toLowerCase() : name.replace(/\.\*$/, '.any')
+}
+
+/** The rules of an Ingress as they are written, whoever serves it. */
+export function writtenSamples(ingress: Ingress): readonly Sample[] {
+  const hasTls = (ingress.spec?.tls ?? []).length > 0
+  return rulesIn([ingress]).map(({ host, path }) =>
+    pathSample(host, path.replace(/\/\*$/, '/') || '/', /[\^$*+?([|\\]/.test(path), hasTls),
   )
-  for (const hostname of [...samples.keys()].sort()) {
-    const hosts =
-      hostname === anyHostname
-        ? ['unknown.invalid']
-        : [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
-    const covering = [...new Set(coveringHostnames(hostname))].flatMap((name) => samples.get(name) ?? [])
-    const sockets = new Map(covering.map(({ scheme, port }) => [`${scheme} ${port}`, { scheme, port }]))
-    const shapes = covering.flatMap(({ paths, conditions }) => [
-      ...paths.map((path) => ({ path })),
-      ...conditions.map(({ query = '', ...rest }) => ({ ...rest, path: paths[0] + query })),
-    ])
-    const misses = covering.flatMap(({ paths: [path = '/'] }) => nearMisses(path)).map((path) => ({ path }))
-    const unique = new Map([...shapes, ...misses].map((shape) => [JSON.stringify(shape), shape]))
-    yield [
-      hostname,
-      hosts.flatMap((host) =>
-        [...sockets.values()].flatMap((socket) => [...unique.values()].map((shape) => ({ ...socket, host, ...shape }))),
-      ),
-    ]
-  }
 }
 
 function nearMisses(path: string): readonly string[] {
@@ -69,30 +108,28 @@ function corsConditions(cors: unknown): readonly Conditions[] {
   ])
 }
 
-function ingressSamples(model: Model): readonly Sample[] {
+/** The locations of the servers that `isWanted`, with their aliases, canaries and origins. */
+export function serverSamples(model: Model, isWanted: (server: Server) => boolean = () => true): readonly Sample[] {
   const backends = backendsByName(model)
-  const on = (host: string, paths: readonly string[], conditions: readonly Conditions[]): readonly Sample[] => {
-    const sample: Sample = { hostname: host === '_' ? anyHostname : host, scheme: 'http', port: 80, paths, conditions }
-    return host !== '_' && Object.hasOwn(model.tls.hosts, host)
-      ? [{ ...sample, scheme: 'https', port: 443 }, sample]
-      : [sample]
-  }
-  const ofServers = model.servers.flatMap(({ host, aliases, locations, snippet = '' }) =>
-    [host, ...aliases.filter((one) => !one.startsWith('~'))].flatMap((name) => [
+  const on = (host: string, path: string, isRegex: boolean): Sample =>
+    pathSample(host, path, isRegex, host !== '_' && Object.hasOwn(model.tls.hosts, host))
+  const ofServers = model.servers.filter(isWanted).flatMap(({ host, aliases, locations, snippet = '' }) =>
+    [host, ...aliases].flatMap((name) => [
       ...locations
         .filter(({ route }) => route.ingress !== undefined)
-        .flatMap(({ route, features }) =>
-          on(name, pathsOf(route.rulePath, route.match === 'regex'), [
+        .map(({ route, features }) => ({
+          ...on(name, route.rulePath, route.match === 'regex'),
+          conditions: [
             ...canaryConditions(backends.get(backends.get(route.backend)?.alternatives[0] ?? '')),
             ...corsConditions(features['cors']),
-          ]),
-        ),
-      ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].flatMap(([, modifier = '', path = '']) =>
-        on(name, pathsOf(path, modifier.startsWith('~')), []),
+          ],
+        })),
+      ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].map(([, modifier = '', path = '']) =>
+        on(name, path, modifier.startsWith('~')),
       ),
     ]),
   )
-  return [...ofServers, ...model.wwwRedirects.flatMap(({ from }) => on(from, ['/'], []))]
+  return [...ofServers, ...model.wwwRedirects.map(({ from }) => on(from, '/', false))]
 }
 
 function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
@@ -104,11 +141,11 @@ function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
   ])
 }
 
-function routeSamples(model: Model): readonly Sample[] {
-  return servedRules(model).map(({ listener: { object }, hostname, match, target }) => ({
+/** The matches of routes, each on the port of its listener. */
+export function routeSamples(rules: readonly ServedRule[]): readonly Sample[] {
+  return rules.map(({ listener: { object }, hostname, match, target }) => ({
     hostname,
-    scheme: object.protocol === 'HTTPS' ? 'https' : 'http',
-    port: object.port,
+    sockets: [{ scheme: object.protocol === 'HTTPS' ? 'https' : 'http', port: object.port }],
     paths: pathsOf(
       match.pathSuffix === undefined ? match.path : `/any.Service${match.pathSuffix}`,
       match.pathType === 'RegularExpression',

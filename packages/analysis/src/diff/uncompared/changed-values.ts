@@ -11,9 +11,16 @@ export interface ChangedValues {
   readonly differing: readonly string[]
   /** Nothing that matters has changed in these. */
   readonly harmless: readonly string[]
+  /** The patterns that would make the changed values of `differing` harmless. */
+  readonly paths: readonly string[]
 }
 
 const mostPaths = 10
+
+/** One line for all names, or none without any. */
+export function listed(title: string, names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [`${title}: ${names.length} (${names.join(', ')})`]
+}
 
 /** @param harmless - ends of paths, in which `*` stands for any text: `image.tag`, `resources.limits.*` */
 export function changedValues(
@@ -22,7 +29,7 @@ export function changedValues(
   harmless: readonly string[] = [],
 ): ChangedValues {
   const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
-  const result = { differing: [] as string[], harmless: [] as string[] }
+  const result = { differing: [] as string[], harmless: [] as string[], paths: [] as string[] }
   for (const name of [...new Set([...old.keys(), ...now.keys()])].sort()) {
     const [was, is] = [old.get(name), now.get(name)]
     if (was === undefined || is === undefined) {
@@ -37,6 +44,7 @@ export function changedValues(
         (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
       ),
     ]
+    if (others.length > 0) result.paths.push(...named)
     const list =
       named.slice(0, mostPaths).join(', ') + (named.length > mostPaths ? ` and ${named.length - mostPaths} more` : '')
     if (paths.length > 0)
@@ -86,7 +94,7 @@ const networkingKind =
 /** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
-  const result = { differing: [] as string[], harmless: [] as string[] }
+  const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
   for (const [id, uses] of new Map([...old, ...now])) {
     const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
     if (was !== is && !uses.some(({ hasOutput }) => hasOutput))

@@ -5,7 +5,7 @@ import { digestOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
-import { type Effect, leafEffects } from '../effect.ts'
+import { type Effect, leafEffects } from '../report/effect.ts'
 
 /** A name with one of its definitions. */
 export type Version = readonly [name: string, content: unknown]

@@ -70,24 +70,40 @@ it.each([
   [
     'an annotation of a Service',
     (n) => annotated(service('x'), { 'tailscale.com/expose': n }),
-    'Service x tailscale.com/expose',
+    'Service x',
+    ' [tailscale.com/expose]',
   ],
   [
     'an Ingress annotation on a Service',
     (n) => annotated(service('x'), { 'traefik.ingress.kubernetes.io/a': n }),
-    'Service x traefik.ingress.kubernetes.io/a',
+    'Service x',
+    ' [traefik.ingress.kubernetes.io/a]',
   ],
-  ['an annotation of a Gateway', (n) => annotated(gateway('x'), { 'x.test/a': n }), 'Gateway x x.test/a'],
-  ['an annotation of a route', (n) => annotated(route('x', []), { 'x.test/a': n }), 'HTTPRoute x x.test/a'],
+  [
+    'an annotation of a load balancer',
+    (n) => annotated(service('x', { type: 'LoadBalancer' }), { 'x.test/a': n }),
+    'Service x',
+    ' [x.test/a]',
+  ],
+  [
+    'an annotation of an ALB',
+    (n) => annotated(site, { 'alb.ingress.kubernetes.io/group.name': n }),
+    'Ingress x',
+    ' [alb.ingress.kubernetes.io/group.name]',
+  ],
+  ['an annotation of a Gateway', (n) => annotated(gateway('x'), { 'x.test/a': n }), 'Gateway x', ' [x.test/a]'],
+  ['an annotation of a route', (n) => annotated(route('x', []), { 'x.test/a': n }), 'HTTPRoute x', ' [x.test/a]'],
   [
     "another product's annotation of an Ingress",
     (n) => annotated(site, { 'my.nginx.ingress.test/a': n }),
-    'Ingress x my.nginx.ingress.test/a',
+    'Ingress x',
+    ' [my.nginx.ingress.test/a]',
   ],
   [
     'the DNS name of a load balancer',
     (n) => annotated(service('x', { type: 'LoadBalancer' }), { 'external-dns.alpha.kubernetes.io/hostname': n }),
-    'Service x external-dns.alpha.kubernetes.io/hostname',
+    'Service x',
+    ' [external-dns.alpha.kubernetes.io/hostname]',
   ],
   ['mesh injection by a label', (n) => namespace({ 'istio-injection': n }), 'Namespace shop istio-injection'],
   [
@@ -101,8 +117,8 @@ it.each([
     'Deployment x x.test/world',
   ],
   ['a label of a Namespace that a policy selects', (n) => [byTeam, namespace({ team: n })], 'Namespace shop team'],
-])('names %s if it has changed, and only then', (_, of, name) => {
-  expect(differing(of)).toEqual([expect.stringContaining(`1 (${name} (changed)`)])
+])('names %s if it has changed, and only then', (_, of, name, paths = '') => {
+  expect(differing(of)).toEqual([expect.stringContaining(`1 (${name} (changed)${paths}`)])
   expect(differing(() => of('1'))).toEqual([])
 })
 
@@ -130,8 +146,11 @@ it.each([
   ['a dashboard', (n) => configMap('cilium-dashboard', { n })],
   ['bookkeeping', (n) => [traefik, service('x')].map((one) => annotated(one, { 'meta.helm.sh/release-name': n }))],
   [
-    'annotations that are compared',
-    (n) => [ingress('x', [], { 'limit-rps': n }), annotated(service('x', { type: 'LoadBalancer' }), { 'x.test/a': n })],
+    'annotations that are simulated, or known to be harmless',
+    (n) => [
+      ingress('x', [], { 'limit-rps': n }),
+      annotated(service('x', { type: 'LoadBalancer' }), { 'x.test/idle-timeout': n }),
+    ],
   ],
   [
     'annotations of what carries no traffic',

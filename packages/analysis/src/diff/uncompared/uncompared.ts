@@ -5,9 +5,11 @@ import { isReadKind } from '../../input/api-versions.ts'
 import { digestOf, leafDigests } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { isOfOtherApi, isVendorNetworking, vendorAnnotations } from '../../input/vendor-objects.ts'
-import { type ChangedValues, changedTemplates, changedValues, type Valued } from './changed-values.ts'
+import { oncePer } from '../../input/knows.ts'
+import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
+import { type ChangedValues, changedTemplates, changedValues, listed, type Valued } from './changed-values.ts'
 import { contentOf, type Version } from './not-modelled.ts'
+import { foreignAnnotationChanges } from './object-values.ts'
 
 /** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
 const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
@@ -18,25 +20,36 @@ const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObje
       digest === undefined ? [] : [[id, values ?? { '': digest }]],
     ),
   'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
-  'annotations that other controllers act on': ({ objects }) => objects.flatMap(foreignAnnotations).map(asOneValue),
   'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole).map(asOneValue),
 }
 
 const asOneValue = ([name, content]: Version): Valued => [name, { '': digestOf(content) }]
 
-const listed = (title: string, names: readonly string[]): readonly string[] =>
-  names.length === 0 ? [] : [`${title}: ${names.length} (${names.join(', ')})`]
+const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
+
+/** `uncomparedChanges`, once for the same inputs: `diff` asks for each area. */
+export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedValues {
+  return uncomparedBetween(before)(after)
+}
 
 /** One line for each sort of difference, with every name. The old side says which values are harmless. */
 export function uncomparedChanges([before, given]: readonly [Input, Input]): ChangedValues {
   const whole = [...before.objects, ...given.objects]
   const [after, unasked] = splitByAsked(given, before.wasAskedFor)
   const unknown = unasked ? Object.values(parts).flatMap((of) => of(unasked, whole).map(([name]) => name)) : []
-  const moved = [...(before.origins ?? [])].filter(([id, origin]) => (after.origins?.get(id) ?? origin) !== origin)
-  const changes = Object.entries(parts).map(([title, of]) => ({
-    title,
-    ...changedValues(of(before, whole), of(after, whole), before.harmlessValues),
-  }))
+  // Where a release is not rendered, its source is among the values that are compared.
+  const isComparedByValues = (id: string): boolean =>
+    [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
+  const moved = [...(before.origins ?? [])].filter(
+    ([id, origin]) => (after.origins?.get(id) ?? origin) !== origin && !isComparedByValues(id),
+  )
+  const changes = [
+    ...Object.entries(parts).map(([title, of]) => ({
+      title,
+      ...changedValues(of(before, whole), of(after, whole), before.harmlessValues),
+    })),
+    { title: 'annotations that other controllers act on', ...foreignAnnotationChanges(before, after) },
+  ]
   // A side without charts has no template to compare with.
   const templates = unrenderedChanges(
     before.templates?.length && after.templates?.length ? [before.templates, after.templates] : [[], []],
@@ -58,6 +71,7 @@ export function uncomparedChanges([before, given]: readonly [Input, Input]): Cha
       ),
       ...templates.harmless,
     ],
+    paths: changes.flatMap(({ paths }) => paths),
   }
 }
 
@@ -67,6 +81,7 @@ export function unrenderedChanges([before, after]: readonly [Input['templates'],
   return {
     differing: listed('changed files that nothing renders', differing),
     harmless: listed('changed files that nothing renders, in which no networking object changed', harmless),
+    paths: [],
   }
 }
 
@@ -108,18 +123,6 @@ function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap)
   return (
     (proxies.test(name) && !name.includes('dashboard')) || Object.values(data).some((text) => proxyDirective.test(text))
   )
-}
-
-function foreignAnnotations(object: KubeObject): readonly Version[] {
-  const { kind = '', metadata: { annotations = {} } = {} } = object
-  if (!/^(?:Service|Ingress|Gateway|\w+Route)$/.test(kind) || !isReadKind(object)) return []
-  // Those of load balancers are compared, and so are all of an Ingress that has another class.
-  const isBalancer = (object as { spec?: { type?: string } }).spec?.type === 'LoadBalancer'
-  const foreign = isBalancer
-    ? []
-    : vendorAnnotations(object).filter((key) => kind !== 'Ingress' || !/^(?:nginx|traefik|alb)\.ingress\./.test(key))
-  const published = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
-  return [...foreign, ...published].map((key) => [`${nameOfObject(object)} ${key}`, annotations[key]])
 }
 
 const meshLabel = /istio|linkerd|kuma\.io|cilium/

@@ -89,8 +89,12 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   annotations: [authType, authSecret, authSecretType, authRealm],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
-  protections: (value, { isExempt, readFile }) =>
-    value === undefined || (isExempt && !value.isMandatory) ? {} : { basicAuth: hashText(readFile(value.file)) },
+  protections: (value, { isExempt, readFile }) => {
+    if (value === undefined || (isExempt && !value.isMandatory)) return {}
+    const text = readFile(value.file)
+    const entries = text.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('#'))
+    return { basicAuth: hashText(text), passwords: entries.map((line) => hashText(line)) }
+  },
   resolve: (read, context) => {
     const type = read(authType)
     if (type === undefined) return undefined

@@ -62,7 +62,7 @@ const sslPreferServerCiphers = defineAnnotation({
 
 const sslPassthrough = defineAnnotation({
   names: ['ssl-passthrough'],
-  access: 'simulated',
+  access: 'not-simulated',
   group: 'tls',
   scope: 'ingress',
   risk: 'Low',

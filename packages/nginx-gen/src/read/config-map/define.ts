@@ -3,7 +3,7 @@
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/values.ts'
 import type { OptionalModule } from '../flags/optional-modules.ts'
-import type { AccessEffect } from '../model/access-effect.ts'
+import type { AccessEffect } from './access-effect.ts'
 
 /** The block that a setting's directives stand in. */
 export type SettingPlace = 'main' | 'events' | 'http' | 'stream'

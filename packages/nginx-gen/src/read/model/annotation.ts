@@ -5,10 +5,10 @@
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { Argument, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/values.ts'
+import type { AccessEffect } from '../config-map/access-effect.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { RiskLevel } from '../config-map/security.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import type { AccessEffect } from './access-effect.ts'
 import type { FeatureValues, Location } from './location.ts'
 import type { Server } from './server.ts'
 

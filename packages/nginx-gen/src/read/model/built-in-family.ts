@@ -9,6 +9,8 @@ import type { RouteData } from './route-data.ts'
 export interface Protections {
   /** A hash of the users and passwords. */
   readonly basicAuth: string | undefined
+  /** A hash of each user with its password. */
+  readonly passwords?: readonly string[]
   readonly authUrl: string | undefined
   /** Headers that come from the authentication service and never from the client. */
   readonly authHeaders: readonly string[]

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { app, deployment, ingress, object } from '../testing/objects.ts'
-import { diff, printDiff } from './diff-all.ts'
-import { verdictChanges } from './verdicts.ts'
+import { toInput } from '../../input/to-input.ts'
+import { app, deployment, ingress, object } from '../../testing/objects.ts'
+import { diff } from '../diff-all.ts'
+import { printDiff } from '../report/print-diff.ts'
+import { wayEntries } from './ways.ts'
 
 const base = [...app('web'), deployment('c')]
 const site = (annotations, ...paths) => ingress('x', paths.length > 0 ? paths : ['/ Prefix web'], annotations)
@@ -36,9 +37,15 @@ it.each([
   ['a guarded path gets a wrong port', [site(guarded)], [site(guarded, '/ Prefix web 81')], ['host shop.test'], false],
   ['a guarded path names an absent Service', [site(guarded)], [site(guarded, '/ Prefix gone')], [], true],
   ['an absent Service gets another port', [site({}, '/ Prefix gone')], [site({}, '/ Prefix gone 81')], [], true],
-  ['an absent Service keeps its port', [site({}, '/ Prefix gone')], [site(guarded, '/ Prefix gone')], [], false],
-  ['an annotation breaks', [site()], [site({ 'denylist-source-range': 'office' })], ['host shop.test'], false],
-  ['a protection is added', [site()], [site(guarded)], [], false],
+  [
+    'an absent Service keeps its port',
+    [site({}, '/ Prefix gone')],
+    [site({ 'limit-rps': '1' }, '/ Prefix gone')],
+    [],
+    false,
+  ],
+  ['an annotation breaks', [site()], [site({ 'denylist-source-range': 'office' })], ['host shop.test'], true],
+  ['a protection is added', [site()], [site(guarded)], ['host shop.test'], false],
 ])('%s', (_, before, after, cut, hasUncomparedChanges) => {
   const result = diff([...base, ...before], [...base, ...after])
   expect({ ...result, cut: result.cut.map(({ subject }) => subject) }).toMatchObject({
@@ -50,8 +57,8 @@ it.each([
 
 it('spends its budget on the changed Ingress, and says what is left', () => {
   const side = (port) => toInput([...base, ingress('a', ['/a Prefix web']), site({}, `/x Prefix web ${port}`)])
-  expect(verdictChanges(side(80), side(81), {}, 1)).toMatchObject({
-    cut: [{}],
+  expect(wayEntries([side(80), side(81)], {}, 1)).toMatchObject({
+    entries: [{ section: 'cut' }],
     notCompared: [expect.stringContaining('1 more')],
   })
 })

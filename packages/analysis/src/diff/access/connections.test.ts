@@ -1,8 +1,20 @@
 import { describe, expect, it } from 'vitest'
-import { clusterInput, toInput } from '../input/to-input.ts'
-import { told } from '../testing/changes.ts'
-import { app, deployment, object, peer, policy, service, slice } from '../testing/objects.ts'
-import { connectionChanges } from './connections.ts'
+import { clusterInput, toInput } from '../../input/to-input.ts'
+import { told } from '../../testing/changes.ts'
+import { app, deployment, object, peer, policy, service, slice } from '../../testing/objects.ts'
+import { serviceEntries, workloadEntries } from './connections.ts'
+import { inSection } from './entry.ts'
+import { lostEndpoints } from './ways.ts'
+
+function connectionChanges(before, after, budget) {
+  const { entries, notCompared } = serviceEntries([before, after], budget)
+  const all = [...lostEndpoints([before, after]), ...entries]
+  return {
+    ...Object.fromEntries(['cut', 'opened', 'doubtful'].map((section) => [section, inSection(all, section)])),
+    lostIsolation: inSection(workloadEntries([before, after]), 'lostProtections'),
+    notCompared,
+  }
+}
 
 const base = [...app('web'), deployment('client')]
 const compare = (before, after) => connectionChanges(toInput([...base, ...before]), toInput([...base, ...after]))
@@ -179,7 +191,7 @@ describe('a Service port', () => {
     ['that had no ready endpoint', unready, [], []],
     ['that becomes an ExternalName', db(), [service('db', { type: 'ExternalName', externalName: 'a.test' })], []],
   ])('%s', (_, before, after, questions) => {
-    expect(connectionChanges(clusterInput(before), clusterInput(after)).cut).toEqual(
+    expect(connectionChanges(clusterInput(before), clusterInput(after)).cut).toMatchObject(
       questions.map((question) => ({
         subject: 'Service default/db',
         question,

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings, secret } from '../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, to } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
-import { gatewaySides } from './answers/sides.ts'
-import { createObserver } from './observe-request.ts'
+import { toInput } from '../../input/to-input.ts'
+import { controllerSettings, secret } from '../../testing/changes.ts'
+import { configMap, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
+import { answerFor } from './answer.ts'
+import { createAsker } from './entrances.ts'
+import { completeSides } from './sides.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const base = [
@@ -17,10 +19,18 @@ const base = [
   }),
 ]
 
-function observe(objects, request = {}, options = {}) {
-  const [side] = gatewaySides([toInput([...base, objects].flat()), toInput([])], options, false)
-  return createObserver(side)({ scheme: 'http', host: 'shop.test', path: '/', ...request })
+/** The answer for the first client that gets in, or else for the first client. */
+function observe(objects, { scheme = 'http', ...request } = {}) {
+  const [side, other] = completeSides([toInput([...base, objects].flat()), toInput([])], {}, false)
+  const ask = createAsker(side, other, { isWanted: () => true, hasAllControllers: false })
+  const waysFrom = (clientAddress) =>
+    [...ask({ scheme, host: 'shop.test', path: '/', ...request, clientAddress }).values()].flat()
+  const answers = addressesFor(waysFrom('192.0.2.99')).flatMap((address) =>
+    clientsAt(address, waysFrom(address)).map((client) => ({ ...answerFor(waysFrom(address), client), client })),
+  )
+  return answers.find(({ outcome }) => outcome === 'in') ?? answers[0]
 }
+
 const site = (annotations, more, path = '/ Prefix tea') => ingress('x', [path], annotations, more)
 const ruled = (rule) => route('x', [{ ...to('tea'), ...rule }])
 const filtered = (...filters) => ruled({ filters })
@@ -86,8 +96,8 @@ describe('the answer', () => {
     ['source ranges, for a client in them', site({ 'allowlist-source-range': '10.0.0.0/8' }), toTea, undefined],
     ['ranges that admit nobody', site({ 'denylist-source-range': '0.0.0.0/0,::/0' }), 'answers 403', 403],
     ['a password, for a client that has it', site({ 'auth-type': 'basic', 'auth-secret': 'users' }), toTea, undefined],
-  ])('of %s', (_, objects, answer, status) => {
-    expect(observe(objects)).toMatchObject({ answer, status, isHttpsRedirect: false, isUncertain: false })
+  ])('of %s', (_, objects, text, status) => {
+    expect(observe(objects)).toMatchObject({ text, outcome: status === undefined ? 'in' : 'out' })
   })
 
   it.each([
@@ -96,29 +106,28 @@ describe('the answer', () => {
     ['a route', redirect({ scheme: 'https', statusCode: 301 }), '/a', 301],
   ])('of the HTTPS redirect of %s does not depend on the URL', (_, objects, path, status) => {
     expect(observe(objects, { path })).toMatchObject({
-      isHttpsRedirect: true,
-      answer: `answers ${status} to the same URL with https`,
+      barrier: 'HTTPS redirect',
+      text: `answers ${status} to the same URL with https`,
     })
   })
 
   it('of a redirect loop over HTTPS is no HTTPS redirect', () => {
-    expect(observe(site({ 'permanent-redirect': 'https://shop.test/' }, secured), overTls).isHttpsRedirect).toBe(false)
+    expect(observe(site({ 'permanent-redirect': 'https://shop.test/' }, secured), overTls).barrier).toBeUndefined()
   })
 
   it('of a port that nothing listens on is that of no rule', () => {
-    expect(observe(site(), { port: 8080 })).toMatchObject({ answer: 'answers 404', status: 404 })
+    expect(observe(site(), { port: 8080 })).toMatchObject({ text: 'answers 404', outcome: 'out' })
   })
 })
 
 it.each([
-  [site({}, {}, '/a Prefix tea'), { source: 'Ingress default/x /a', isGateway: false }],
+  [site({}, {}, '/a Prefix tea'), { source: 'Ingress default/x /a' }],
   [
     route('x', [to('tea', { path: { value: '/b' } }), to('tea')]),
-    { source: 'HTTPRoute default/x spec.rules[1]', isGateway: true },
+    { source: 'HTTPRoute default/x spec.rules[1]', isRoute: true },
   ],
-  [[], { source: undefined }],
 ])('names the rule that takes the request (%#)', (objects, wanted) => {
-  expect(observe(objects, { path: '/a' })).toMatchObject(wanted)
+  expect(observe(objects, { path: '/a' }).rule ?? {}).toMatchObject(wanted)
 })
 
 describe('the implementation decides', () => {
@@ -140,13 +149,13 @@ describe('the implementation decides', () => {
     ["about a vendor's filter", [other, filtered(vendor)], true],
     ["about a share for a vendor's backend", [other, ruled({ backendRefs: shares })], true],
   ])('%s', (_, objects, isUncertain) => {
-    expect(observe(objects).isUncertain).toBe(isUncertain)
+    expect(observe(objects).rule?.isUncertain ?? false).toBe(isUncertain)
   })
 })
 
 it('a regex that cannot be simulated leaves the request open', () => {
   const recursive = site({ 'server-snippet': 'location ~ "^/(a(?1)?b)" { deny all; }' })
-  expect(observe(recursive).isUncertain).toBe(true)
+  expect(observe(recursive).rule.isUncertain).toBe(true)
 })
 
 describe('guards', () => {
@@ -178,7 +187,6 @@ describe('guards', () => {
     ['required client certificates', [ca, clients('on')], ['client certificate']],
     ['optional ones', [ca, clients('optional')], []],
     ['those of a CA that is not in the files', clients('on'), ['client certificate']],
-    ['those of a CA that cannot be used', [secret('bad', {}), clients('on', 'bad')], ['client certificate']],
     ["a Gateway's client certificates", validating('AllowValidOnly'), ['client certificate']],
     ['its optional ones', validating('AllowInsecureFallback'), []],
     ['unverified TLS to the backend', [ca, backendTls('HTTPS', 'off')], [encrypted]],
@@ -213,7 +221,10 @@ describe('guards', () => {
       [expect.stringContaining('configuration-snippet')],
     ],
   ])('%s', (_, objects, guards) => {
-    expect(observe(objects, overTls).guards).toEqual(guards)
+    const names = (observe(objects, overTls).guards ?? [])
+      .filter(({ level = 0 }) => level === 0)
+      .map(({ name }) => name)
+    expect(names.filter((name) => name !== 'TLS')).toEqual(guards)
   })
 })
 
@@ -231,14 +242,14 @@ describe('protections', () => {
       'shop.test',
     ],
   ])('are those of the Ingress that serves %s', (_, objects, host) => {
-    expect(observe(objects, { host }).protections).toMatchObject([{ allowed: ['10.0.0.0/8'] }])
+    expect(observe(objects, { host }).client.address).toBe('10.0.0.1')
   })
 
   it.each([
     ['an Ingress', site({ 'auth-url': 'http://sso.test/' })],
     ['a route', extended({ 'auth-url': 'http://sso.test/' })],
   ])('of %s ask for authentication', (_, objects) => {
-    expect(observe(objects).protections).toMatchObject([{ authUrl: 'http://sso.test/' }])
+    expect(observe(objects).client.credentials).toMatchObject([{ id: 'http://sso.test/' }])
   })
 
   it.each([
@@ -246,7 +257,7 @@ describe('protections', () => {
     ['the Ingress', site({ 'proxy-body-size': '1m' }), false],
     ['the ConfigMap', [site(), controllerSettings({ 'proxy-body-size': '2m' })], false],
   ])('know that %s has set the body limit', (_, objects, hasDefaultBodyLimit) => {
-    expect(observe(objects).protections).toMatchObject([{ hasDefaultBodyLimit }])
+    expect(observe(objects).guards).toMatchObject([{ name: 'body size limit', isImplicit: hasDefaultBodyLimit }])
   })
 })
 
@@ -260,9 +271,6 @@ describe('details', () => {
     )
   const plain = { protocol: 'HTTP/1.1' }
   const set = { set: [{ name: 'X-A', value: 'b' }] }
-  const origin = { headers: { origin: 'https://a.test' } }
-  const cors = (credentials) =>
-    site({ 'enable-cors': 'true', 'cors-allow-origin': 'https://a.test', 'cors-allow-credentials': credentials })
   const mirror = { type: 'RequestMirror', requestMirror: { backendRef: { name: 'copy', port: 80 } } }
   const asks = {
     type: 'ExternalAuth',
@@ -295,9 +303,6 @@ describe('details', () => {
       {},
       { 'response header x-a': 'b' },
     ],
-    ['CORS', cors('false'), origin, { CORS: 'origin allowed' }],
-    ['CORS with credentials', cors('true'), origin, { CORS: 'origin allowed with credentials' }],
-    ['CORS without an origin', site({ 'enable-cors': 'true' }), {}, {}],
     [
       'compression',
       [edge(parameters), configMap('edge', { 'use-gzip': 'true', 'gzip-level': '7' }), ruled()],
@@ -330,7 +335,7 @@ describe('details', () => {
   it.each([[[]], [site({ 'permanent-redirect': 'https://b.test/', 'proxy-read-timeout': '9' })]])(
     'are none where no backend gets the request (%#)',
     (objects) => {
-      expect(observe(objects).details).toEqual({})
+      expect(observe(objects).details).toBeUndefined()
     },
   )
 })

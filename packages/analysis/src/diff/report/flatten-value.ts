@@ -1,6 +1,6 @@
 // A value of a model as its leaves: what differs between two of them can then be told one by one, whatever their type.
 
-import { jsonValue } from '../report/escape.ts'
+import { jsonValue } from '../../report/escape.ts'
 
 /** The leaves by their path, `cookie.maxAgeSeconds`; what is not set has none. Lists are leaves. */
 export function flattenValue(value: unknown, path = ''): ReadonlyMap<string, string> {

@@ -1,7 +1,7 @@
 // Effects: questions with their answers, before and after. Whatever changes no answer is no difference.
 
 import { compareText, escapeLine } from '@kubewire/kube-model'
-import { markdownList, markdownRow, printJson } from '../report/escape.ts'
+import { markdownList, markdownRow, printJson } from '../../report/escape.ts'
 import { flattenValue } from './flatten-value.ts'
 
 /** One question about a cluster and what comes out. */
@@ -36,6 +36,22 @@ export interface EffectChange {
   readonly environment?: string
   /** For a host and path that is exposed, closed or loses a protection: a URL that it matches. */
   readonly url?: string
+  /** For a change of access: what proves it. */
+  readonly witness?: Witness
+}
+
+/** One client and one request that the two sides answer differently. */
+export interface Witness {
+  /** Such as `192.0.2.99 without credentials` or `Deployment shop/web`. */
+  readonly client: string
+  /** Such as `GET https://shop.example.org/` or `TCP 5432 of Service shop/db`. */
+  readonly request: string
+  readonly before: string
+  readonly after: string
+  /** The first few changed fields of the objects that decide, such as `Ingress shop/web spec.tls[0].hosts[0]`. */
+  readonly fields: readonly string[]
+  /** The `kubewire explain` command that follows it, if there is one. It lacks the flags that name the input. */
+  readonly command?: string
 }
 
 /** One effect for each leaf of a value. */
@@ -58,9 +74,16 @@ export function diffEffects(before: readonly Effect[], after: readonly Effect[])
     alike.set(text, group)
     if (effect.place !== undefined) group.places.push(effect.place)
   }
-  return foldFamilies([...alike.values()])
-    .map(({ change, places }) => (places.length === 0 ? change : { ...change, question: placed(change, places) }))
-    .sort((a, b) => compareText(a.subject, b.subject) || compareText(a.question, b.question))
+  return sortedChanges(
+    foldFamilies([...alike.values()]).map(({ change, places }) =>
+      places.length === 0 ? change : { ...change, question: placed(change, places) },
+    ),
+  )
+}
+
+/** By subject and question. */
+export function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[] {
+  return changes.toSorted((a, b) => compareText(a.subject, b.subject) || compareText(a.question, b.question))
 }
 
 interface Group {
@@ -128,7 +151,7 @@ export function printChanges(
   if (format === 'markdown') {
     const rows = changes.map(
       (change) =>
-        `${markdownRow([subjectOf(change), [headOf(change), change.curl ?? []].flat().join(': '), change.before ?? '–', change.after ?? '–'])}\n`,
+        `${markdownRow([subjectOf(change), [[headOf(change), change.curl ?? []].flat().join(': '), ...witnessLines(change)].join('; '), change.before ?? '–', change.after ?? '–'])}\n`,
     )
     const none = notCompared.length === 0 ? 'No difference.\n' : 'No difference in what was compared.\n'
     const table = `| subject | what | before | after |\n| --- | --- | --- | --- |\n${rows.join('')}`
@@ -140,9 +163,22 @@ export function printChanges(
     `  ${headOf(change)}`,
     ...(change.before === undefined ? [] : [`  - ${change.before}`]),
     ...(change.after === undefined ? [] : [`  + ${change.after}`]),
+    ...witnessLines(change).map((line) => `    ${line}`),
     ...(change.curl === undefined ? [] : [`    ${change.curl}`]),
   ])
   return lines.map((line) => `${escapeLine(line)}\n`).join('')
+}
+
+/** Without what the entry itself says already. */
+function witnessLines({ witness, question, before, after, environment }: EffectChange): readonly string[] {
+  if (witness === undefined) return []
+  const { client, request, fields, command } = witness
+  const isSameAnswer = (witness.before === before && witness.after === after) || witness.before === witness.after
+  const asked = question.includes(request) ? `for ${client}` : `${request} from ${client}`
+  const lines = [isSameAnswer ? asked : `${asked}: ${witness.before} → ${witness.after}`]
+  if (fields.length > 0) lines.push(`changed: ${fields.join(', ')}`)
+  if (command !== undefined) lines.push(environment === undefined ? command : `${command} --env ${environment}`)
+  return lines
 }
 
 function headOf({ question, because = [] }: EffectChange): string {

@@ -11,10 +11,10 @@ import {
   service,
 } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { lint } from '../lint/lint.ts'
-import { printRoutes } from '../snapshots/print-routes.ts'
-import { explainIngress } from '../trace/explain-ingress.ts'
-import { diffIngress } from './diff.ts'
+import { lint } from '../../lint/lint.ts'
+import { printRoutes } from '../../snapshots/print-routes.ts'
+import { explainIngress } from '../../trace/explain-ingress.ts'
+import { diffIngress } from '../diff.ts'
 
 const configMap = (name, data) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name }, data })
 const asks = (http = {}, protocol = 'HTTP') => ({

@@ -4,9 +4,10 @@ import type { AnyObject } from '@kubewire/kube-model'
 import type { RouteRule } from '@kubewire/kube-model/gateway'
 import { extensionRef, gateway, httpRoute, ingress, ruleTo, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
-import { diffIngress } from './diff.ts'
-import { diffGateways } from './gateway-changes.ts'
+import { toInput } from '../../input/to-input.ts'
+import { completeSides } from '../answers/sides.ts'
+import { diffIngress } from '../diff.ts'
+import { diffGateways } from '../fields/gateway-effects.ts'
 
 function site(
   annotations: Record<string, string> = {},
@@ -287,7 +288,7 @@ describe('fields that no request shows', () => {
 describe('a diff', () => {
   const stays = [ingress('shop/other', { ingressClassName: 'nginx' })]
   const routed = converted(ruleTo('tea'))
-  const compare = (before, after) => diffGateways([toInput(before), toInput(after)], {})
+  const compare = (before, after) => diffGateways(completeSides([toInput(before), toInput(after)], {}))
 
   it('without Gateway API objects is left to the other comparisons', () => {
     expect(compare([site()], [])).toBeUndefined()
@@ -307,7 +308,7 @@ describe('a diff', () => {
 
   it('tells lost protections, then what is not served, then requests, then fields', () => {
     const after = [...converted(ruleTo('milk')), httpRoute('shop/lost', [{}], { parentRefs: [{ name: 'gone' }] })]
-    expect([...new Set(compare(guarded({ 'limit-rps': '1' }), after).changes.map(({ subject }) => subject))]).toEqual([
+    expect([...new Set(changes(guarded({ 'limit-rps': '1' }), after).map(({ subject }) => subject))]).toEqual([
       'lost protections',
       'HTTPRoute shop/lost',
       'host web.test',

@@ -1,0 +1,152 @@
+// Connections inside the cluster: what NetworkPolicy allows and denies.
+
+import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import type { Callee } from '../../engine/connections.ts'
+import type { Input } from '../../input/input.ts'
+import type { Answer } from '../answers/answer.ts'
+import { pairAnswer, podPolicies, policyObjects } from '../answers/policy-answers.ts'
+import { judge } from '../judgement/judge.ts'
+import { clientWord, witnessOf } from '../judgement/witness.ts'
+import { firstOfEach } from '../questions/clients.ts'
+import type { Sides } from '../questions/pod-classes.ts'
+import { type PolicyQuestions, policyQuestions } from '../questions/policy-questions.ts'
+import { clientIn, elsewhere, servicePairs } from '../questions/service-pairs.ts'
+import { workloadsOf } from '../questions/workloads.ts'
+import type { Compared, Entry } from './entry.ts'
+
+/** An entry about NetworkPolicy. */
+export interface PolicyEntry extends Entry {
+  /** The workloads that it is about, each as `ingress NAME` or `egress NAME`. */
+  readonly concerns: readonly string[]
+  /** No policy restricts the workload any more. */
+  readonly isIsolationLost?: boolean
+}
+
+/** The entries about Service ports, and those about single workloads that say more. */
+export function connectionEntries(inputs: readonly [Input, Input]): Compared {
+  const { entries, notCompared } = serviceEntries(inputs)
+  const told = new Set(entries.flatMap(({ section, concerns }) => concerns.map((one) => `${section} ${one}`)))
+  const more = workloadEntries(inputs).filter(({ section, concerns }) => !told.has(`${section} ${concerns[0]}`))
+  return { entries: [...entries, ...more], notCompared }
+}
+
+/** What the policies of both ends say about calls from workloads to Service ports. Clients that fare alike share an entry. */
+export function serviceEntries(
+  inputs: readonly [Input, Input],
+  pairBudget = 20_000,
+): Omit<Compared, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
+  const [before, after] = [workloadsOf(inputs[0]), workloadsOf(inputs[1])]
+  const { pairs, limit } = servicePairs(before, after, pairBudget)
+  const judged = pairs.flatMap(([key, name]) => {
+    const [was, callee] = [before.callees.get(key), after.callees.get(key)]
+    const [old, now] = [
+      pairAnswer(before, clientIn(before, name), was),
+      pairAnswer(after, clientIn(after, name), callee),
+    ]
+    if (callee === undefined || old === now) return []
+    const isSelf =
+      workloadsBehind(callee).every((one) => one === name) && callee.ends.every(({ peer }) => peer.kind === 'pod')
+    const isVague = name === elsewhere && [old, now].some(({ outcome }) => outcome === 'unknown')
+    // Pods that are only assumed from a selector say nothing about those that another selector finds.
+    if (isSelf || isVague || isAssumed(was) !== isAssumed(callee)) return []
+    return judge(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
+  })
+  const groups = groupBy(judged, ({ key, old, now }) => `${key} ${old.text} ${now.text}`)
+  const entries = [...groups.values()].flatMap(([first, ...more]) => {
+    if (first === undefined) return []
+    const { section, key, callee, name, old, now } = first
+    const clients = [first, ...more].map((one) => one.name)
+    const shown = `${clients.slice(0, 5).join(', ')}${clients.length > 5 ? ` and ${clients.length - 5} more` : ''}`
+    const objects = (): readonly ObjectRef[] =>
+      [after, before].flatMap((side) => [
+        ...(side.callees.get(key)?.ends ?? []).flatMap(({ peer }) => policyObjects(side, peer, 'ingress')),
+        ...policyObjects(side, clientIn(side, name), 'egress'),
+        ...(callee.service ? [refOf(callee.service, 'Service')] : []),
+      ])
+    const asked = {
+      client: name,
+      request: `${callee.name} of ${callee.subject}`,
+      explain: explainWords(callee, after.clients.get(name)?.ref),
+    }
+    const change = {
+      subject: callee.subject,
+      question: `${callee.name} from ${shown}`,
+      before: old.text,
+      after: now.text,
+      witness: witnessOf(inputs, asked, old, now, objects),
+    }
+    const concerns = [
+      ...workloadsBehind(callee).map((one) => `ingress ${one}`),
+      // The internet has no one address, so an entry with an address says more.
+      ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
+    ]
+    return { section, change, concerns }
+  })
+  const left = `connections beyond the ${limit} nearest workloads of each changed one; see the changed policies`
+  return { entries, notCompared: limit === undefined ? [] : [left] }
+}
+
+function workloadsBehind({ ends }: Callee): readonly string[] {
+  return ends.flatMap(({ peer }) => (peer.kind === 'pod' ? printRef(peer.pod.ref) : []))
+}
+
+function isAssumed(callee: Callee | undefined): boolean {
+  return callee?.ends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'Service') === true
+}
+
+function explainWords(
+  { service, name, protocol }: Callee,
+  client: ObjectRef | undefined,
+): readonly string[] | undefined {
+  if (service === undefined || client === undefined) return undefined
+  const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
+  return [`svc/${keyOf(service)}:${name.replace(/\D+/, '')}${suffix}`, '--from', clientWord(client)]
+}
+
+/** What the policies of each workload admit. It has one entry in a section, with the first connection that shows it. */
+export function workloadEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
+  const sides = [workloadsOf(inputs[0]), workloadsOf(inputs[1])] as const
+  return policyQuestions(sides).flatMap((questions) => entriesOf(inputs, sides, questions))
+}
+
+function entriesOf(inputs: readonly [Input, Input], sides: Sides, questions: PolicyQuestions): readonly PolicyEntry[] {
+  const { subject, direction, connections } = questions
+  const [was, is] = [podPolicies(sides[0], 0, questions), podPolicies(sides[1], 1, questions)]
+  const judged = connections.flatMap((connection) => {
+    const [old, now] = [was.answer(connection), is.answer(connection)]
+    return judge(old, now, { kind: 'policy', isUnwelcome: connection.other.isUnwelcome ?? false })
+      .filter(({ section }) => section !== 'doubtful')
+      .map(({ section }) => ({ section, connection, old, now }))
+  })
+  const certainFirst = judged.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
+  return firstOfEach(certainFirst, ({ section }) => section).map(({ section, connection, old, now }) => {
+    const { other, protocol, ports } = connection
+    const [client, destination] = direction === 'ingress' ? [other, subject] : [subject, other]
+    const port = `${protocol} ${ports[1]}`
+    const objects = (): readonly ObjectRef[] =>
+      ([1, 0] as const).flatMap((at) => policyObjects(sides[at], subject.peers[at], direction))
+    const [source, target] = [sides[1].clients.get(client.name), destination.peers[1]]
+    const address = target.kind === 'address' && target.ip ? joinHostPort(target.ip.text, ports[1]) : undefined
+    const explain = source && address && [`${address}/${protocol.toLowerCase()}`, '--from', clientWord(source.ref)]
+    const asked = { client: client.name, request: `${port} of ${destination.name}`, explain: explain || undefined }
+    const witness = witnessOf(inputs, asked, old, now, objects)
+    const isIsolationLost = section === 'lostProtections' && is.names.length === 0
+    const texts = isIsolationLost
+      ? { question: direction, before: `restricted by NetworkPolicy ${was.names.join(', ')}`, after: 'not restricted' }
+      : {
+          question: `${direction}: ${port} ${direction === 'ingress' ? 'from' : 'to'} ${other.name}`,
+          before: old.text,
+          after: now.text,
+        }
+    return {
+      section,
+      change: { subject: subject.name, ...texts, witness },
+      concerns: [`${direction} ${subject.name}`],
+      isIsolationLost,
+    }
+  })
+}
+
+function isUncertain({ old, now }: { readonly old: Answer; readonly now: Answer }): boolean {
+  return old.outcome === 'unknown' || now.outcome === 'unknown'
+}

@@ -1,0 +1,51 @@
+// Connections from outside that pass no Ingress: to load balancers, node ports, host ports and stream listeners.
+
+import { groupBy } from '@kubewire/kube-model'
+import { type Answer, answerFor } from '../answers/answer.ts'
+import { portsOfWorkloads } from '../answers/backends.ts'
+import { type PortWay, portWays } from '../answers/port-ways.ts'
+import type { Side } from '../answers/sides.ts'
+import { judge } from '../judgement/judge.ts'
+import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
+import { witnessOf } from '../judgement/witness.ts'
+import { firstOfEach, printClient } from '../questions/clients.ts'
+import type { Entry } from './entry.ts'
+
+const closed: Answer = { outcome: 'out', text: 'is not open' }
+
+/** One entry for each port that is exposed or cut, and for each protection that it loses. */
+export function portEntries([before, after]: readonly [Side, Side]): readonly Entry[] {
+  const inputs = [before.input, after.input] as const
+  const byPort = (side: Side): ReadonlyMap<string, readonly PortWay[]> =>
+    groupBy(portWays(side), ({ subject, what }) => `${subject} ${what}`)
+  const [oldPorts, newPorts] = [byPort(before), byPort(after)]
+  const circumstances = { kind: 'entry', oldWorkloads: () => portsOfWorkloads(before.input) } as const
+  return [...new Set([...newPorts.keys(), ...oldPorts.keys()])].flatMap((key) => {
+    const [was = [], is = []] = [oldPorts.get(key), newPorts.get(key)]
+    const ways = [...is, ...was]
+    const { subject = '', what = '', target } = ways[0] ?? {}
+    const judged = addressesFor(ways)
+      .flatMap((address) => clientsAt(address, ways))
+      .flatMap((client) => {
+        const [old, now] = [answerFor(was, client, closed), answerFor(is, client, closed)]
+        return judge(old, now, circumstances).map((finding) => ({ client, old, now, finding }))
+      })
+      .filter(({ finding }) => finding.section !== 'changes')
+    return firstOfEach(judged, ({ finding }) => [finding.section, finding.protection]).map(
+      ({ client, old, now, finding }) => {
+        const { section, protection } = finding
+        const isPlace = protection === undefined && old.rule?.how !== now.rule?.how
+        const [from, to] = isPlace ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
+        const explain = target === undefined ? undefined : [target, '--from', client.address]
+        const change = {
+          subject,
+          question: protection === undefined ? what : `${what}: ${protection}`,
+          ...(from !== undefined && { before: from }),
+          ...(to !== undefined && { after: to }),
+          witness: witnessOf(inputs, { client: printClient(client), request: what, explain }, old, now),
+        }
+        return { section, change }
+      },
+    )
+  })
+}

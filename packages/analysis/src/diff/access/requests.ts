@@ -1,0 +1,226 @@
+// HTTP requests from outside: who gets in through an Ingress or route, with which proof, and to which backend.
+
+import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import type { Server } from '@kubewire/nginx-gen'
+import { rulesIn } from '../../engine/ingress-rules.ts'
+import { closerClaimHop, vendorHop } from '../../engine/web-hops.ts'
+import { servedRules } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
+import { oncePer } from '../../input/knows.ts'
+import { portsOfWorkloads } from '../answers/backends.ts'
+import {
+  type AskRequest,
+  createAsker,
+  foreignIngresses,
+  type Scope,
+  specifiedGateways,
+  unservedObjects,
+} from '../answers/entrances.ts'
+import type { Side } from '../answers/sides.ts'
+import { type JudgedRequest, judgeHost } from '../judgement/judge-requests.ts'
+import { printRequest, witnessOf } from '../judgement/witness.ts'
+import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
+import { firstOfEach, outsideAddress, printClient } from '../questions/clients.ts'
+import {
+  hostnameOf,
+  routeSamples,
+  type Sample,
+  sampleRequests,
+  secure,
+  serverSamples,
+  writtenSamples,
+} from '../questions/sample-requests.ts'
+import { differingObjects, workloadsOf } from '../questions/workloads.ts'
+import type { EffectChange, Witness } from '../report/effect.ts'
+import type { Entry } from './entry.ts'
+
+type Sides = readonly [old: Side, now: Side]
+
+/** What the requests have shown. */
+export interface JudgedRequests {
+  /** Of those that say the same about a rule, the first. */
+  readonly findings: readonly JudgedRequest[]
+  /** The `source` of each rule that took a request, on either side. */
+  readonly reachedRules: ReadonlySet<string>
+}
+
+/** Asks both sides about every host that may differ. */
+export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, 'hasAllControllers'>): JudgedRequests {
+  const [old, now] = sides
+  const ofRoutes = sides.flatMap((side) => sampledRoutes(side, hasAllControllers))
+  const changed = new Set([
+    ...changedHostnames(hostsOf(old), hostsOf(now)),
+    ...ofRoutes.map(({ hostname }) => hostname),
+  ])
+  const isAsked = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changed.has(name))
+  const covering = new Set([...changed].flatMap(coveringHostnames))
+  const isNeeded = (name: string): boolean => covering.has(hostnameOf(name)) || isAsked(hostnameOf(name))
+  const isWanted = (server: Server): boolean =>
+    hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
+  const reachedRules = new Set<string>()
+  if (changed.size === 0) return { findings: [], reachedRules }
+
+  const samples = [
+    ...sides.flatMap((side) => hostsOf(side).models.flatMap((model) => serverSamples(model, isWanted))),
+    ...ofRoutes,
+    ...(hasAllControllers ? sides.flatMap(sampledIngresses) : []),
+  ]
+  const scope = { isWanted, hasAllControllers }
+  const recording =
+    (ask: AskRequest): AskRequest =>
+    (request) => {
+      const entrances = ask(request)
+      for (const ways of entrances.values()) for (const { answer } of ways) reachedRules.add(answer.rule?.source ?? '')
+      return entrances
+    }
+  const askers = [recording(createAsker(old, now, scope)), recording(createAsker(now, old, scope))] as const
+  const findings = sampleRequests(samples, isAsked).flatMap((questions) =>
+    firstOfEach(
+      judgeHost(questions, askers, () => portsOfWorkloads(old.input)),
+      (judged) => {
+        const { section, protection, before, after } = judged.finding
+        const texts = `${before} ${after}`.replaceAll(/ as \w+ \S+|:\/\/\S+/g, '')
+        return [section, protection, judged.old.rule?.source, judged.now.rule?.source, texts, isPreflight(judged)]
+      },
+    ),
+  )
+  return { findings, reachedRules }
+}
+
+function hostsOf({ input, model, otherControllers }: Side): Hosts {
+  return { input, models: [model, ...otherControllers.map(({ translation }) => translation.value)] }
+}
+
+function sampledRoutes(side: Side, hasAllControllers: boolean): readonly Sample[] {
+  const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
+  const specified = [...gateways].flatMap(({ listeners, isAssumed }) => {
+    const samples = routeSamples(servedRules({ gateway: { ports: [{ listeners }] } }))
+    return isAssumed ? samples.map((sample) => ({ ...sample, sockets: [secure] })) : samples
+  })
+  return [...routeSamples(servedRules(side.model)), ...specified]
+}
+
+/** The Ingresses whose rules are in no model. */
+function sampledIngresses(side: Side): readonly Sample[] {
+  const unserved = [...side.snapshot.ingresses].filter(({ metadata }) =>
+    unservedObjects(side).has(`Ingress ${metadata?.namespace}/${metadata?.name}`),
+  )
+  return [...foreignIngresses(side), ...unserved].flatMap(writtenSamples)
+}
+
+/** Who answers a CORS preflight is a detail of the requests that follow it. */
+function isPreflight({ request }: JudgedRequest): boolean {
+  return request.headers?.['access-control-request-method'] !== undefined
+}
+
+/** The entries of `diff`: one for each rule that is exposed or cut, and for each protection that it loses. */
+export function requestEntries(inputs: readonly [Input, Input], all: readonly JudgedRequest[]): readonly Entry[] {
+  const { scene } = workloadsOf(inputs[1])
+  const entries = all.flatMap((judged): readonly Entry[] => {
+    const { hostname, request, old, now, finding } = judged
+    const { section, protection } = finding
+    if (section === 'changes' || isPreflight(judged)) return []
+    const subject = `host ${hostname}`
+    if (section === 'lostProtections') return [{ section, change: { ...lostProtection(inputs, judged), subject } }]
+    const rule = section === 'exposed' ? now.rule : old.rule
+    const path = (rule?.path ?? '/').replace(/(.)\/$/, '$1')
+    const isSameRule = old.rule?.how === now.rule?.how
+    const sideText = (answer: typeof old): string | undefined => (isSameRule ? answer.text : answer.rule?.how)
+    const [before, after] = protection === undefined ? [sideText(old), sideText(now)] : [finding.before, finding.after]
+    const change = {
+      subject,
+      question: protection === undefined ? path : `${path}: ${protection}`,
+      ...(before !== undefined && { before }),
+      ...(after !== undefined && { after }),
+      url: printRequest(request).url,
+      witness: requestWitness(inputs, judged),
+    }
+    const mayBeElsewhere = (): boolean =>
+      (vendorHop(scene, request.host) ?? closerClaimHop(scene, request.host)) !== undefined
+    const isDoubtful = section === 'cut' && now.rule === undefined && mayBeElsewhere()
+    return [{ section: isDoubtful ? 'doubtful' : section, change }]
+  })
+  return firstOfEach(entries, ({ section, change }) => [section, change.subject, change.question, change.because])
+}
+
+/** How the simulated requests differ, for `ingress diff` and the other changes of `diff`. */
+export function requestChanges(
+  inputs: readonly [Input, Input],
+  all: readonly JudgedRequest[],
+): { readonly [part in 'lost' | 'ofRoutes' | 'ofIngresses']: readonly EffectChange[] } {
+  const simulated = all.filter(({ old, now }) => !old.rule?.isBySpecification && !now.rule?.isBySpecification)
+  const routedHosts = new Set(
+    simulated.filter(({ old, now }) => old.rule?.isRoute || now.rule?.isRoute).map(({ hostname }) => hostname),
+  )
+  const lost: EffectChange[] = []
+  const ofRoutes: EffectChange[] = []
+  const ofIngresses: EffectChange[] = []
+  for (const judged of simulated) {
+    const { hostname, old, now, finding } = judged
+    const { request: question, curl } = printRequest(judged.request)
+    const subject = `host ${hostname}`
+    if (!routedHosts.has(hostname)) {
+      // The settings of two Ingresses are compared field by field.
+      if (old.text !== now.text) ofIngresses.push({ subject, question, before: old.text, after: now.text })
+    } else if (finding.section === 'lostProtections') lost.push(lostProtection(inputs, judged))
+    else {
+      const isOpen = old.rule?.isUncertain || now.rule?.isUncertain
+      ofRoutes.push({
+        subject,
+        verdict: isOpen ? 'implementation-specific' : 'different',
+        question: isOpen ? `${question} (depends on the implementation)` : question,
+        before: finding.before,
+        after: finding.after,
+        curl,
+        because: sourcesOf(judged),
+      })
+    }
+  }
+  const once = (changes: readonly EffectChange[]): readonly EffectChange[] =>
+    firstOfEach(changes, ({ subject, question, before, after }) => [subject, question, before, after])
+  return { lost: once(lost), ofRoutes: once(ofRoutes), ofIngresses: once(ofIngresses) }
+}
+
+function lostProtection(inputs: readonly [Input, Input], judged: JudgedRequest): EffectChange {
+  const { protection, before, after, show } = judged.finding
+  const { request, url, curl } = printRequest(judged.request)
+  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${judged.client.address}` : curl
+  return {
+    subject: 'lost protections',
+    verdict: 'lost-protection',
+    question: `${protection} on ${request}`,
+    before,
+    after,
+    curl: show?.(curl) ?? fromAddress,
+    because: sourcesOf(judged),
+    url,
+    witness: requestWitness(inputs, judged),
+  }
+}
+
+function sourcesOf({ old, now }: JudgedRequest): readonly string[] {
+  return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
+}
+
+const ingressesByHostname = oncePer(({ snapshot }: Input) =>
+  groupBy(rulesIn([...snapshot.ingresses]), ({ host }) => hostnameOf(host)),
+)
+
+function requestWitness(
+  inputs: readonly [Input, Input],
+  { hostname, request, client, old, now }: JudgedRequest,
+): Witness {
+  const printed = printRequest(request)
+  const { address, isOnPrivateNetwork } = client
+  const from = isOnPrivateNetwork && address === outsideAddress ? '10.0.0.1' : address
+  const asked = { client: printClient(client), request: printed.request, explain: [...printed.explain, '--from', from] }
+  // Another Ingress may decide for the whole host, and a Secret or a workload for one rule.
+  const suspects = (): readonly ObjectRef[] => {
+    const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
+    const namespaces = new Set([...(old.objects ?? []), ...(now.objects ?? [])].map(({ namespace }) => namespace))
+    const nearby = [...differingObjects(inputs).values()].filter(({ metadata }) => namespaces.has(metadata?.namespace))
+    return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
+  }
+  return witnessOf(inputs, asked, old, now, suspects)
+}

@@ -1,0 +1,94 @@
+// Ways that stop working behind their entrance: a wrong port, a selector that finds no Pod, a client without DNS.
+
+import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { type Publication, publicationsOf } from '../../engine/publications.ts'
+import { readTarget } from '../../engine/read-question.ts'
+import { type ExplainOptions, sceneOf } from '../../engine/scene.ts'
+import type { Input } from '../../input/input.ts'
+import type { Answer } from '../answers/answer.ts'
+import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
+import { judge } from '../judgement/judge.ts'
+import { type Asked, witnessOf } from '../judgement/witness.ts'
+import { wayQuestions } from '../questions/way-questions.ts'
+import { workloadsOf } from '../questions/workloads.ts'
+import type { EffectChange } from '../report/effect.ts'
+import type { Compared, Entry } from './entry.ts'
+
+type Inputs = readonly [Input, Input]
+type Question = Asked & Pick<EffectChange, 'subject' | 'question' | 'url'>
+
+/** @param urlBudget - how many URLs are followed at most */
+export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
+  const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
+  const { questions, omittedUrls } = wayQuestions(inputs, urlBudget)
+  const followed = questions.flatMap((one) =>
+    entriesOf(inputs, one, hopsAnswer(one.follow(before)), hopsAnswer(one.follow(after))),
+  )
+  return {
+    entries: [...lostEndpoints(inputs), ...followed, ...uncheckedPorts(inputs)],
+    notCompared: omittedUrls === 0 ? [] : [`the verdicts of ${omittedUrls} more URLs in the changed namespaces`],
+  }
+}
+
+function entriesOf(
+  inputs: Inputs,
+  asked: Question,
+  old: Answer,
+  now: Answer,
+  suspects?: () => readonly ObjectRef[],
+): readonly Entry[] {
+  const { subject, question, url } = asked
+  return judge(old, now, { kind: 'function' }).map(({ section, before, after }) => ({
+    section,
+    change: {
+      subject,
+      question,
+      before,
+      after,
+      ...(url && { url }),
+      witness: witnessOf(inputs, asked, old, now, suspects),
+    },
+  }))
+}
+
+/** Service ports that had endpoints, and are gone or have none. */
+export function lostEndpoints(inputs: Inputs): readonly Entry[] {
+  const [before, after] = inputs
+  return [...before.snapshot.services].flatMap((service) =>
+    (service.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
+      const [old, now] = [
+        endpointsAnswer(before, service, port, protocol),
+        endpointsAnswer(after, service, port, protocol),
+      ]
+      if (old.outcome !== 'in' || now.outcome !== 'out') return []
+      const [subject, question] = [printRef(refOf(service, 'Service')), `${protocol} ${port}`]
+      const { ends = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
+      const workloads = (): readonly ObjectRef[] =>
+        ends.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
+      const asked = { subject, question, client: 'a Pod', request: `${question} of Service ${keyOf(service)}` }
+      return entriesOf(inputs, asked, old, now, workloads)
+    }),
+  )
+}
+
+/** Rules that name another port of a Service that is not in the input. Their verdict is `unknown` on both sides. */
+function uncheckedPorts(inputs: Inputs): readonly Entry[] {
+  const [before, after] = inputs
+  const ruleOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
+  const published = groupBy(publicationsOf(before), ruleOf)
+  return publicationsOf(after).flatMap((one) => {
+    const { owner, service, port, question, isOtherScheme } = one
+    if (isOtherScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
+    const ports = published.get(ruleOf(one))?.map((was) => was.port)
+    if (ports === undefined || ports.includes(port)) return []
+    const { to } = question
+    const subject = `host ${readTarget(question).host}`
+    const text = `unknown: ${printRef(service)} is not in the input, and may have no port ${port}`
+    return entriesOf(
+      inputs,
+      { subject, question: `${to} from outside`, client: 'a client outside', request: to, explain: [to] },
+      { outcome: 'unknown', text: `port ${ports.join(' or ')} of ${printRef(service)}` },
+      { outcome: 'unknown', text, doubts: [text], objects: [owner] },
+    )
+  })
+}

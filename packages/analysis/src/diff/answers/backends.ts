@@ -1,0 +1,45 @@
+// What is behind the Services of one side.
+
+import { keyOf, type ObjectRef } from '@kubewire/kube-model'
+import type { Input } from '../../input/input.ts'
+import { oncePer } from '../../input/knows.ts'
+import { declaredPorts } from '../../input/pod-index.ts'
+import { endsOf, workloadsOf } from '../questions/workloads.ts'
+import type { Backend } from './answer.ts'
+
+/** The backend that a rule names. As in ingress-nginx, the port may also be given by its targetPort. */
+export function backendAt(
+  input: Input,
+  { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
+  written: string | number | undefined,
+  protocol = 'TCP',
+): Backend {
+  const key = keyOf({ metadata: { name, namespace } })
+  const { ports = [], externalName } = input.snapshot.services.get(name, namespace)?.spec ?? {}
+  const text = String(written)
+  const entry =
+    ports.find((one) => String(one.port) === text || one.name === text) ??
+    ports.find((one) => String(one.targetPort) === text)
+  const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${entry?.port}`)
+  const number = entry?.port ?? Number(written)
+  return {
+    service: externalName === undefined ? key : `${key} (${externalName})`,
+    port: Number.isInteger(number) ? String(number) : undefined,
+    isAbsent: written !== undefined && entry === undefined && ports.length > 0 && externalName === undefined,
+    ends: callee === undefined ? [] : endsOf(callee),
+  }
+}
+
+/** The ports of each workload that a side has, whether or not a Service leads to them. */
+export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
+  const { clients, callees } = workloadsOf(input)
+  const ports = new Map([...clients].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]))
+  for (const { workload, port } of [...callees.values()].flatMap(endsOf))
+    ports.set(workload, (ports.get(workload) ?? new Set<number>()).add(port))
+  return ports
+})
+
+/** Such as `shop/web:80`. */
+export function printBackend({ service, port }: Backend): string {
+  return port === undefined ? service : `${service}:${port}`
+}

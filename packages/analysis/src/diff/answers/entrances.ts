@@ -1,0 +1,199 @@
+// The Ingress classes and Gateways of one side that may get a request, each with its ways.
+
+import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
+import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
+import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
+import type { Controller } from '../../input/find-controller.ts'
+import { routesOf } from '../../input/gateway-input.ts'
+import { oncePer } from '../../input/knows.ts'
+import { resolveOtherGateways } from '../../input/spec-gateways.ts'
+import { askController, askIngresses, type ControllerAnswer } from '../../layers/ask-controller.ts'
+import type { Way } from './answer.ts'
+import type { Side } from './sides.ts'
+import { forSimulation, simulatedWays } from './simulated-ways.ts'
+import { ingressPlace, ingressWays, routeWay } from './specified-ways.ts'
+
+/** The ways of a request, by the name of the Ingress class or Gateway that they go through. */
+export type Entrances = ReadonlyMap<string, readonly Way[]>
+
+/** One side, as far as requests go. It may as well be the configuration of a running controller. */
+export type AskRequest = (request: SimulatedRequest) => Entrances
+
+/** Which part of a side is asked. */
+export interface Scope {
+  /** Whether a server may get any of the requests. */
+  readonly isWanted: (server: Server) => boolean
+  /** Otherwise only the main controller answers, on the address that it shares with its Gateways. */
+  readonly hasAllControllers: boolean
+}
+
+interface Entrance {
+  readonly name: string
+  /** 0 for an exact host, 1 for a wildcard, 2 for a rule without a host. Public DNS points at the best claim. */
+  readonly rank: number
+  readonly ways: readonly Way[]
+}
+
+/** Prepares a side for many requests. `otherSide` only says which of the objects that are not served are meant to be. */
+export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): AskRequest {
+  const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
+  const ask = (model: Model, request: SimulatedRequest, gateway?: string): ControllerAnswer =>
+    askController(simulated(model), request, gateway)
+  const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerAnswer): Entrance => {
+    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : `class ${model.options.ingressClass}`
+    const asked = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
+    return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(asked, answer) }
+  }
+  const usualEntrance = (request: SimulatedRequest): Entrance => {
+    const answer = ask(side.foreignModel, request)
+    const isForeign = answer.gateway !== undefined && side.foreign.has(printRef(answer.gateway.port.gateway))
+    if (isForeign || side.foreignModel === side.model) return entranceOf(side.foreignModel, request, answer)
+    return entranceOf(side.model, request, ask(side.model, request))
+  }
+  if (!hasAllControllers) return (request) => new Map([['', usualEntrance(withPassword(request)).ways]])
+
+  const unserved = unservedObjects(side)
+  const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
+  const specifiedClasses = createClassAsker(side, meantToBeServed)
+  const gateways = specifiedGateways(side)
+
+  /** The simulation answers where it can. Where ingress-ts only stands in and fails, the specification does. */
+  const gatewayEntrances = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly Entrance[] => {
+    const name = printRef(gateway.ref)
+    const isOurs = !side.foreign.has(name) && !gateway.isAssumed
+    const model = isOurs ? side.model : side.foreignModel
+    const answer = gateway.isAssumed ? undefined : ask(model, request, keyOf(gateway.object))
+    const own = answer?.gateway && entranceOf(model, request, answer)
+    const ways = listenersFor(gateway, request).flatMap((one) => routeWay(side.input, gateway, one, request) ?? [])
+    const rank = routeRank(gateway, request.host)
+    const isAmong = (names: ReadonlySet<string>): boolean =>
+      names.has(name) || ways.some(({ route }) => names.has(printRef(route)))
+    if (isOurs) return [own ?? [], isAmong(meantToBeServed) ? { name: `${name} as written`, rank, ways } : []].flat()
+    const hasFailed = answer?.branches.some(({ target }) => target?.failure !== undefined)
+    return own && !hasFailed && !isAmong(unserved) ? [own] : [{ name, rank, ways }]
+  }
+
+  return (given) => {
+    const request = withPassword(given)
+    const ofClasses = side.otherControllers.map(({ translation: { value: model } }) =>
+      entranceOf(model, request, { gateway: undefined, branches: [askIngresses(simulated(model), request)] }),
+    )
+    const ofGateways = [
+      ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
+    ].flatMap((gateway) => gatewayEntrances(gateway, request))
+    const all = [usualEntrance(request), ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
+      ({ ways }) => ways.length > 0,
+    )
+    const best = Math.min(...all.map(({ rank }) => rank))
+    return new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
+  }
+}
+
+/** The simulation stops at a missing password. Whether the client has a valid one is decided later. */
+export function withPassword(request: SimulatedRequest): SimulatedRequest {
+  return { ...request, headers: { authorization: 'Basic x', ...request.headers } }
+}
+
+const unclaimed = 3
+
+function simulatedRank({ gateway, branches: [{ decision }] }: ControllerAnswer, host: string): number {
+  if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
+  const { server, location } = decision
+  if (server === undefined) return decision.kind === 'redirected' ? 0 : unclaimed
+  if (server.host === '_') return location === undefined ? unclaimed : 2
+  return server.host === host || server.aliases.includes(host) ? 0 : 1
+}
+
+const claimedNames = oncePer(
+  ({ routes, hostname }: ResolvedGateway['listeners'][number]): ReadonlySet<string> =>
+    new Set(routes.flatMap(({ hostnames }) => servedHostnames(hostnames, hostname))),
+)
+
+function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: string): number {
+  const name = coveringHostnames(host).find((one) => listeners.some((listener) => claimedNames(listener).has(one)))
+  if (name === undefined) return unclaimed
+  return name === host ? 0 : name === anyHostname ? 2 : 1
+}
+
+/**
+ * The Ingresses, routes and Gateways that are rejected, or that deny every request. Files often hold a stand-in for a
+ * value, or lack the settings under which it is accepted, so a cluster may serve them all the same.
+ */
+export const unservedObjects: (side: Side) => ReadonlySet<string> = oncePer((side: Side) => {
+  const ofController = ({ translation: { accepted, refused, problems, value } }: Controller): readonly string[] => {
+    const denying = problems.filter(
+      ({ effect, code, severity }) => effect === 'denies' || (code === 'NGX_GATEWAY' && severity === 'error'),
+    )
+    const deniesAll = denying.some(({ object }) => object.kind === 'ConfigMap')
+    const all = [...accepted, ...(value.gateway?.resolution.gateways ?? []).map(({ ref }) => ref)]
+    return [...refused, ...denying.map(({ object }) => object), ...(deniesAll ? all : [])].map(printRef)
+  }
+  return new Set([side, ...side.otherControllers].flatMap(ofController))
+})
+
+const knownObjects = oncePer(({ translation, otherControllers, model }: Side): ReadonlySet<string> => {
+  const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
+  const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)
+  return new Set([...accepted, ...[...gateways, ...routes].map(({ ref }) => ref)].map(printRef))
+})
+
+function isServed(side: Side, name: string): boolean {
+  return knownObjects(side).has(name) && !unservedObjects(side).has(name)
+}
+
+/** The Ingresses that no simulated controller takes. */
+export const foreignIngresses: (side: Side) => readonly Ingress[] = oncePer((side: Side) => {
+  const leftByEach = side.otherControllers.map(({ others }) => new Set(others.map(keyOf)))
+  return side.others.filter((ingress) => leftByEach.every((left) => left.has(keyOf(ingress))))
+})
+
+/** One entrance for the Ingresses of each other class, and for those of ours that are only meant to be served. */
+function createClassAsker(side: Side, meant: ReadonlySet<string>): (request: SimulatedRequest) => readonly Entrance[] {
+  const isMeant = (ingress: Ingress): boolean => meant.has(printRef(refOf(ingress, 'Ingress')))
+  const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeant)].filter(
+    ({ metadata }) => metadata?.annotations?.[`${nginx}canary`] !== 'true',
+  )
+  const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
+  const entranceName = ({ ingress }: Rule): string =>
+    [`class ${classOf(ingress) ?? ''} as written`, ingressPlace(ingress).isInternal ? 'internal' : 'public'].join(', ')
+  return (request) => {
+    const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
+    return [...groupBy(rules, entranceName)].map(([name, own]) => ({
+      name,
+      rank: hostRank(own[0]?.host ?? '', request.host) ?? unclaimed,
+      ways: ingressWays(side.input, own, request),
+    }))
+  }
+}
+
+/** A Gateway as the specification resolves it. One that routes name and the input lacks is assumed. */
+export type SpecifiedGateway = ResolvedGateway & { readonly isAssumed: boolean }
+
+/** The Gateways of a side, by each hostname that their routes claim. */
+export const specifiedGateways: (side: Side) => ReadonlyMap<string, readonly SpecifiedGateway[]> = oncePer(
+  ({ input: { snapshot } }: Side) => {
+    const byHostname = new Map<string, SpecifiedGateway[]>()
+    if (routesOf(snapshot).length === 0) return byHostname
+    const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
+    for (const resolved of resolution.gateways) {
+      const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))
+      const gateway = { ...resolved, listeners, isAssumed: assumed.has(keyOf(resolved.object)) }
+      for (const name of new Set(listeners.flatMap((listener) => [...claimedNames(listener)])))
+        byHostname.set(name, [...(byHostname.get(name) ?? []), gateway])
+    }
+    return byHostname
+  },
+)
+
+/** The listeners that may take a request, each on its own. An assumed Gateway is taken to serve HTTPS alone. */
+function listenersFor(
+  { listeners, isAssumed }: SpecifiedGateway,
+  { scheme, port, host }: SimulatedRequest,
+): readonly ResolvedGateway['listeners'][] {
+  if (isAssumed) return scheme === 'https' && port === 443 ? listeners.map((one) => [one]) : []
+  const onPort = listeners.filter(({ object }) => object.port === port && object.protocol.toLowerCase() === scheme)
+  const [best] = coveringHostnames(host).flatMap((name) => onPort.filter(({ hostname }) => hostname === name))
+  return best === undefined ? [] : [[best]]
+}

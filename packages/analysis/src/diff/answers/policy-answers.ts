@@ -1,0 +1,54 @@
+// What NetworkPolicy answers: about both ends of a connection to a Service port, or about one end of any connection.
+
+import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { accessOf, type Callee } from '../../engine/connections.ts'
+import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
+import type { Connection, PolicyQuestions } from '../questions/policy-questions.ts'
+import type { Workloads } from '../questions/workloads.ts'
+import type { Answer } from './answer.ts'
+
+const answers = {
+  allowed: { outcome: 'in', text: 'allowed' },
+  'partly allowed': { outcome: 'partly', text: 'partly allowed' },
+  'not known': { outcome: 'unknown', text: 'not known', doubts: ['a policy may deny it'] },
+  denied: { outcome: 'out', text: 'denied' },
+} as const satisfies Record<string, Answer>
+
+/** Whether the policies of both ends let a client call a Service port. */
+export function pairAnswer({ scene }: Workloads, from: Peer, callee: Callee | undefined): Answer {
+  return answers[callee === undefined ? 'denied' : accessOf(scene, from, callee)]
+}
+
+/** The workload at one end of a connection, its Namespace, and the policies that restrict it. */
+export function policyObjects({ scene }: Workloads, peer: Peer, direction: Direction): readonly ObjectRef[] {
+  if (peer.kind !== 'pod') return []
+  const policies = scene.policies.isolating(peer.pod, direction).map((policy) => refOf(policy))
+  return [...policies, peer.pod.ref, { kind: 'Namespace', name: peer.pod.namespace }]
+}
+
+/** The NetworkPolicies of one side about one Pod. Those of other APIs are not asked. */
+export interface PodPolicies {
+  /** Their names; empty if the Pod is not restricted. */
+  readonly names: readonly string[]
+  answer(connection: Connection): Answer
+}
+
+/** @param at - 0 for the old side, 1 for the new one */
+export function podPolicies({ scene }: Workloads, at: 0 | 1, { subject, direction }: PolicyQuestions): PodPolicies {
+  const own = subject.peers[at]
+  const namespace = own.kind === 'pod' ? own.pod.namespace : ''
+  const policies = own.kind === 'pod' ? scene.policies.isolating(own.pod, direction) : []
+  const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
+  const answer = ({ other, protocol, ports }: Connection): Answer => {
+    if (policies.length === 0) return answers.allowed
+    const peer = other.peers[at]
+    const { namespaceLabels } = other
+    const facts = { ...scene.policies.facts, ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }) }
+    const ends = direction === 'ingress' ? { from: peer, to: own } : { from: own, to: peer }
+    const flow = { ...ends, protocol, port: ports[at] }
+    const matches = rules.map((rule) => allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, facts)]))
+    if (matches.includes(true)) return answers.allowed
+    return matches.some((match) => match !== false) ? answers['not known'] : answers.denied
+  }
+  return { names: policies.map(keyOf), answer }
+}

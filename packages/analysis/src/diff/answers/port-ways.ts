@@ -1,0 +1,149 @@
+// The ports that one side opens to the outside: load balancers, node ports, external IPs, host ports and streams.
+
+import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { anyHostname } from '@kubewire/kube-model/gateway'
+import { hasInternalAnnotation, isInternalName } from '../../input/access.ts'
+import { routesOf, servedStreams } from '../../input/gateway-input.ts'
+import { hostPortsOf } from '../../input/host-ports.ts'
+import type { Input } from '../../input/input.ts'
+import { podIndex } from '../../input/pod-index.ts'
+import { resolveOtherGateways } from '../../input/spec-gateways.ts'
+import type { Answer, Way } from './answer.ts'
+import { backendAt, printBackend } from './backends.ts'
+import type { Side } from './sides.ts'
+import { annotatedProtections, gatewayPlace } from './specified-ways.ts'
+
+/** A way in that does not depend on a request. `subject` and `what` identify it on both sides. */
+export interface PortWay extends Way {
+  readonly subject: string
+  /** Such as `port 80/TCP on a node port`. */
+  readonly what: string
+  /** What `kubewire explain` calls it, if it can follow a connection to it. */
+  readonly target?: string | undefined
+}
+
+/** A stream passes no HTTP authentication or filter, so those come first. */
+export function portWays(side: Side): readonly PortWay[] {
+  const { input } = side
+  return [
+    ...routeStreams(input),
+    ...configMapStreams(side),
+    ...[...input.snapshot.services].flatMap((service) => serviceWays(input, service)),
+    ...hostWays(input),
+  ]
+}
+
+function open(how: string, more: Pick<Answer, 'backends' | 'guards' | 'objects'>): Answer {
+  const text = more.backends?.length ? `goes to ${more.backends.map(printBackend).join(' or ')}` : 'connects'
+  return { outcome: 'in', text, rule: { path: '', how }, ...more }
+}
+
+function serviceWays(input: Input, service: Service): readonly PortWay[] {
+  const { type, ports = [], externalIPs = [], loadBalancerClass, allocateLoadBalancerNodePorts } = service.spec ?? {}
+  const ref = refOf(service, 'Service')
+  const subject = printRef(ref)
+  const ways: PortWay[] = []
+  if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return ways
+  const isInternal = hasInternalAnnotation(service.metadata?.annotations) || isInternalName(loadBalancerClass)
+  const { guards } = annotatedProtections(service)
+  for (const { port, nodePort, protocol = 'TCP' } of ports) {
+    const name = `port ${port}/${protocol}`
+    const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
+    const target = `svc/${keyOf(service)}:${port}${suffix}`
+    const behind = { backends: [backendAt(input, ref, port, protocol)], objects: [ref] }
+    if (type === 'LoadBalancer')
+      ways.push({
+        subject,
+        what: `${name} on a load balancer`,
+        target,
+        isInternal,
+        filters: [{ allowed: balancerRanges(service) }],
+        answer: open(isInternal ? 'an internal load balancer' : 'a public load balancer', { ...behind, guards }),
+      })
+    if (type === 'NodePort' || (type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)))
+      ways.push({
+        subject,
+        what: `${name} on a node port`,
+        target: type === 'NodePort' ? target : undefined,
+        answer: open('every node', behind),
+      })
+    for (const ip of externalIPs)
+      ways.push({
+        subject,
+        what: `${name} on ${ip}`,
+        target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
+        answer: open('an external IP', behind),
+      })
+  }
+  return ways
+}
+
+const allOfIPv4 = '0.0.0.0/0'
+const allOfIPv6 = '::/0'
+
+/** nginx denies an IP family for which its list has no range. kube-proxy leaves it open. */
+function balancerRanges(service: Service): readonly string[] {
+  const { loadBalancerSourceRanges = [], ipFamilies, ipFamilyPolicy } = service.spec ?? {}
+  const written =
+    loadBalancerSourceRanges.length > 0
+      ? loadBalancerSourceRanges.map((text) => text.trim())
+      : annotatedProtections(service).ranges
+  const isIPv6 = (range: string): boolean => range.includes(':')
+  if (!written.some(isIPv6) && (written.length === 0 || written.includes(allOfIPv4))) return []
+  const isDualStack = ipFamilies?.length === 2 || ipFamilyPolicy?.endsWith('DualStack')
+  const unlisted = [allOfIPv4, allOfIPv6].filter((all) => !written.some((one) => isIPv6(one) === isIPv6(all)))
+  return isDualStack ? [...written, ...unlisted] : written
+}
+
+function hostWays({ objects }: Input): readonly PortWay[] {
+  return podIndex(objects).all.flatMap(({ ref, spec }) =>
+    (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((what) => ({
+      subject: printRef(ref),
+      what,
+      answer: open('the nodes that run it', { objects: [ref] }),
+    })),
+  )
+}
+
+function routeStreams(input: Input): readonly PortWay[] {
+  if (routesOf(input.snapshot).length === 0) return []
+  const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
+  return resolution.gateways.flatMap(({ ref, object, listeners }) => {
+    const { isInternal, filters, allowed, denied, objects } = gatewayPlace(input, ref)
+    return servedStreams({ listeners }, assumed.has(keyOf(object))).map(
+      ({ route, listener, port, hostname, backend }) => {
+        const { name, protocol } = listener.object
+        const place = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
+        return {
+          subject: printRef(ref),
+          what: `${place}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
+          isInternal,
+          filters: [...filters, { allowed, denied }],
+          answer: open(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
+            backends: [backendAt(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
+            objects: [...objects, route],
+          }),
+        }
+      },
+    )
+  })
+}
+
+/** The entries of the controller's `tcp-services` and `udp-services`. */
+function configMapStreams({ input, model, otherControllers }: Side): readonly PortWay[] {
+  return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
+    stream.map(({ port, protocol, service, servicePort }) => {
+      const [namespace = '', name = ''] = (
+        (protocol === 'TCP' ? options.tcpServices : options.udpServices) ?? ''
+      ).split('/')
+      return {
+        subject: `the controller of class ${options.ingressClass}`,
+        what: `port ${port}/${protocol}`,
+        answer: open(`ConfigMap ${namespace}/${name}`, {
+          backends: [backendAt(input, service, servicePort, protocol)],
+          objects: [{ kind: 'ConfigMap', namespace, name }, service],
+        }),
+      }
+    }),
+  )
+}

@@ -1,0 +1,248 @@
+// The ways of a request through ingress-nginx or ingress-ts, in terms that mean the same for an Ingress and a route.
+
+import {
+  type ClusterSnapshot,
+  type Ingress,
+  keyOf,
+  type ObjectRef,
+  printGoDuration,
+  printRef,
+  refOf,
+} from '@kubewire/kube-model'
+import { classOf } from '@kubewire/kube-model/infer'
+import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
+import { type GatewayTrace, protectionsOf } from '@kubewire/nginx-gen/gateway'
+import type { Input } from '../../input/input.ts'
+import { oncePer } from '../../input/knows.ts'
+import type { Branch, ControllerAnswer } from '../../layers/ask-controller.ts'
+import { flattenValue } from '../report/flatten-value.ts'
+import { type Answer, type AnsweringRule, type Guard, notServed, type Way } from './answer.ts'
+import { backendAt, printBackend } from './backends.ts'
+import { accessOf, type ClientCertificates, guardsOf } from './protections.ts'
+import { unknownPortsLabel } from './sides.ts'
+import { gatewayPlace, ingressPlace, type Place, vendorFilterGuards } from './specified-ways.ts'
+
+/** One request, and the controller that got it. */
+export interface Asked {
+  readonly input: Input
+  /** With the Services that are assumed. */
+  readonly snapshot: ClusterSnapshot
+  readonly model: Model
+  readonly request: SimulatedRequest
+  /** The Gateway belongs to another implementation, for which ingress-ts only stands in. */
+  readonly isForeign: boolean
+}
+
+/** What is the same for all shares of a request. */
+interface Taken extends Place {
+  readonly rule: AnsweringRule | undefined
+  readonly certificates: ClientCertificates
+  readonly guards: readonly Guard[]
+  readonly details: NonNullable<Answer['details']>
+  readonly hasDefaultBodyLimit?: boolean
+}
+
+/** One way for each backend that may get the request, or for the controller's own answer. */
+export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAnswer): readonly Way[] {
+  const { input, snapshot, model, request } = asked
+  const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
+  const { rule, isInternal, filters } = taken
+  return branches.flatMap(({ probability, trace, decision, features = model.plain, target }): readonly Way[] => {
+    const protections = protectionsOf(model, features, trace.variables['location_path'] ?? '', target)
+    const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
+    const access = isPassthrough ? {} : accessOf(protections, taken.certificates, request, trace)
+    const common = { ...access, isInternal, filters }
+    const objects = [
+      ...taken.objects,
+      ...settingsObjects(model),
+      ...(target?.filters.extensions ?? []).map(extensionOf),
+    ]
+    const served = (isPassthrough ? decision.targets : decision.backends).filter(
+      ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
+    )
+    const hasRanges = protections.allowed.length + protections.denied.length > 0
+    const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
+    if (served.length === 0 || isErrorPage)
+      return [{ ...common, probability, answer: { ...ownAnswer(request, trace, hasRanges), rule, objects } }]
+
+    const { outcome } = trace
+    const guards = [
+      ...taken.guards,
+      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, ...taken })),
+    ]
+    const details = { ...changedSettings(model)(features), ...taken.details, ...proxyDetails(trace) }
+    return served.map((share) => {
+      const service = share.backend.service as ObjectRef
+      const path = outcome.kind === 'proxy' ? outcome.path : undefined
+      const hasUnknownPorts = snapshot.services.get(service.name, service.namespace)?.metadata?.labels?.[
+        unknownPortsLabel
+      ]
+      const port = hasUnknownPorts ? undefined : (share.backend.servicePort?.port ?? share.backend.port)
+      const backend = { ...backendAt(input, service, port), path }
+      const upstream = printBackend(backend)
+      const text =
+        outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
+      return {
+        ...common,
+        probability: probability * share.probability,
+        answer: { outcome: 'in', text, backends: [backend], guards, details, rule, objects: [...objects, service] },
+      }
+    })
+  })
+
+  function extensionOf({ kind = 'ConfigMap', name }: { readonly kind?: string; readonly name: string }): ObjectRef {
+    return { kind, name, namespace: gateway?.rules[0]?.route.namespace ?? '' }
+  }
+}
+
+/** What nginx answers by itself. */
+export function ownAnswer(
+  { scheme, host, path }: SimulatedRequest,
+  { outcome, steps }: Trace,
+  hasRanges: boolean,
+): Answer {
+  const has = (fact: string): boolean => steps.some((step) => step.fact === fact)
+  if (has('address-denied'))
+    return { outcome: 'out', text: 'answers 403', barrier: hasRanges ? 'source ranges' : 'denial' }
+  if (outcome.kind === 'other') return { outcome: 'out', text: printOutcome(outcome) }
+  if (outcome.kind !== 'answer') return notServed
+  const { status, location } = outcome
+  if (location === undefined) {
+    const isDenial = [401, 403, 444, 503].includes(status) && !has('no-endpoints')
+    return { outcome: 'out', text: printOutcome(outcome), barrier: isDenial ? 'denial' : undefined }
+  }
+  // ingress-nginx drops a trailing slash from this redirect.
+  const withoutSlash = (url: string): string => url.replace(/\/(?=\?|$)/, '')
+  if (scheme === 'http' && withoutSlash(location) === withoutSlash(`https://${host}${path}`))
+    return { outcome: 'out', text: `answers ${status} to the same URL with https`, barrier: 'HTTPS redirect' }
+  return {
+    outcome: 'out',
+    text: printOutcome({ ...outcome, location: location.replace(/^https?:\/\/[^/?]+$/, '$&/') }),
+  }
+}
+
+function byIngress({ input, model, request }: Asked, { decision }: Branch): Taken {
+  const { server, location } = decision
+  const owner = location?.route.ingress
+  const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
+  const place = ingressPlace(ingress)
+  const prefix = `${model.options.annotationsPrefix}/`
+  const annotations = Object.keys(ingress.metadata?.annotations ?? {}).map((key) => key.replace(prefix, ''))
+  const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
+  const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => names.includes(host)))
+  const clientAuth = server?.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
+  const path = location?.route.rulePath ?? ''
+  const guards: Guard[] = annotations
+    .filter((key) => key.endsWith('-snippet'))
+    .map((key) => ({ name: `whatever its ${key} enforces`, matterOfRoutes: true }))
+  if (server?.passthrough || annotations.includes('ssl-passthrough'))
+    guards.push({ name: 'TLS passthrough', matterOfRoutes: true })
+  const hasCertificate = server?.host !== '_' && Object.hasOwn(model.tls.hosts, server?.host ?? '')
+  if (request.scheme === 'https' && hasCertificate) guards.push({ name: 'TLS', text: 'configured' })
+  return {
+    isInternal: place.isInternal,
+    filters: [],
+    objects: owner === undefined ? [] : [owner],
+    rule: owner && {
+      path,
+      how: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${place.isInternal ? ' (internal)' : ''}`,
+      source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
+      lacksCertificate: request.scheme === 'https' && !hasCertificate,
+      isUncertain: decision.kind === 'unknown' && decision.by === 'regex',
+    },
+    certificates: {
+      mode: clientAuth?.verifyClient ?? 'off',
+      demandsName: clientAuth?.matchCn !== undefined,
+    },
+    guards,
+    details: { 'TLS Secret': request.scheme === 'https' ? tls?.secretName : undefined },
+    hasDefaultBodyLimit: !annotations.includes('proxy-body-size') && model.settings['proxy-body-size'] === '1m',
+  }
+}
+
+function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Taken {
+  const { rules, branches, port, listener, others } = traced
+  const [winner] = rules
+  const [{ target }] = branches
+  const place = gatewayPlace(input, port.gateway)
+  const hasRivalRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
+  const isUnsupported = branches.some((one) => one.target?.isUnsupported)
+  const isSecure = request.scheme === 'https'
+  const validation = port.clientValidation
+  return {
+    ...place,
+    objects: [...place.objects, ...(winner ? [winner.route] : [])],
+    rule: winner && {
+      path: winner.match.exact ?? winner.match.pattern ?? (winner.match.prefix || '/'),
+      how: `${printRef(winner.route)} on ${printRef(port.gateway)}${place.isInternal ? ' (internal)' : ''}`,
+      source: `${printRef(winner.route)} spec.rules[${winner.rule.index}]`,
+      isRoute: true,
+      isUncertain: traced.isUncertain || (isForeign && (hasRivalRegex || isUnsupported)),
+    },
+    certificates: { mode: validation === undefined ? 'off' : validation.isOptional ? 'optional_no_ca' : 'on' },
+    guards: [
+      ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),
+      ...(isForeign && winner ? vendorFilterGuards(input, winner.route, winner.rule.index) : []),
+    ],
+    details: {
+      'TLS Secret': isSecure ? listener.object.tls?.certificateRefs?.map(({ name }) => name).join() : undefined,
+      deadline: [winner?.rule.requestTimeoutMs, winner?.rule.backendTimeoutMs]
+        .flatMap((ms) => (ms ? printGoDuration(ms) : []))
+        .join(),
+      mirrors: target?.filters.mirrors.map(({ backend }) => keyOf(backend.service)).join(),
+      compression: Object.entries(port.policy?.compression ?? {})
+        .map(([key, value]) => `${key}=${value}`)
+        .join(', '),
+      'headers to the authentication service': target?.filters.externalAuth?.requestHeaders.join(),
+      'also routed, at another address, by': others.map(printRef).join(', '),
+    },
+  }
+}
+
+function settingsObjects({ options }: Model): readonly ObjectRef[] {
+  const [namespace = '', name] = (options.configMap ?? '').split('/')
+  return name === undefined ? [] : [{ kind: 'ConfigMap', namespace, name }]
+}
+
+/** The settings that no single request shows, where they differ from the default. */
+const changedSettings = oncePer(({ plain }: Model) => {
+  const defaults = flattenValue(plain)
+  const isHidden = (leaf: string): boolean =>
+    /^(affinity|balancing|mirror|error-handling|proxy|external-auth)\./.test(leaf) &&
+    !/\.(bodySize|requestBuffering|url|host|responseHeaders)$/.test(leaf)
+  return oncePer((features: Model['plain']) =>
+    Object.fromEntries(
+      [...flattenValue(features)].filter(([leaf, value]) => isHidden(leaf) && defaults.get(leaf) !== value),
+    ),
+  )
+})
+
+/** These depend on the client, or are guards. */
+const omittedHeader = /^(x-real-ip|x-forwarded-for|strict-transport-security|vary|ssl-client-.*|access-control-.*)$/
+
+function proxyDetails({ outcome, responseHeaders }: Trace): Answer['details'] {
+  if (outcome.kind !== 'proxy') return {}
+  const details: Record<string, string> = {}
+  for (const [label, headers] of Object.entries({ request: outcome.headers, response: responseHeaders }))
+    for (const [name, value] of Object.entries(headers))
+      if (!omittedHeader.test(name)) details[`${label} header ${name}`] = value
+  details['protocol'] = { proxy_pass: 'HTTP/1.1', grpc_pass: 'HTTP/2' }[outcome.by] ?? 'FastCGI'
+  return details
+}
+
+/** It also matches the simulated client, which has no certificate. */
+const anyName = '.*'
+
+/**
+ * A model in which a simulated client can get to the backend: every Service has an endpoint, and the name that a
+ * certificate must have is `anyName`. It keeps only the servers that `isWanted`, since they are all rendered.
+ */
+export function forSimulation(model: Model, isWanted: (server: Model['servers'][number]) => boolean): Model {
+  const endpoints = [{ address: '192.0.2.1', port: 80 }]
+  const servers = model.servers.filter(isWanted).map((server) => {
+    if (server.clientAuth?.kind !== 'verify' || server.clientAuth.matchCn === undefined) return server
+    return { ...server, clientAuth: { ...server.clientAuth, matchCn: anyName } }
+  })
+  const backends = model.backends.map((one) => (one.service === undefined ? one : { ...one, endpoints }))
+  return { ...model, servers, backends }
+}

@@ -1,0 +1,187 @@
+// The ways of a request through a controller that is not simulated. The specification says which rule takes it, and
+// the names of annotations and filters suggest what protects it.
+
+import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import type {
+  Gateway,
+  GatewaySnapshot,
+  ResolvedGateway,
+  ResolvedListener,
+  RouteFilter,
+} from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
+import type { SimulatedRequest } from '@kubewire/nginx-gen'
+import { chooseRule } from '../../engine/http-route-match.ts'
+import { matchingRules } from '../../engine/ingress-by-spec.ts'
+import { hostRank, type Rule } from '../../engine/ingress-rules.ts'
+import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../../input/access.ts'
+import { weighted, writtenRoute } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
+import { oncePer } from '../../input/knows.ts'
+import { isProtection, vendorAnnotations } from '../../input/vendor-objects.ts'
+import type { Demand } from '../questions/clients.ts'
+import type { Answer, Backend, Guard, Way } from './answer.ts'
+import { backendAt, printBackend } from './backends.ts'
+
+/** Who can connect to the load balancer of an Ingress or Gateway, and which objects say so. */
+export interface Place {
+  readonly isInternal: boolean
+  readonly filters: NonNullable<Way['filters']>
+  readonly objects: readonly ObjectRef[]
+}
+
+/** What the annotations of an object suggest. */
+export interface AnnotatedProtections {
+  /** Empty: any client. */
+  readonly ranges: readonly string[]
+  readonly guards: readonly Guard[]
+}
+
+const onlyConfigures = /auth-(?:realm|signin|cache|response|method|snippet|keepalive|proxy|request)/
+const turnedOff = /^(?:none|off|false|disabled?|)$/i
+
+/** Another controller's annotation counts as a protection by its name, unless its value turns it off. */
+export const annotatedProtections: (object: KubeObject) => AnnotatedProtections = oncePer((object: KubeObject) => {
+  const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
+  const guards = entries
+    .filter(
+      ([key, value]) => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key) && !turnedOff.test(value),
+    )
+    .flatMap(([key, value]): readonly Guard[] =>
+      /middlewares|plugins/.test(key)
+        ? value.split(',').map((one) => ({ name: `${key} ${one.trim()}` }))
+        : [{ name: key, text: value }],
+    )
+  const ranges = entries
+    .filter(([key]) => isRangeKey(key))
+    .flatMap(([, value]) => value.split(/[\s,]+/).filter(Boolean))
+  return { ranges, guards }
+})
+
+/** By the class and the annotations of an Ingress. */
+export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingress) => {
+  const annotations = ingress.metadata?.annotations ?? {}
+  const name = classOf(ingress)
+  const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
+  return {
+    isInternal: isInternalName(name) || hasInternalAnnotation(annotations) || isPrivateAlb,
+    filters: [{ allowed: annotatedProtections(ingress).ranges }],
+    objects: [refOf(ingress, 'Ingress')],
+  }
+})
+
+/** By the name, the annotations and the parameters of a Gateway, which may not be in the input. */
+export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & ReturnType<typeof gatewayAccess> {
+  const written: Gateway = (snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace) ?? { metadata: ref }
+  const access = gatewayAccess(snapshot, written)
+  const parameters = written.spec?.infrastructure?.parametersRef
+  const objects = parameters ? [ref, { ...ref, kind: parameters.kind ?? '', name: parameters.name }] : [ref]
+  return { ...access, filters: [{ allowed: access.ranges }], objects }
+}
+
+/** Of several rules that match equally well, the controller may take any. */
+export function ingressWays(input: Input, rules: readonly Rule[], request: SimulatedRequest): readonly Way[] {
+  const [path = '/'] = (request.path ?? '/').split('?')
+  const matching = matchingRules(rules, request.host, path)
+  const matchOf = (rule: Rule | undefined): string => `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
+  return matching
+    .filter((rule) => matchOf(rule) === matchOf(matching[0]))
+    .map(({ ingress, backend, path: rulePath }) => {
+      const place = ingressPlace(ingress)
+      const ref = refOf(ingress, 'Ingress')
+      const { name, port } = backend?.service ?? {}
+      const backends = name === undefined ? [] : [backendAt(input, { ...ref, name }, port?.name || port?.number)]
+      const hasTls = ingress.spec?.tls?.some(
+        ({ hosts }) => hosts?.some((one) => hostRank(one, request.host) !== undefined) ?? true,
+      )
+      const how = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${place.isInternal ? ' (internal)' : ''}`
+      return {
+        ...place,
+        answer: {
+          ...leadsTo(backends, place.objects),
+          guards: [...annotatedProtections(ingress).guards, ...(hasTls && request.scheme === 'https' ? [tls] : [])],
+          rule: {
+            path: rulePath || '/',
+            how,
+            source: `${printRef(ref)} ${rulePath || '/'}`,
+            lacksCertificate: request.scheme === 'https' && !hasTls,
+            isBySpecification: true,
+          },
+        },
+      }
+    })
+}
+
+const tls: Guard = { name: 'TLS', text: 'configured' }
+
+/** The way through these listeners of a Gateway; `undefined` if no rule matches. */
+export function routeWay(
+  input: Input,
+  gateway: ResolvedGateway,
+  listeners: readonly ResolvedListener[],
+  request: SimulatedRequest,
+): (Way & { readonly route: ObjectRef }) | undefined {
+  const { scheme = 'http', port = 80, path = '/' } = request
+  const asked = { ...request, scheme, port, path, protocol: 'TCP', isOpaque: false, clientIp: undefined }
+  const winner = chooseRule(listeners, asked, undefined, gateway.ref)
+  if (winner === undefined) return undefined
+  const { ref: route } = winner.route
+  const { index, matches, targets } = winner.rule
+  const { allowed, denied, authentication, ...place } = gatewayPlace(input, gateway.ref)
+  const objects = [...place.objects, route]
+  const rule = {
+    path: (matches.find((one) => path.startsWith(one.path)) ?? matches[0])?.path || '/',
+    how: `${printRef(route)} on ${printRef(gateway.ref)}${place.isInternal ? ' (internal)' : ''}`,
+    source: `${printRef(route)} spec.rules[${index}]`,
+    isRoute: true,
+    isBySpecification: true,
+  }
+  const common = { route, isInternal: place.isInternal, filters: [...place.filters, { allowed, denied }] }
+  const redirect = targets[0]?.filters.redirect
+  if (redirect !== undefined) {
+    const barrier = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined
+    return { ...common, answer: { outcome: 'out', text: 'answers with a redirect', barrier, rule, objects } }
+  }
+  const backends = weighted(writtenRoute(input.snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(
+    ({ reference: { name, namespace = route.namespace ?? '', port: number } }) =>
+      backendAt(input, { name, namespace }, number),
+  )
+  const guards = [
+    ...vendorFilterGuards(input, route, index),
+    ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
+    ...(scheme === 'https' ? [tls] : []),
+  ]
+  return {
+    ...common,
+    demands: filtersOf(input, route, index).flatMap((filter) => demandOf(filter, route)),
+    answer: { ...leadsTo(backends, objects), guards, rule },
+  }
+}
+
+/** A filter of another product may be a protection. */
+export function vendorFilterGuards(input: Input, route: ObjectRef, index: number): readonly Guard[] {
+  return filtersOf(input, route, index).flatMap(({ extensionRef }) =>
+    extensionRef ? { name: `filter ${extensionRef.kind} ${extensionRef.name}` } : [],
+  )
+}
+
+function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {
+  const { filters = [], backendRefs = [] } = writtenRoute(snapshot, route)?.spec?.rules?.[index] ?? {}
+  return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
+}
+
+function demandOf({ externalAuth }: RouteFilter, route: ObjectRef): readonly Demand[] {
+  if (externalAuth === undefined) return []
+  const { name, namespace = route.namespace, port } = externalAuth.backendRef ?? {}
+  const url = `http://${name}.${namespace}.svc:${port}${externalAuth.http?.path ?? ''}`
+  return [{ kind: 'external authentication', accepts: [url] }]
+}
+
+function leadsTo(backends: readonly Backend[], objects: readonly ObjectRef[]): Answer {
+  const services = backends.map(({ service }) => {
+    const [namespace = '', name = ''] = service.split(/[/ ]/)
+    return { kind: 'Service', namespace, name }
+  })
+  const text = `goes to ${backends.map(printBackend).join(' or ') || 'a backend of its controller'}`
+  return { outcome: 'in', text, backends, objects: [...objects, ...services] }
+}

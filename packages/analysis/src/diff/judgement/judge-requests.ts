@@ -1,0 +1,101 @@
+// Puts the same requests and clients to both sides, and hands each pair of answers to the classifier.
+
+import type { SimulatedRequest } from '@kubewire/nginx-gen'
+import { type Answer, answerFor, filtersOf, mayGetIn, type Way } from '../answers/answer.ts'
+import { printBackend } from '../answers/backends.ts'
+import type { AskRequest, Entrances } from '../answers/entrances.ts'
+import { addressesAround, type Client, credentialSets, outsideAddress } from '../questions/clients.ts'
+import type { HostQuestions } from '../questions/sample-requests.ts'
+import { type Circumstances, type Finding, judge } from './judge.ts'
+
+/** A finding with the question and the answers that it comes from. */
+export interface JudgedRequest {
+  readonly hostname: string
+  readonly request: SimulatedRequest
+  readonly client: Client
+  readonly old: Answer
+  readonly now: Answer
+  readonly finding: Finding
+}
+
+/** One request on one socket, with what each side makes of it. */
+interface Sent {
+  readonly request: SimulatedRequest
+  readonly old: Entrances
+  readonly now: Entrances
+}
+
+/** All findings about one host; the plainest request and client of each kind come first. */
+export function judgeHost(
+  { hostname, sockets, requests }: HostQuestions,
+  [askOld, askNew]: readonly [AskRequest, AskRequest],
+  oldWorkloads?: Circumstances['oldWorkloads'],
+): readonly JudgedRequest[] {
+  const rounds = requests.flatMap((shape) => {
+    const send = (clientAddress: string): readonly Sent[] =>
+      sockets.map((socket) => {
+        const request = { ...socket, ...shape }
+        return { request, old: askOld({ ...request, clientAddress }), now: askNew({ ...request, clientAddress }) }
+      })
+    const first = send(outsideAddress)
+    return addressesFor(first.flatMap(waysOfBoth)).map((address) => ({
+      address,
+      sent: address === outsideAddress ? first : send(address),
+    }))
+  })
+  const published = new Set(
+    rounds
+      .flatMap(({ sent }) => sent.flatMap(({ old }) => waysOf(old)))
+      .flatMap(({ answer: { rule, backends = [] } }) => backends.map((one) => `${rule?.path} ${printBackend(one)}`)),
+  )
+  const past: Circumstances = {
+    kind: 'entry',
+    hasLedTo: (path, backend) => published.has(`${path} ${printBackend(backend)}`),
+    ...(oldWorkloads && { oldWorkloads }),
+  }
+  return rounds.flatMap(({ address, sent }) =>
+    clientsAt(address, sent.flatMap(waysOfBoth)).flatMap((client) =>
+      sent.flatMap((one) => judgeRequest(one, sent, client, past).map((judged) => ({ hostname, client, ...judged }))),
+    ),
+  )
+}
+
+/** The addresses that the source ranges of these ways tell apart. */
+export function addressesFor(ways: readonly Way[]): readonly string[] {
+  return addressesAround(ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied]))
+}
+
+/** The clients at one address that these ways tell apart, those with the least proof first. */
+export function clientsAt(address: string, ways: readonly Way[]): readonly Client[] {
+  const networks = ways.some(({ isInternal }) => isInternal) ? [false, true] : [false]
+  const sets = credentialSets(ways.flatMap(({ demands = [] }) => demands))
+  return networks.flatMap((isOnPrivateNetwork) =>
+    sets.map((credentials) => ({ address, isOnPrivateNetwork, credentials })),
+  )
+}
+
+const waysOf = (entrances: Entrances): readonly Way[] => [...entrances.values()].flat()
+const waysOfBoth = ({ old, now }: Sent): readonly Way[] => [...waysOf(old), ...waysOf(now)]
+
+function judgeRequest(
+  { request, old, now }: Sent,
+  onAllSockets: readonly Sent[],
+  client: Client,
+  past: Circumstances,
+): readonly Omit<JudgedRequest, 'hostname' | 'client'>[] {
+  const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
+  const isOpen = (entrances: Entrances): boolean => mayGetIn(answerFor(waysOf(entrances), client))
+  const schemes = {
+    isSecure: request.scheme === 'https',
+    wasOtherOpen: ofOtherScheme.some((one) => isOpen(one.old)),
+    isOtherOpen: ofOtherScheme.some((one) => isOpen(one.now)),
+  }
+  // A client can choose its entrance, so each one counts, and an open one must not hide what happens at another.
+  const kept = [...old.keys()].filter((name) => now.has(name))
+  const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
+  if (kept.length < old.size || kept.length < now.size) pairs.push([waysOf(old), waysOf(now)])
+  return pairs.flatMap(([was = [], is = []]) => {
+    const answers = { old: answerFor(was, client), now: answerFor(is, client) }
+    return judge(answers.old, answers.now, { ...past, schemes }).map((finding) => ({ request, ...answers, finding }))
+  })
+}

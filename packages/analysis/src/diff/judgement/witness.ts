@@ -1,0 +1,108 @@
+// What proves an entry of a diff: a client, its request, both answers, and the fields that changed.
+
+import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
+import { digestOf, leafDigests } from '../../input/digest.ts'
+import type { Input } from '../../input/input.ts'
+import { trafficAnnotations } from '../../input/vendor-objects.ts'
+import type { Answer } from '../answers/answer.ts'
+import { differingObjects, objectsByName } from '../questions/workloads.ts'
+import type { Witness } from '../report/effect.ts'
+
+/** A question in words, and as the arguments of `kubewire explain` if that can ask it. */
+export interface Asked {
+  readonly client: string
+  readonly request: string
+  readonly explain?: readonly string[] | undefined
+}
+
+const mostFields = 5
+
+/** @param suspects - further objects that may decide, for the case that none of the answers' own has changed */
+export function witnessOf(
+  inputs: readonly [Input, Input],
+  { client, request, explain }: Asked,
+  old: Answer,
+  now: Answer,
+  suspects: () => readonly ObjectRef[] = () => [],
+): Witness {
+  const own = changedFields(inputs, [...(now.objects ?? []), ...(old.objects ?? [])])
+  const fields = own.length > 0 ? own : changedFields(inputs, suspects())
+  return {
+    client,
+    request,
+    before: old.text,
+    after: now.text,
+    fields: fields.slice(0, mostFields),
+    ...(explain && { command: ['kubewire explain', ...explain.map(shellWord)].join(' ') }),
+  }
+}
+
+/** A request in words, as a URL, as a curl command, and as the arguments of `kubewire explain`. */
+export function printRequest({ scheme, host, port, path, method = 'GET', headers = {} }: SimulatedRequest): {
+  readonly request: string
+  readonly url: string
+  readonly curl: string
+  readonly explain: readonly string[]
+} {
+  const url = `${scheme}://${host}${port === (scheme === 'https' ? 443 : 80) ? '' : `:${port}`}${path}`
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
+  const otherMethod = method === 'GET' ? [] : [method]
+  const flags = [...otherMethod.map((one) => `-X ${one}`), ...lines.map((line) => `-H ${quoted(line)}`)]
+  return {
+    request: `${method} ${url}${lines.length === 0 ? '' : ` with ${lines.join(', ')}`}`,
+    url,
+    curl: ['curl -i', ...flags, quoted(url)].join(' '),
+    explain: [...otherMethod, url, ...lines.flatMap((line) => ['-H', line])],
+  }
+}
+
+/** A workload as `--from` names it. */
+export function clientWord({ kind, namespace, name }: ObjectRef): string {
+  return `${kind.toLowerCase()}/${namespace}/${name}`
+}
+
+const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`
+const shellWord = (word: string): string => (/^[\w./:=-]+$/.test(word) ? word : quoted(word))
+
+/** Each as `Ingress shop/web spec.tls[0].hosts[0]`. Values are never shown, since one may be a Secret's. */
+function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef[]): readonly string[] {
+  const differing = differingObjects(inputs)
+  return [...new Set(refs.map(printRef))]
+    .filter((name) => differing.has(name))
+    .flatMap((name) => {
+      const [was, is] = inputs.map((input) => objectsByName(input).get(name))
+      if (was === undefined || is === undefined) return `${name} (${was ? 'removed' : 'added'})`
+      const [old, now] = [leafDigests(relevantPart(was)), leafDigests(relevantPart(is))]
+      const isEmpty = (path: string): boolean => [old[path], now[path]].includes(digestOf({}))
+      const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
+      // A mapping that gets its first key has changed in that key.
+      return paths
+        .filter((path) => !isEmpty(path) || !paths.some((other) => other !== path && other.startsWith(path)))
+        .map((path) => `${name} ${path}`)
+    })
+}
+
+const harmlessNames = new Set([
+  ...annotations.flatMap(({ names, access }) => (access === 'harmless' ? names : [])),
+  ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [key] : [])),
+])
+
+function relevantPart(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
+  const template = podTemplateOf(object)
+  if (template !== undefined) {
+    const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
+    const spec = { hostNetwork, dnsPolicy, dnsConfig, containers: containers.map(({ ports }) => ({ ports })) }
+    const pod = { metadata: { labels: template.metadata?.labels }, spec }
+    return object.kind === 'Pod' ? pod : { spec: { template: pod } }
+  }
+  const withoutHarmless = (values: object = {}): object =>
+    Object.fromEntries(Object.entries(values).filter(([key]) => !harmlessNames.has(key.replace(/^nginx\..*\//, ''))))
+  const labels = object.kind === 'Namespace' ? object.metadata?.labels : undefined
+  return {
+    metadata: { labels, annotations: withoutHarmless(trafficAnnotations(object)) },
+    spec: object.spec,
+    data: withoutHarmless(object.data),
+  }
+}

@@ -1,0 +1,65 @@
+// Which hosts of Ingresses may answer differently. Asking about the others would only cost time.
+
+import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
+import { rulesIn } from '../../engine/ingress-rules.ts'
+import type { Input } from '../../input/input.ts'
+import { hostnameOf } from './sample-requests.ts'
+import { endsOf, workloadsOf } from './workloads.ts'
+
+/** One side: its input, and the model of each controller that is simulated. */
+export interface Hosts {
+  readonly input: Input
+  readonly models: readonly Model[]
+}
+
+/** The hostnames whose own facts differ. It is `*` alone if something differs that applies to all hosts. */
+export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
+  if (!deepEqual(old.models.map(globalFacts), now.models.map(globalFacts))) return new Set([hostnameOf('')])
+  const [was, is] = [factsByHostname(old), factsByHostname(now)]
+  return new Set([...was.keys(), ...is.keys()].filter((name) => !deepEqual(was.get(name), is.get(name))))
+}
+
+/** Whether a server has a name that is no plain host, so that it may take any request. */
+export function hasPatternName({ host, aliases }: Server): boolean {
+  return host === '_' || aliases.some((alias) => alias.startsWith('~') || alias.endsWith('*'))
+}
+
+const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
+
+function globalFacts(model: Model): unknown {
+  const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
+  const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
+  return [flags, values, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
+}
+
+function factsByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly unknown[]> {
+  const facts = new Map<string, unknown[]>()
+  const add = (name: string, fact: unknown): void => {
+    const known = facts.get(hostnameOf(name))
+    if (known === undefined) facts.set(hostnameOf(name), [fact])
+    else known.push(fact)
+  }
+  const callees = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
+  const serviceFacts = (name: string | undefined, namespace: string | undefined): unknown => {
+    const { ports, externalName } = input.snapshot.services.get(name ?? '', namespace)?.spec ?? {}
+    return [ports, externalName, callees.get(`Service ${namespace}/${name}`)?.map(endsOf)]
+  }
+  for (const model of models) {
+    const backends = backendsByName(model)
+    for (const server of model.servers) {
+      const behind = server.locations
+        .flatMap(({ route }) => [route.backend, ...(backends.get(route.backend)?.alternatives ?? [])])
+        .map((name) => backends.get(name))
+        .map((one) => [one?.name, one?.canary, serviceFacts(one?.service?.name, one?.service?.namespace)])
+      for (const name of [server.host, ...server.aliases]) add(name, [server, behind, server.host in model.tls.hosts])
+    }
+    for (const redirect of model.wwwRedirects) add(redirect.from, redirect)
+  }
+  const byName = (a: Ingress, b: Ingress): number => (printRef(refOf(a)) < printRef(refOf(b)) ? -1 : 1)
+  for (const { host, ingress, backend } of rulesIn([...input.snapshot.ingresses].sort(byName))) {
+    const { metadata, spec } = ingress
+    add(host, [metadata?.annotations, spec, serviceFacts(backend?.service?.name, metadata?.namespace)])
+  }
+  return facts
+}

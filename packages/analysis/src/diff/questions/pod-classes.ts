@@ -1,0 +1,153 @@
+// One Pod for each class that a selector of a NetworkPolicy tells apart: a workload of the input where there is one,
+// and otherwise a Pod that has just the labels asked for.
+
+import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
+import type { KnownPod } from '../../input/pod-index.ts'
+import { type Peer, type PolicyPeer, selects, usualDnsPod } from '../../policy/network-policy.ts'
+import { firstOfEach } from './clients.ts'
+import type { Workloads } from './workloads.ts'
+
+/** One end of a connection. */
+export interface Party {
+  readonly name: string
+  /** As the old and the new side have it. */
+  readonly peers: readonly [Peer, Peer]
+  /** The labels of its namespace, if that is made up too. */
+  readonly namespaceLabels?: Labels | undefined
+  /** It stands for everybody, or for those whom the old side names as an exception. */
+  readonly isUnwelcome?: boolean
+}
+
+/** Both sides. */
+export type Sides = readonly [old: Workloads, now: Workloads]
+
+const nameLabel = 'kubernetes.io/metadata.name'
+const unnamed = '(another)'
+/** More workloads of one class say nothing new. */
+const mostExamples = 5
+
+/** A workload of the new side. The old side is asked about its own version, if it has one. */
+export function workloadParty([old]: Sides, pod: KnownPod): Party {
+  const name = printRef(pod.ref)
+  return {
+    name,
+    peers: [
+      { kind: 'pod', pod: old.clients.get(name) ?? pod },
+      { kind: 'pod', pod },
+    ],
+  }
+}
+
+/** @param portNames - it declares these, so that a rule with a named port matches it */
+export function madeUpParty(
+  namespace: string,
+  labels: Labels,
+  portNames: readonly string[],
+  namespaceLabels?: Labels,
+): Party {
+  const printLabels = (all: Labels): string =>
+    Object.entries(all)
+      .map((entry) => entry.join('='))
+      .join(',')
+  const what = Object.keys(labels).length === 0 ? 'any Pod' : `a Pod with ${printLabels(labels)}`
+  const labelled = printLabels(namespaceLabels ?? {})
+  const where =
+    namespace !== unnamed ? `namespace ${namespace}` : labelled ? `a namespace with ${labelled}` : 'any namespace'
+  const ports = portNames.flatMap((name, at) =>
+    ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - at })),
+  )
+  const name = `${what} in ${where}`
+  const ref = { kind: 'Pod', namespace, name }
+  const peer = {
+    kind: 'pod',
+    pod: { ...usualDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
+  } as const
+  return { name, peers: [peer, peer], namespaceLabels }
+}
+
+/** The Pods that these peers of a namespace's policies tell apart. `oldPeers` are among `peers`. */
+export function podClasses(
+  sides: Sides,
+  namespace: string,
+  peers: readonly PolicyPeer[],
+  oldPeers: readonly PolicyPeer[],
+  portNames: readonly string[],
+): readonly Party[] {
+  const [old, now] = sides
+  const candidates = peers
+    .filter(({ ipBlock }) => ipBlock === undefined)
+    .flatMap((peer) =>
+      namespacesOf(now, peer.namespaceSelector, namespace).flatMap((place) =>
+        labelSets(peer.podSelector).map(({ labels, isException }) => ({
+          ...place,
+          labels,
+          isUnwelcome: (isException || place.isException) && oldPeers.includes(peer),
+        })),
+      ),
+    )
+  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isUnwelcome }): readonly Party[] => {
+    const madeUp = { ...madeUpParty(name, labels, portNames, namespaceLabels), isUnwelcome }
+    const [was = [], is = []] = sides.map(({ scene }) => scene.pods.select(name, { matchLabels: labels }))
+    const kept = was.flatMap((pod) => now.clients.get(printRef(pod.ref)) ?? [])
+    const examples = [...kept.slice(0, mostExamples), ...is.slice(0, mostExamples)].map((pod) =>
+      workloadParty(sides, pod),
+    )
+    // A selector that drops a label admits more, even if no workload of the input profits.
+    const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
+    const isVague = was.length + is.length === 0 || Object.keys(labels).length === 0
+    return isVague || isWider || isUnwelcome ? [...examples, madeUp] : examples
+  })
+  const strangers = [
+    { ...madeUpParty(unnamed, {}, portNames, {}), isUnwelcome: true },
+    madeUpParty(namespace, {}, portNames, old.scene.policies.facts.namespaceLabels(namespace) ? undefined : {}),
+  ]
+  const unwelcome = parties.filter(({ isUnwelcome }) => isUnwelcome)
+  return firstOfEach([...strangers, ...unwelcome, ...parties], ({ name }) => name)
+}
+
+function isProperSubset(labels: Labels, of: Labels): boolean {
+  const keys = Object.keys(labels)
+  return keys.length < Object.keys(of).length && keys.every((key) => labels[key] === of[key])
+}
+
+interface NamespaceClass {
+  readonly name: string
+  readonly namespaceLabels?: Labels
+  readonly isException: boolean
+}
+
+function namespacesOf(
+  { scene }: Workloads,
+  selector: LabelSelector | undefined,
+  own: string,
+): readonly NamespaceClass[] {
+  if (selector === undefined) return [{ name: own, isException: false }]
+  return labelSets(selector).map(({ labels, isException }) => {
+    const { [nameLabel]: named, ...others } = labels
+    const known = [...scene.snapshot.namespaces].find(
+      ({ metadata }) =>
+        Object.keys(labels).length > 0 &&
+        selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
+    )?.metadata?.name
+    const isKnown = known !== undefined && scene.policies.facts.namespaceLabels(known) !== undefined
+    return isKnown ? { name: known, isException } : { name: named ?? unnamed, namespaceLabels: others, isException }
+  })
+}
+
+/** Labels that a selector matches, one set for each value that it lists, and those that it names as exceptions. */
+export function labelSets({
+  matchLabels = {},
+  matchExpressions = [],
+}: LabelSelector = {}): readonly { readonly labels: Labels; readonly isException: boolean }[] {
+  const isNegative = (operator: string | undefined): boolean => operator === 'NotIn' || operator === 'DoesNotExist'
+  const base: Record<string, string> = { ...matchLabels }
+  for (const { key = '', operator, values } of matchExpressions)
+    if (!isNegative(operator)) base[key] ??= values?.[0] ?? 'any'
+  const variants = matchExpressions.flatMap(({ key = '', operator, values }) =>
+    (values?.length ? values : ['any']).map((value) => ({
+      labels: { ...base, [key]: value },
+      isException: isNegative(operator),
+    })),
+  )
+  return [{ labels: base, isException: false }, ...variants]
+}

@@ -1,0 +1,149 @@
+// What to ask the NetworkPolicies of one workload: each class of Pod and each region of addresses that they tell apart,
+// on each port that they tell apart. It also covers workloads that no Service leads to.
+
+import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
+import { peerOf } from '../../engine/scene.ts'
+import { declaredPorts } from '../../input/pod-index.ts'
+import { type Direction, type Peer, type PolicyPeer, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
+import { addressesAround, firstOfEach, isListed } from './clients.ts'
+import { labelSets, madeUpParty, type Party, podClasses, type Sides, workloadParty } from './pod-classes.ts'
+import { policyProfile } from './service-pairs.ts'
+
+/** The questions about one direction of one Pod. */
+export interface PolicyQuestions {
+  readonly subject: Party
+  readonly direction: Direction
+  readonly connections: readonly Connection[]
+}
+
+/** A connection between the subject and another party. */
+export interface Connection {
+  readonly other: Party
+  readonly protocol: string
+  /** On the old and the new side. They differ if the destination has moved a port. */
+  readonly ports: readonly [number, number]
+}
+
+const directions = ['ingress', 'egress'] as const
+
+/** For each workload whose policies or labels differ, and for the Pods of a changed policy that the input lacks. */
+export function policyQuestions(sides: Sides): readonly PolicyQuestions[] {
+  const [old, now] = sides
+  if (old.scene.policies.all.length + now.scene.policies.all.length === 0) return []
+  const ofWorkloads = [...now.clients].flatMap(([name, pod]) => {
+    const was = old.clients.get(name)
+    if (was === undefined) return []
+    return directions
+      .filter(
+        (direction) =>
+          !deepEqual(policyProfile(old, peerOf(was), direction), policyProfile(now, peerOf(pod), direction)),
+      )
+      .map((direction) => ({ subject: workloadParty(sides, pod), direction }))
+  })
+  const ofAbsent = absentSubjects(sides).flatMap((subject) => directions.map((direction) => ({ subject, direction })))
+  return [...ofWorkloads, ...ofAbsent].map((one) => ({
+    ...one,
+    connections: connectionsOf(sides, one.subject, one.direction),
+  }))
+}
+
+/** A remote chart or an operator may create the Pods that a policy selects. */
+function absentSubjects(sides: Sides): readonly Party[] {
+  const [was, is] = sides.map(({ scene }) => new Map(scene.policies.all.map((policy) => [keyOf(policy), policy])))
+  const changed = sides.flatMap(({ scene }) =>
+    scene.policies.all.filter((policy) => !deepEqual(was?.get(keyOf(policy))?.spec, is?.get(keyOf(policy))?.spec)),
+  )
+  const subjects = changed.flatMap((policy) => {
+    const { namespace = 'default' } = policy.metadata ?? {}
+    const selector = policy.spec?.podSelector ?? {}
+    if (sides.some(({ scene }) => scene.pods.select(namespace, selector).length > 0)) return []
+    const versions = [was, is].flatMap((side) => side?.get(keyOf(policy)) ?? [])
+    const names = portNames(versions.flatMap((one) => rulesOf(one, 'ingress') ?? []))
+    return labelSets(selector).map(({ labels }) => madeUpParty(namespace, labels, names))
+  })
+  return firstOfEach(subjects, ({ name }) => name)
+}
+
+function connectionsOf(sides: Sides, subject: Party, direction: Direction): readonly Connection[] {
+  const [oldRules = [], newRules = []] = sides.map(({ scene }, at) => {
+    const peer = subject.peers[at]
+    const policies = peer?.kind === 'pod' ? scene.policies.isolating(peer.pod, direction) : []
+    return policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
+  })
+  const rules = [...oldRules, ...newRules]
+  const peers = rules.flatMap((rule) => rule.peers)
+  const oldPeers = oldRules.flatMap((rule) => rule.peers)
+  const [own] = subject.peers
+  const namespace = own.kind === 'pod' ? own.pod.namespace : ''
+  const others = [
+    ...podClasses(sides, namespace, peers, oldPeers, portNames(rules)),
+    ...addressClasses(peers, oldPeers),
+  ]
+  const listed = listedPorts(rules)
+  return others
+    .filter(({ name }) => name !== subject.name)
+    .flatMap((other) => portsTo(direction === 'ingress' ? subject : other, listed).map((port) => ({ other, ...port })))
+}
+
+function portNames(rules: readonly PolicyRule[]): readonly string[] {
+  const names = rules.flatMap(({ ports }) => ports.flatMap(({ port }) => (typeof port === 'string' ? port : [])))
+  return [...new Set(names)]
+}
+
+function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
+  const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])
+  const named = blocks.flatMap(({ cidr = '' }) => (cidr.endsWith('/0') ? [] : cidr))
+  const excepted = oldPeers.flatMap(({ ipBlock }) => ipBlock?.except ?? [])
+  return addressesAround(blocks.flatMap(({ cidr = '', except = [] }) => [[cidr], except])).map((address) => {
+    const peer: Peer = { kind: 'address', ip: parseIp(address) as Ip }
+    return { name: address, peers: [peer, peer], isUnwelcome: isListed(excepted, address) || !isListed(named, address) }
+  })
+}
+
+interface Port {
+  readonly protocol: string
+  readonly port: number
+}
+
+/** One port of each group that the rules tell apart by number, including those that they do not list. */
+function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
+  const ranges = rules
+    .flatMap(({ ports }) => ports)
+    .flatMap(({ protocol, port, endPort }) =>
+      typeof port === 'number' ? { protocol: protocol || 'TCP', first: port, last: endPort ?? port } : [],
+    )
+  const edges = [
+    ...ranges.map(({ protocol, first }) => ({ protocol, port: first })),
+    ...['TCP', 'UDP', 'SCTP'].map((protocol) => ({ protocol, port: 80 })),
+    ...ranges.flatMap(({ protocol, first, last }) => [last + 1, first - 1].map((port) => ({ protocol, port }))),
+  ]
+  return firstOfEach(
+    edges.filter(({ port }) => port > 0 && port < 65_536),
+    ({ protocol, port }) => [
+      protocol,
+      ranges.map((one) => one.protocol === protocol && one.first <= port && port <= one.last),
+    ],
+  )
+}
+
+/** The ports that the destination declares come first. One that it has moved is asked for by its number on each side. */
+function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<Connection, 'other'>[] {
+  const [was = [], is = []] = peers.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
+  const isIn = (ports: readonly Port[], { protocol, port }: Port): boolean =>
+    ports.some((one) => one.protocol === protocol && one.port === port)
+  const added = is.filter((one) => !isIn(was, one))
+  const moved = was
+    .filter((one) => !isIn(is, one))
+    .flatMap((from) => {
+      const to = added.find(({ name, protocol }) => name === from.name && protocol === from.protocol)
+      return to === undefined ? [] : { from, to }
+    })
+  const involved = moved.flatMap(({ from, to }) => [from, to])
+  const others = firstOfEach([...is, ...was, ...listed], ({ protocol, port }) => [protocol, port])
+  return [
+    ...moved.map(({ from, to }) => ({ protocol: to.protocol, ports: [from.port, to.port] as const })),
+    ...others
+      .filter((one) => !isIn(involved, one))
+      .map(({ protocol, port }) => ({ protocol, ports: [port, port] as const })),
+  ]
+}

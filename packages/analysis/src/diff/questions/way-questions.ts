@@ -1,0 +1,105 @@
+// The ways that `explain` follows to their end on both sides: each published URL, each Service port, and each
+// workload's use of DNS.
+
+import { keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { withoutClusterDns } from '../../engine/dns-hop.ts'
+import type { Hop } from '../../engine/hop.ts'
+import { follow } from '../../engine/hops.ts'
+import { next, type Plan, split } from '../../engine/plan.ts'
+import { followPublished, publicationsOf } from '../../engine/publications.ts'
+import { readTarget } from '../../engine/read-question.ts'
+import { portOf, type Scene } from '../../engine/scene.ts'
+import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
+import type { Input } from '../../input/input.ts'
+import { usesClusterDns } from '../../layers/pod-resolver.ts'
+import { firstOfEach } from './clients.ts'
+import { differingObjects, workloadsOf } from './workloads.ts'
+
+/** A connection that exists on both sides. */
+export interface WayQuestion {
+  readonly subject: string
+  readonly question: string
+  readonly client: string
+  readonly request: string
+  /** The arguments of `kubewire explain`. */
+  readonly explain?: readonly string[]
+  readonly url?: string
+  follow(scene: Scene): readonly Hop[]
+}
+
+/** @param urlBudget - each URL costs a pass over all Ingresses; beyond this many, those near a change are taken */
+export function wayQuestions(
+  inputs: readonly [Input, Input],
+  urlBudget: number,
+): { readonly questions: readonly WayQuestion[]; readonly omittedUrls: number } {
+  const changed = differingObjects(inputs)
+  if (changed.size === 0) return { questions: [], omittedUrls: 0 }
+  const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
+  const known = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
+  const ranked = publicationsOf(inputs[1])
+    .filter(({ question, isOtherScheme }) => !isOtherScheme && known.has(question.to))
+    .map(({ owner, service, question }) => {
+      const isChanged = [owner, service].some((ref) => changed.has(printRef(ref)))
+      const isNear = [owner, service].some(({ namespace = '' }) => namespaces.has(namespace))
+      return { question, distance: isChanged ? 0 : isNear ? 1 : 2 }
+    })
+    .sort((a, b) => a.distance - b.distance)
+  const distinct = firstOfEach(ranked, ({ question }) => question)
+  const urls = distinct.slice(0, urlBudget).map(({ question }): WayQuestion => {
+    const { to, method, headers = [] } = question
+    return {
+      subject: `host ${readTarget(question).host}`,
+      question: [`${to} from outside`, method ?? [], headers].flat().join(', '),
+      client: 'a client outside',
+      request: to,
+      url: to,
+      explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
+      follow: (scene) => followPublished(scene, { kind: 'address' }, question).hops,
+    }
+  })
+  return {
+    questions: [...urls, ...servicePorts(inputs, namespaces), ...lookups(inputs)],
+    omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance < 2).length,
+  }
+}
+
+/** The ports that have endpoints on both sides, each to the process behind it. */
+function servicePorts(inputs: readonly [Input, Input], namespaces: ReadonlySet<string>): readonly WayQuestion[] {
+  const from = { kind: 'unseen', name: 'a Pod' } as const
+  return [...inputs[1].snapshot.services]
+    .filter(({ metadata }) => namespaces.has(metadata?.namespace ?? ''))
+    .flatMap((one) =>
+      (one.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
+        const ref = refOf(one, 'Service')
+        const legs = (scene: Scene): readonly Plan[] => {
+          const service = scene.snapshot.services.get(ref.name, ref.namespace)
+          const entry = service && portOf(service, port, protocol)
+          if (service === undefined || entry === undefined) return []
+          const call = { from, service, port, protocol, via: 'endpoints' } as const
+          return endpointsOf(scene, slicesFor(scene, service), entry).map((end) => [
+            next('endpoint', { flow: { from, to: end.peer, port: end.port, protocol }, call }),
+          ])
+        }
+        if (inputs.some((input) => legs(workloadsOf(input).scene).length === 0)) return []
+        return {
+          subject: printRef(ref),
+          question: `${protocol} ${port}`,
+          client: from.name,
+          request: `${protocol} ${port} of Service ${keyOf(one)}`,
+          follow: (scene: Scene) => follow(scene, [split(legs(scene), 'endpoints')]),
+        }
+      }),
+    )
+}
+
+function lookups([before, after]: readonly [Input, Input]): readonly WayQuestion[] {
+  return [...workloadsOf(after).clients].flatMap(([subject, is]) => {
+    const was = workloadsOf(before).clients.get(subject)
+    if (was === undefined) return []
+    const follow = (scene: Scene): readonly Hop[] => {
+      const pod = scene.input === before ? was : is
+      return usesClusterDns(pod.spec, scene.snapshot) ? [] : [withoutClusterDns(pod)]
+    }
+    return { subject, question: 'the names of Services', client: subject, request: 'a DNS query for a Service', follow }
+  })
+}

@@ -1,0 +1,203 @@
+// The settings of ingress-nginx and Gateway API that can affect access, where no request has shown how. The registry
+// says which can. What it does not know can.
+
+import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
+import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
+import { annotations, settings } from '@kubewire/nginx-gen'
+import { nginx, rulesIn } from '../../engine/ingress-rules.ts'
+import { isRangeKey } from '../../input/access.ts'
+import { controllerConfigMaps } from '../../input/find-controller.ts'
+import { routesOf } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
+import { foreignIngresses, unservedObjects } from '../answers/entrances.ts'
+import type { Side } from '../answers/sides.ts'
+import { differingObjects, objectsByName } from '../questions/workloads.ts'
+import { type ChangedValues, listed } from './changed-values.ts'
+import { changedObjectValues, type ObjectValues } from './object-values.ts'
+
+const annotationAccess = new Map(
+  annotations.flatMap(({ names, access }) => names.map((name) => [name, access] as const)),
+)
+const settingAccess = new Map(Object.entries(settings).map(([key, { access }]) => [key, access] as const))
+
+/** What the requests of both sides have left open. */
+interface Coverage {
+  /** An object that only one side has is exposed or cut as a whole, so its class says nothing more. */
+  isOnBothSides(object: KubeObject): boolean
+  /** Whether no request was simulated through some rule of it, on some side. */
+  isMissed(object: KubeObject): boolean
+  hasUnreachedRule(object: KubeObject): boolean
+}
+
+/** @param reachedRules - the `source` of each rule that took a request */
+export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: ReadonlySet<string>): ChangedValues {
+  const inputs = [sides[0].input, sides[1].input] as const
+  const changed = differingObjects(inputs)
+  const unreached = new Set(inputs.flatMap((input) => unreachedObjects(input, reachedRules, changed)))
+  const notSimulated = new Set(
+    sides.flatMap((side) => [...unservedObjects(side), ...foreignIngresses(side).map(nameOf)]),
+  )
+  const coverage: Coverage = {
+    isOnBothSides: (object) => inputs.every((input) => objectsByName(input).has(nameOf(object))),
+    isMissed: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
+    hasUnreachedRule: (object) => unreached.has(nameOf(object)),
+  }
+  const attached = new Set(
+    sides
+      .flatMap((side) => [side, ...side.otherControllers])
+      .flatMap(({ translation: { value } }) => [
+        value.options.configMap,
+        value.options.tcpServices,
+        value.options.udpServices,
+      ]),
+  )
+  const valuesOf = (side: Side): readonly ObjectValues[] => [
+    ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
+    ...settingsValues(side, attached),
+    ...gatewayValues(side.input, coverage),
+  ]
+  const { differing, harmless, paths } = changedObjectValues(
+    valuesOf(sides[0]),
+    valuesOf(sides[1]),
+    inputs[0].harmlessValues,
+  )
+  return {
+    differing: listed('settings that can affect access, and whose effect is not simulated', differing),
+    harmless: listed('settings that are declared harmless', harmless),
+    paths,
+  }
+}
+
+const nameOf = (object: KubeObject): string => printRef(refOf(object))
+
+/** A request may miss a rule whose regex is beyond the samples, or that another rule hides. */
+function unreachedObjects(
+  { snapshot }: Input,
+  reached: ReadonlySet<string>,
+  changed: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  const ofIngresses = rulesIn([...snapshot.ingresses].filter((ingress) => changed.has(nameOf(ingress))))
+    .filter(
+      ({ pathType, ingress }) => pathType !== 'default' && ingress.metadata?.annotations?.[`${nginx}canary`] !== 'true',
+    )
+    .filter(({ ingress, path }) => !reached.has(`${nameOf(ingress)} ${path || '/'}`))
+  const ofRoutes = routesOf(snapshot)
+    .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
+    .filter((route) => route.spec?.rules?.some((_, at) => !reached.has(`${nameOf(route)} spec.rules[${at}]`)))
+  return [...ofIngresses.map(({ ingress }) => ingress), ...ofRoutes].map(nameOf)
+}
+
+/** The entries that can affect access unseen, each with the ConfigMap or the CA that its value names. */
+function openValues(
+  { snapshot }: Input,
+  { metadata }: KubeObject,
+  entries: readonly (readonly [key: string, value: unknown])[],
+  accessOf: (key: string) => string | undefined,
+  isMissed: boolean,
+): ObjectValues['values'] {
+  const isOpen = (key: string): boolean => accessOf(key) !== 'harmless' && (accessOf(key) !== 'simulated' || isMissed)
+  const withNamed = (value: unknown): unknown => {
+    const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
+    const secret = snapshot.secrets.get(name, namespace)?.data
+    return [value, snapshot.configMaps.get(name, namespace)?.data, secret?.['ca.crt'], secret?.['ca.crl']]
+  }
+  return Object.fromEntries(entries.filter(([key]) => isOpen(key)).map(([key, value]) => [key, withNamed(value)]))
+}
+
+function ingressValues({ input, model }: Side, ingress: Ingress, coverage: Coverage): ObjectValues {
+  const prefixes = [nginx, `${model.options.annotationsPrefix}/`]
+  const entries = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) =>
+    prefixes.some((one) => key.startsWith(one)),
+  )
+  const accessOf = (key: string): string | undefined => annotationAccess.get(key.slice(key.indexOf('/') + 1))
+  return {
+    object: ingress,
+    values: {
+      ...openValues(input, ingress, entries, accessOf, coverage.isMissed(ingress)),
+      // Another class is another load balancer, and only its name says who can reach that.
+      'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
+      'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
+    },
+  }
+}
+
+/** @param attached - the ConfigMaps that a simulated controller reads, by `namespace/name` */
+function settingsValues({ input, model }: Side, attached: ReadonlySet<string | undefined>): readonly ObjectValues[] {
+  const all = [...input.snapshot.configMaps]
+  const ofSettings = new Set([
+    ...controllerConfigMaps(input.snapshot),
+    ...all.filter((one) => keyOf(one) === model.options.configMap),
+  ])
+  const ofStreams = all.filter((one) => /(?:tcp|udp)-services$|ingress-(?:nginx|ts).*-(?:tcp|udp)$/.test(keyOf(one)))
+  const read = (object: ConfigMap): ObjectValues => ({
+    object,
+    values: openValues(
+      input,
+      object,
+      Object.entries(object.data ?? {}),
+      (key) => settingAccess.get(key),
+      !attached.has(keyOf(object)),
+    ),
+  })
+  return [...ofSettings, ...ofStreams.filter((one) => !attached.has(keyOf(one)))].map(read)
+}
+
+/** The filters whose effect on access shows in the answer to a request. */
+const simulatedFilters = ['RequestRedirect', 'CORS']
+
+function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
+  const snapshot: GatewaySnapshot = input.snapshot
+  const ofConfigMap = (
+    owner: KubeObject,
+    reference: { readonly kind?: string; readonly name: string } | undefined,
+  ): ObjectValues['values'] => {
+    const configMap =
+      reference?.kind === 'ConfigMap' ? snapshot.configMaps.get(reference.name, owner.metadata?.namespace) : undefined
+    const accessOf = (key: string): string | undefined =>
+      annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
+    return openValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isMissed(owner))
+  }
+  const ofGateway = (object: Gateway): ObjectValues => {
+    const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
+    const { default: common, perPort = [] } = tls?.frontend ?? {}
+    const authorities = [common, ...perPort.map((one) => one.tls)]
+      .flatMap((one) => one?.validation?.caCertificateRefs ?? [])
+      .map(({ name, namespace = object.metadata?.namespace }) => snapshot.configMaps.get(name, namespace)?.data)
+    const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
+    const values = {
+      ...ofConfigMap(object, infrastructure?.parametersRef),
+      'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
+      'spec.addresses': addresses,
+      'spec.tls': tls && [tls, authorities],
+      'spec.infrastructure.annotations': infrastructure?.annotations,
+      'spec.infrastructure.parametersRef':
+        infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
+      'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
+    }
+    return { object, values }
+  }
+  const ofRoute = (object: GatewayRoute): ObjectValues => {
+    const { rules = [] } = object.spec ?? {}
+    const values: Record<string, unknown[]> = {}
+    const add = (path: string, value: unknown): void => {
+      values[path] = [...(values[path] ?? []), value]
+    }
+    for (const { matches, filters = [], backendRefs = [] } of rules)
+      for (const filter of [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]) {
+        const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
+        if (filter.extensionRef?.kind === 'ConfigMap')
+          for (const [key, value] of Object.entries(ofConfigMap(object, filter.extensionRef)))
+            add(key, [matches, value])
+        else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
+      }
+    if (coverage.hasUnreachedRule(object)) add('spec.rules', rules)
+    return { object, values }
+  }
+  const policies = input.objects.filter(({ kind }) => kind === 'BackendTLSPolicy')
+  return [
+    ...[...(snapshot.gateways ?? [])].map(ofGateway),
+    ...routesOf(snapshot).map(ofRoute),
+    ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
+  ]
+}
