@@ -7,7 +7,7 @@ environments:
       pods: [10.244.0.0/16]
 
 diff:
-  failOn: [exposed, lostProtections, cut, notCompared]
+  failOn: [exposed, lostProtections, cut, opened, notCompared]
   harmlessValues: [image.tag, resources.limits.*, resources.requests.*]
 
 lint:

@@ -17,9 +17,9 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
       : []
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
   const origin = sources
-    .map(
-      ({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
-        `${path ?? chart ?? 'values'} of ${repoURL} at ${targetRevision}`,
+    .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
+      // The version of a chart is among its values, or shows in what is rendered.
+      chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
     )
     .join(' and ')
   return sources

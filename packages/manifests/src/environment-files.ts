@@ -4,15 +4,14 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { Input } from '@kubewire/analysis'
 import { absentDependencies } from './chart-dependencies.ts'
 import { type Config, declaredPaths, type Environment, environmentsOf } from './config.ts'
 import { stringsOf } from './fields.ts'
 import { isInside, type Kustomization } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
-import { excludedBy } from './load-environment.ts'
-import { filesAt, isChart, isDirectory, readFileText } from './read-file.ts'
+import { isChart, isDirectory, readFileText } from './read-file.ts'
 import { releasesIn } from './releases.ts'
+import { type UnreadFile, unreadFiles } from './unread-files.ts'
 import { createWorkspace } from './workspace.ts'
 
 /** The files of one copy of a repository. Each is read once. */
@@ -23,8 +22,8 @@ export interface FileIndex {
   digestOf(environment: Environment): string
   /** Of one file, by its path from the root; `undefined` if it does not exist. */
   hashOf(id: string): string | undefined
-  /** The manifests and templates that no environment reads, with ids that count from the root. */
-  unused(): NonNullable<Input['templates']>
+  /** The YAML files that no environment reads. */
+  unused(): readonly UnreadFile[]
 }
 
 /** Reads nothing until it is asked. */
@@ -36,12 +35,15 @@ export function indexFiles(config: Config): FileIndex {
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
   const below = memoized((path) => linkedFiles(path, []))
   const pathsIn = memoized((file) => namedPaths(readFileText(file), file))
+  /** The paths that an environment or a release names, as opposed to those that only lie below one. */
+  const namedOnes = new Set<string>()
   const filesOf = (environment: Environment): ReadonlySet<string> => {
     const files = new Set<string>()
     const paths = new Set<string>()
     const add = (path: string): void => {
       if (paths.has(path) || !existsSync(path)) return
       paths.add(path)
+      namedOnes.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
       for (const one of isKustomization ? kustomizer.pathsOf(path) : []) add(one)
       if (isKustomization && !isChart(path) && !hasPlugins(kustomizer.at(path))) return
@@ -82,13 +84,7 @@ export function indexFiles(config: Config): FileIndex {
     },
     unused: () => {
       const used = new Set(environmentsOf(config).flatMap((one) => [...filesOf(one)]))
-      const isExcluded = excludedBy(config)
-      return filesAt(resolve(config.directory))
-        .filter((file) => /\.ya?ml$/.test(file) && !used.has(file) && !isExcluded(file))
-        .filter(
-          (file) => /^\s*kind:|"kind":/m.test(textAt(file)) || /^(?:kustomization|.*values.*)\./.test(basename(file)),
-        )
-        .map((file) => ({ id: relative(root, file), text: textAt(file), hasOutput: false }))
+      return unreadFiles(config, { used, named: namedOnes }, textAt)
     },
   }
 }

@@ -16,6 +16,7 @@ import { releasesIn } from './releases.ts'
 import { type ChartValues, startChart } from './render.ts'
 import { renderTree } from './render-repository.ts'
 import type { Tree } from './start-release.ts'
+import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
 /** Which files the command line names. */
@@ -135,17 +136,20 @@ function readRepository(
 }
 
 /** The values files in a chart that helm does not read by itself. A deployment that is not seen here may. */
-export function otherValuesFiles(chart: string, root: string, directory = chart): readonly Skipped[] {
-  return entriesOf(directory).flatMap((entry): readonly Skipped[] => {
-    const name = join(directory, entry.name)
-    if (entry.isDirectory())
-      return /^(?:templates|charts|crds|ci|tests?|\.git|node_modules)$/.test(entry.name)
-        ? []
-        : otherValuesFiles(chart, root, name)
-    const isValues = /values.*\.ya?ml$/.test(relative(chart, name)) && name !== join(chart, 'values.yaml')
-    if (!isValues) return []
-    const values = leafDigests(meaningOf(readFileText(name)))
-    return [{ name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }]
+export function otherValuesFiles(chart: string, root: string): readonly Skipped[] {
+  const keys = valueKeysOf(chart)
+  const filesIn = (directory: string): readonly string[] =>
+    entriesOf(directory).flatMap((entry) => {
+      const name = join(directory, entry.name)
+      const path = relative(chart, name) + (entry.isDirectory() ? '/' : '')
+      if (isReadByHelm(path) || isChartTest(path) || ['.git', 'node_modules'].includes(entry.name)) return []
+      return entry.isDirectory() ? filesIn(name) : /\.ya?ml$/.test(name) ? name : []
+    })
+  return filesIn(chart).flatMap((name) => {
+    const text = readFileText(name)
+    if (!relative(chart, name).includes('values') && fitOf(text, keys) === 0) return []
+    const values = leafDigests(meaningOf(text))
+    return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
   })
 }
 

@@ -1,17 +1,16 @@
 // For `kubewire init`: the environments that a repository seems to have. A person reads the result, so it may guess.
-import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { meaningOf } from '@kubewire/analysis/internal'
+import type { ManifestFile } from '@kubewire/analysis'
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { type Config, pathOfSource } from './config.ts'
 import type { Settings, Source } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
-import { fieldsOf } from './fields.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
 import { isInside, readKustomization, repositoryRoot } from './kustomizations.ts'
 import { isChart, readFileText } from './read-file.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
+import { fitOf, valueKeysOf } from './values-files.ts'
 
 /** One for each Flux cluster, overlay, directory of manifests, and chart with one of its values files. */
 export function proposeEnvironments(directory: string): Settings['environments'] {
@@ -78,20 +77,16 @@ export function proposeEnvironments(directory: string): Settings['environments']
     if (!used.has(resolve(file))) choose(source)
 
   const others = tree.files.filter(
-    (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /values|env/.test(local(file.name)),
+    (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /\.ya?ml$/.test(file.name),
   )
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
     (chart) =>
       !used.has(resolve(chart, 'Chart.yaml')) &&
       !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
+  const keysByChart = new Map(charts.map((chart) => [chart, valueKeysOf(chart)]))
   for (const chart of charts) {
-    const outside = others.filter(
-      (file) =>
-        !isInside(file.name, chart) &&
-        (charts.length === 1 || file.name.includes(basename(chart))) &&
-        fitsChart(file.text, chart),
-    )
+    const outside = others.filter((file) => !isInside(file.name, chart) && chartOfValues(file, keysByChart) === chart)
     const files = [...otherValuesFiles(chart, directory), ...outside].map(({ name }) => local(name))
     chosen.push(
       ...(files.length === 0
@@ -102,12 +97,18 @@ export function proposeEnvironments(directory: string): Settings['environments']
   return withNames(chosen)
 }
 
-/** Whether most keys of a file are among the chart's own values. */
-function fitsChart(text: string, chart: string): boolean {
-  const file = join(chart, 'values.yaml')
-  const defaults = fieldsOf(existsSync(file) && meaningOf(readFileText(file)))
-  const keys = Object.keys(fieldsOf(meaningOf(text)))
-  return 2 * keys.filter((key) => key in defaults).length > keys.length
+/** Of the charts that a file fits, the one that its path names, or else the one that it fits better than any other. */
+function chartOfValues(
+  { name, text }: ManifestFile,
+  keysByChart: ReadonlyMap<string, ReadonlySet<string>>,
+): string | undefined {
+  const fitting = [...keysByChart]
+    .map(([chart, keys]) => ({ chart, fit: fitOf(text, keys) }))
+    .filter(({ fit }) => fit > 0)
+    .sort((a, b) => b.fit - a.fit)
+  const [best, second] = fitting
+  const named = fitting.find(({ chart }) => name.includes(basename(resolve(chart))))
+  return (named ?? (best?.fit === second?.fit ? undefined : best))?.chart
 }
 
 /** Each is named by the shortest end of its path that no other has. */

@@ -45,7 +45,7 @@ export function releaseValues(
   return {
     ...leafDigests({
       values: mergedValues(valueTexts),
-      spec: helm ? withoutValues(relevant) : relevant,
+      spec: helm ? withoutValues(relevant, remote) : relevant,
       chart: remote,
       variables,
       files,
@@ -54,11 +54,12 @@ export function releaseValues(
   }
 }
 
-/** The spec of a HelmRelease or Application without what `helm` repeats. */
-function withoutValues(spec: unknown): Fields {
+/** The spec of a HelmRelease or Application without what `helm` and `remote` repeat. */
+function withoutValues(spec: unknown, remote: Release['remote']): Fields {
   const ofSource = (source: unknown): Fields => {
     const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
-    return { ...fieldsOf(source), helm }
+    const isChart = fieldsOf(source)['chart'] !== undefined
+    return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
   }
   const { values: _, valuesFrom, source, sources, ...rest } = fieldsOf(spec)
   // kustomize appends a hash of the content to the name of a ConfigMap.
@@ -67,5 +68,7 @@ function withoutValues(spec: unknown): Fields {
     .map((one) =>
       one['kind'] === 'ConfigMap' ? { ...one, name: String(one['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') } : one,
     )
-  return { ...rest, valuesFrom: from, source: ofSource(source), sources: listOf(sources).map(ofSource) }
+  const { version, ...ofChart } = fieldsOf(fieldsOf(rest['chart'])['spec'])
+  const chart = version !== undefined && remote?.version !== undefined ? { spec: ofChart } : rest['chart']
+  return { ...rest, chart, valuesFrom: from, source: ofSource(source), sources: listOf(sources).map(ofSource) }
 }

@@ -9,7 +9,7 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { reportProblems } from '../output/output.ts'
+import { noteLines, reportProblems } from '../output/output.ts'
 import { compareSides, diffFlags } from './run-diff.ts'
 
 const flags = {
@@ -36,12 +36,14 @@ export const command: Command = defineCommand({
     const { values, given, output } = invocation
     const chosen = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
-    const { format, changesIn, settings, ...rest } = await compareSides(invocation, (before, after, own) =>
-      diff(before, after, {
-        ingress: ingressOptionsOf(own, given),
-        proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
-        corefile,
-      }),
+    const { format, changesIn, settings, uncomparedValues, ...rest } = await compareSides(
+      invocation,
+      (before, after, own) =>
+        diff(before, after, {
+          ingress: ingressOptionsOf(own, given),
+          proxy: { ...proxy, clusterCidrs: own['cluster-cidr'] },
+          corefile,
+        }),
     )
     const lists = {
       exposed: changesIn((one) => one.exposed),
@@ -53,14 +55,31 @@ export const command: Command = defineCommand({
     const differing = diffSections.filter((name) =>
       name === 'notCompared' ? rest.hasUncomparedChanges : lists[name].length > 0,
     )
-    output.data(printDiff({ hasChanges: differing.length > 0, ...lists, ...rest }, format))
+    const result = { hasChanges: differing.length > 0, ...lists, ...rest }
+    output.data(printDiff(uncomparedValues.length > 0 ? { ...result, uncomparedValues } : result, format))
     if (rest.problems.length > 0) return reportProblems(output, rest.problems)
     const failOn = chosen ?? settings?.failOn
     const failing = differing.filter((name) => failOn?.includes(name) ?? true)
     if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
+    if (failOn !== undefined && failing.includes('notCompared')) noteLines(output, howToAllow(uncomparedValues))
     return failing.length > 0 ? exitCode.findings : exitCode.fine
   },
 })
+
+const mostSuggestions = 10
+
+function howToAllow(paths: readonly string[]): readonly string[] {
+  if (paths.length === 0) return []
+  return [
+    'if these values cannot affect access, first merge these lines under diff.harmlessValues of kubewire.yaml:',
+    ...paths
+      .slice(0, mostSuggestions)
+      .map((path) => `    - ${/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path)}`),
+    ...(paths.length > mostSuggestions
+      ? [`    # and ${paths.length - mostSuggestions} more; see uncomparedValues in -o json`]
+      : []),
+  ]
+}
 
 /** An empty list, as from a variable that is not set, would let everything pass. */
 function sectionsNamed(names: readonly string[]): readonly string[] {

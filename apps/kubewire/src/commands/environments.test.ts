@@ -105,6 +105,31 @@ describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
     )
   })
 
+  const inChart = { ...chart, 'c/env/live.yaml': 'public: false', 'c/notes.yaml': 'owner: a' }
+
+  it('gets an environment for a values file of any name, by its content', async () => {
+    commit({ ...inChart, 'deploy/eu.yaml': 'public: true', 'deploy/team.yaml': 'members: 3' })
+    expect((await run('init')).match(/(?<=environment )\w+/g)).toEqual(['eu', 'live', 'prod', 'test'])
+  })
+
+  it.each([
+    [
+      'values in the chart',
+      { 'c/env/live.yaml': 'public: true' },
+      /^1 .*no environment reads.*c\/env\/live\.yaml \(changed\) \[public\]/s,
+    ],
+    ['values beside it', { 'envs/test.yaml': 'public: true' }, /^1 .*no environment reads.*envs\/test\.yaml/s],
+    ['harmless values', { 'c/env/live.yaml': 'public: false\nimage: {tag: 2}' }, /^0 .*harmless changes.*live\.yaml/s],
+    ['another file in the chart', { 'c/notes.yaml': 'owner: b' }, /^0 .*nothing renders.*c\/notes\.yaml/s],
+    ['nothing for the values that it reads', { 'envs/prod.yaml': 'public: false\nb: 1' }, /^0 .*No difference\.\n$/s],
+  ])('names what no environment reads: %s', async (_, changes, output) => {
+    commit({
+      ...inChart,
+      'kubewire.yaml': `environments: {a: {sources: [{chart: c, values: [envs/prod.yaml]}]}}\n${gate}`,
+    })
+    expect(await run('diff HEAD .', changes)).toMatch(output)
+  })
+
   it('is rendered without a remote dependency, whose values are compared', async () => {
     commit({
       ...chart,
@@ -224,5 +249,49 @@ it.skipIf(!hasGit)(
         ...declared('', 'diff: {failOn: []}\nexclude: [i.yaml]'),
       }),
     ).toMatch(/^1 .*\(added\)/s)
+  },
+)
+
+describe.skipIf(!hasGit)('a failure as notCompared', () => {
+  const application = (version) => ({
+    'k8s/a.yaml': `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: wiki}
+spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid", chart: wiki, targetRevision: ${version}.0.0}}`,
+  })
+  const database = (size) => ({
+    'k8s/a.yaml': `apiVersion: db.test/v1\nkind: Cluster\nmetadata: {name: db}\nspec: {nodes: [{size: ${size}}]}`,
+  })
+  const snippet = (number) => ({ 'k8s/a.yaml': ingress(`upstream-vhost: host${number}`) })
+
+  it.each([
+    ["an Argo CD chart's version", application, 'chart.version'],
+    ['a field of a custom resource', database, 'spec.nodes[*].size'],
+    ['an annotation that is not simulated', snippet, 'nginx.ingress.kubernetes.io/upstream-vhost'],
+  ])('prints the line that allows %s', async (_, files, path) => {
+    commit({ ...declared(), ...files(1) })
+    const [, line] = /^1 .*harmlessValues of kubewire.yaml:\n(.*)\n$/s.exec(await run('diff HEAD .', files(2))) ?? []
+    expect(line).toBe(`    - ${path}`)
+    commit({ ...declared('', `diff:\n  failOn: [notCompared]\n  harmlessValues:\n${line}`), ...files(1) })
+    expect(await run('diff HEAD .', files(2))).toMatch(/^0 .*declared harmless/s)
+  })
+
+  it('is announced by init for remote charts, and only then', async () => {
+    commit(database(1))
+    expect(await run('init --dry-run', { 'k8s/s.yaml': service })).not.toContain('some charts are remote')
+    expect(await run('init --dry-run', application(1))).toContain('some charts are remote')
+  })
+})
+
+it.skipIf(!hasGit)(
+  'lint reports the environments that render, keeps the baseline of the others, and then fails',
+  async () => {
+    const environments = 'environments: {a: {sources: [{file: a.yaml}]}, b: {sources: [{file: b.yaml}]}}'
+    const broken = ingress('proxy-read-timeout: fast')
+    commit({ 'kubewire.yaml': environments, 'a.yaml': broken, 'b.yaml': broken })
+    await run('lint --baseline known.json --update-baseline')
+    rmSync('a.yaml')
+    expect(await run('lint')).toMatch(/^3 .*in b: .*not checked: environment a: a\.yaml does not exist/s)
+    expect(await run('lint -o json')).toMatch(/^3 .*a\.yaml does not exist.*in b: /s)
+    await run('lint --baseline known.json --update-baseline')
+    expect(await run('lint --baseline known.json', { 'a.yaml': broken })).toMatch(/^0 /)
   },
 )

@@ -1,6 +1,7 @@
 // `kubewire init`: a first kubewire.yaml, from what the repository holds.
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Skipped } from '@kubewire/analysis'
 import {
   configName,
   type Environment,
@@ -19,7 +20,7 @@ const flags = { 'dry-run': { kind: 'bool', default: false, help: 'print the file
 
 const settings = `
 diff:
-  failOn: [exposed, lostProtections, cut, notCompared]
+  failOn: [exposed, lostProtections, cut, opened, notCompared]
   # In a chart or object that cannot be evaluated, a change of these values does not fail.
   harmlessValues:
     - image
@@ -35,10 +36,21 @@ diff:
     - maxReplicas
     - resources.limits.*
     - resources.requests.*
+    - imageName
+    - instances
+    - nodeSets[*].count
+    - enablePDB
+    - storage.size
+    - persistence.size
+    # A new version of a chart that is not rendered may change its networking, so it fails. To trust new versions:
+    # - chart.version
 
 lint:
   failOn: error
 `
+
+const choiceOfVersions =
+  'some charts are remote, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or add chart.version to harmlessValues, which trusts them'
 
 /** The command. */
 export const command: Command = defineCommand({
@@ -56,8 +68,15 @@ export const command: Command = defineCommand({
     const text = `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n${stringify({ environments }, { lineWidth: 0 })}${settings}`
     if (values['dry-run']) output.data(text)
     else writeNewFile(file, text)
-    for (const one of environmentsOf({ directory, root: repositoryRoot(directory), settings: { environments } }))
-      noteLines(output, [tryRendering(one)])
+    let hasRemoteCharts = false
+    for (const one of environmentsOf({ directory, root: repositoryRoot(directory), settings: { environments } })) {
+      const { line, skipped = [] } = tryRendering(one)
+      noteLines(output, [line])
+      hasRemoteCharts ||= skipped.some((part) =>
+        Object.keys(part.values ?? {}).some((path) => /\bchart\.(?:spec\.)?version$/.test(path)),
+      )
+    }
+    if (hasRemoteCharts) noteLines(output, [choiceOfVersions])
     if (!values['dry-run']) noteLines(output, [`wrote ${file}; review it, then run kubewire lint`])
     return exitCode.fine
   },
@@ -71,13 +90,16 @@ function writeNewFile(file: string, text: string): void {
   }
 }
 
-function tryRendering(environment: Environment): string {
+function tryRendering(environment: Environment): { readonly line: string; readonly skipped?: readonly Skipped[] } {
   try {
     const { objects, skipped = [] } = loadWholeEnvironment(environment)
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
-    return `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
+    return {
+      line: `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`,
+      skipped,
+    }
   } catch (error) {
-    if (error instanceof InputError) return `needs an edit: ${error.message}`
+    if (error instanceof InputError) return { line: `needs an edit: ${error.message}` }
     throw error
   }
 }

@@ -80,24 +80,37 @@ async function runLint({ values: own, given, output }: LintInvocation, format: F
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
   const results: LintResult[] = []
-  for (const environment of environments.length > 0 ? environments : [undefined])
-    results.push(await lintOne({ values: inEnvironment(values, given, environment), given, output }, environment?.name))
+  /** Why an environment does not render, by its name. */
+  const unrendered = new Map<string | undefined, string>()
+  for (const environment of environments.length > 0 ? environments : [undefined]) {
+    try {
+      results.push(
+        await lintOne({ values: inEnvironment(values, given, environment), given, output }, environment?.name),
+      )
+    } catch (error) {
+      if (!(error instanceof InputError) || environments.length < 2) throw error
+      unrendered.set(environment?.name, error.message)
+    }
+  }
   const found = results.flatMap((one) => one.findings)
   const problems = results.flatMap((one) => one.problems)
   const open = found.filter(
     ({ suppression, severity }) => suppression === undefined && (severity !== 'note' || failing.includes('note')),
   )
-  const known = knownFindings(values, open, output)
+  const known = knownFindings(values, open, new Set(unrendered.keys()), output)
   const findings = found.map((one) =>
     known.has(one) ? { ...one, suppression: { until: '', reason: `listed in ${values.baseline}` } } : one,
   )
-  output.data(printFindings([...(format === 'text' ? [] : unreadFindings(problems)), ...findings], format, version))
+  const unread = [...unreadFindings(problems), ...[...unrendered.values()].map((message) => unreadPath(message))]
+  output.data(printFindings([...(format === 'text' ? [] : unread), ...findings], format, version))
   const code = reportProblems(output, problems)
   const suppressed = found.filter(({ suppression }) => suppression !== undefined).length
   noteLines(output, [
     ...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]),
     ...results.flatMap((one) => one.notes),
+    ...[...unrendered.values()].map((message) => `not checked: ${message}`),
   ])
+  if (unrendered.size > 0) return exitCode.unreadable
   const fails = problems.some(isRejection) || open.some((one) => !known.has(one) && failing.includes(one.severity))
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
@@ -142,12 +155,16 @@ async function lintOne(
 function knownFindings(
   values: LintInvocation['values'],
   findings: readonly RuleFinding[],
+  unrendered: ReadonlySet<string | undefined>,
   output: Output,
 ): ReadonlySet<RuleFinding> {
   const { baseline, env, only, skip } = values
   if (baseline === '') return new Set()
   const wasChecked = ({ rule, environment }: Pick<RuleFinding, 'rule' | 'environment'>): boolean =>
-    (env === '' || env === environment) && !skip.includes(rule) && (only.length === 0 || only.includes(rule))
+    (env === '' || env === environment) &&
+    !unrendered.has(environment) &&
+    !skip.includes(rule) &&
+    (only.length === 0 || only.includes(rule))
   if (values['update-baseline']) updateBaseline(baseline, findings, wasChecked)
   const { known, stale } = matchBaseline(baseline, findings, wasChecked)
   noteLines(output, [

@@ -1,7 +1,7 @@
 // The `diff` commands: two inputs, their effects, the differences. With `--live` the first is a running cluster and
 // the second what it would be with the files applied.
 
-import { type DiffResult, type EffectChange, type Input, printChanges } from '@kubewire/analysis'
+import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
 import { groupBy } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { inEnvironment } from '../input/environment-values.ts'
@@ -36,19 +36,28 @@ interface DiffInvocation<Values> {
 /** The results of all pairs. */
 interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>>, Pick<Sides, 'settings'> {
   readonly format: 'text' | 'markdown' | 'json'
+  /** See `NetworkDiff`. */
+  readonly uncomparedValues: readonly string[]
   /** One list of each result, joined; each change has the name of its environment. */
   changesIn(list: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
 }
 
 /** Reads both sides, and compares each pair with the values of its environment. */
-export async function compareSides<Values extends DiffValues, Result extends DiffResult>(
+export async function compareSides<
+  Values extends DiffValues,
+  Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues'>,
+>(
   { values, given, args, output }: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => Result | Promise<Result>,
 ): Promise<Compared<Result>> {
   const format: string = values.output
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
-  const { pairs, rest: { differing = [], harmless = [] } = {}, settings } = await readSides(args, values, output)
+  const {
+    pairs,
+    rest: { differing = [], harmless = [], paths = [] } = {},
+    settings,
+  } = await readSides(args, values, output)
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []
   for (const { before, after, environment } of pairs)
@@ -63,6 +72,7 @@ export async function compareSides<Values extends DiffValues, Result extends Dif
   return {
     format,
     settings,
+    uncomparedValues: [...new Set([...paths, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])])],
     changesIn: (list) =>
       results.flatMap(({ name, result }) =>
         list(result).map((change) => (name === undefined ? change : { ...change, environment: name })),

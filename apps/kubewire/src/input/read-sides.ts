@@ -7,6 +7,8 @@ import {
   isReadKind,
   isUnreadable,
   leafDigests,
+  listed,
+  meaningOf,
   overlayObjects,
   selectInputs,
   unrenderedChanges,
@@ -160,12 +162,14 @@ async function readEnvironments(
   const sides = [old, now].map(({ side, config }) => {
     const index = indexFiles(config)
     const submodules = side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join()
+    const templates: NonNullable<Input['templates']>[number][] = []
     return {
       side,
       index,
       submodules,
       byName: new Map(environmentsOf(config).map((one) => [one.name, one])),
-      templates: values.env === '' ? [...index.unused()] : [],
+      unread: values.env === '' ? index.unused() : [],
+      templates,
     }
   })
   const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
@@ -197,18 +201,30 @@ async function readEnvironments(
     }
     pairs.push(pairOf(inputs, values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
   }
-  const [was, is] = sides.map(({ templates }) => templates)
   // A file that only one side lists is not changed by that: an environment has begun or ceased to read it.
-  const isSame = ({ id }: { readonly id: string }): boolean => sides[0]?.index.hashOf(id) === sides[1]?.index.hashOf(id)
-  const { differing, harmless } = unrenderedChanges([
-    was?.filter((one) => !isSame(one)),
-    is?.filter((one) => !isSame(one)),
-  ])
-  return {
-    pairs,
-    rest: { differing: [...changedSettings(old, now), ...differing], harmless },
-    settings: old.config.settings.diff,
+  const differs = ({ id }: { readonly id: string }): boolean =>
+    sides[0]?.index.hashOf(id) !== sides[1]?.index.hashOf(id)
+  const valuesFiles = new Set(
+    sides.flatMap(({ unread }) => unread.filter((one) => differs(one) && one.isValues())).map(({ id }) => id),
+  )
+  const [oldTemplates, newTemplates] = sides.map(({ templates, unread }) =>
+    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false }))].filter(
+      (one) => differs(one) && !valuesFiles.has(one.id),
+    ),
+  )
+  const [oldValues = [], newValues = []] = sides.map(({ unread }) =>
+    unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(meaningOf(text))] as const),
+  )
+  const settings = old.config.settings.diff
+  const ofTemplates = unrenderedChanges([oldTemplates, newTemplates])
+  const ofValues = changedValues(oldValues, newValues, settings?.harmlessValues)
+  const title = 'changed values files that no environment reads'
+  const rest = {
+    differing: [...changedSettings(old, now), ...ofTemplates.differing, ...listed(title, ofValues.differing)],
+    harmless: [...ofTemplates.harmless, ...listed(`${title}, with harmless changes`, ofValues.harmless)],
+    paths: ofValues.paths,
   }
+  return { pairs, rest, settings }
 }
 
 /** Other sources or exclusions could hide a change. */
