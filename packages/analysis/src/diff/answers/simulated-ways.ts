@@ -48,7 +48,11 @@ export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAns
   const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
   const { rule, isInternal, filters } = taken
   return branches.flatMap(({ probability, trace, decision, features = model.plain, target }): readonly Way[] => {
-    const protections = protectionsOf(model, features, trace.variables['location_path'] ?? '', target)
+    // `no-auth-locations` goes by the path of the location. For the prefix `/a`, that is `/a` or `/a/`.
+    const locationPath = gateway
+      ? trace.variables['location_path']
+      : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
+    const protections = protectionsOf(model, features, locationPath ?? '', target)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
     const access = isPassthrough ? {} : accessOf(protections, taken.certificates, request, trace)
     const common = { ...access, isInternal, filters }
