@@ -31,7 +31,7 @@ export function podEntries(
 }
 
 /** Three single dashes make an IPv4 address, anything else is read as IPv6. */
-function podAddress(label: string): string {
+export function podAddress(label: string): string {
   const isIpv4 = (label.match(/-/g) ?? []).length === 3 && !label.includes('--')
   return label.replaceAll('-', isIpv4 ? '.' : ':')
 }

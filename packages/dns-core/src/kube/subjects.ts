@@ -3,13 +3,14 @@
 
 import { reverseNameOf } from '../corefile/zones.ts'
 import { foldName, labelsOf, longestZone, type Name } from '../message/name.ts'
+import { podAddress } from './pod-records.ts'
 import { addressOfReverseName } from './reverse.ts'
 import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * `NAMESPACE/SERVICE` for a name at or below that of a Service, whether it exists or not; otherwise the name itself.
- * `undefined` outside the cluster's zones.
+ * `NAMESPACE/SERVICE` for a name at or below that of a Service, whether it exists or not; the reverse name for an address
+ * or a verified Pod; otherwise the name itself. `undefined` outside the cluster's zones.
  */
 export function subjectOf(asked: Name, options: ZoneOptions): string | undefined {
   const name = foldName(asked)
@@ -18,8 +19,21 @@ export function subjectOf(asked: Name, options: ZoneOptions): string | undefined
   // An address can have several reverse names, as an IPv4 address has one in ip6.arpa too.
   const address = addressOfReverseName(name)
   if (address !== undefined) return reverseNameOf(address) ?? name
-  const [tree, namespace, service] = labelsInZone(name, zone)
-  return tree === 'svc' && service !== undefined ? `${namespace}/${service}` : name
+  const [tree, namespace, label] = labelsInZone(name, zone)
+  if (label === undefined) return name
+  if (tree === 'pod' && options.podMode === 'verified') return reverseNameOf(podAddress(label)) ?? name
+  return tree === 'svc' ? `${namespace}/${label}` : name
+}
+
+/** The same for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
+export function externalSubjectOf(asked: Name, zones: readonly Name[]): string | undefined {
+  const name = foldName(asked)
+  const zone = longestZone(zones, name)
+  if (zone === undefined) return undefined
+  const address = addressOfReverseName(name)
+  if (address !== undefined) return reverseNameOf(address) ?? name
+  const [namespace, service] = labelsInZone(name, zone)
+  return service === undefined ? name : `${namespace}/${service}`
 }
 
 /** The subjects that a change of one object touches. */

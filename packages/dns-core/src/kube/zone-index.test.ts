@@ -78,6 +78,20 @@ describe('what the index holds', () => {
     expect([...index.slicesByAddress('10.20.3.4')].length).toBe(0)
   })
 
+  it.each([
+    ['old', 'new', 'terminating'],
+    ['old', 'terminating', 'new'],
+    ['new', 'old', 'terminating'],
+  ])('puts a new Pod before a terminating one with its address, after %s, %s, %s', (...order) => {
+    const index = createZoneIndex()
+    const old = pod('shop/old', ['10.1.1.1'])
+    const terminating = { ...old, metadata: { ...old.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
+    const objects = { old, terminating, new: pod('shop/new', ['10.1.1.1']) }
+    for (const object of order.map((name) => objects[name]))
+      index.apply({ kind: 'Pod', namespace: 'shop', name: object.metadata.name, object }, 0)
+    expect([...index.podsByAddress('10.1.1.1')].map(({ name }) => name)).toEqual(['new', 'old'])
+  })
+
   it('keeps a terminating pod as it was and never adds one', () => {
     const index = createZoneIndex()
     const terminating = (ip: string): KubeObject => {

@@ -46,6 +46,7 @@ export interface ZoneIndex {
   servicesByExternalAddress(address: string): Iterable<ClusterService>
   slices(namespace: string, service: string): Iterable<ClusterSlice>
   slicesByAddress(address: string): Iterable<ClusterSlice>
+  /** Terminating Pods come last, because their address may already belong to a new Pod. */
   podsByAddress(address: string): Iterable<ClusterPod>
   imported(namespace: string, name: string): ClusterService | undefined
   imports(): Iterable<ClusterService>
@@ -107,7 +108,10 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
     servicesByExternalAddress: (address) => stores.services.group(`external ${address}`),
     slices: (namespace, service) => stores.slices.group(`${namespace}/${service}`),
     slicesByAddress: (address) => stores.slices.group(address),
-    podsByAddress: (address) => stores.pods.group(address),
+    podsByAddress(address) {
+      const pods = stores.pods.group(address)
+      return pods.size < 2 ? pods : [...pods].sort((a, b) => Number(a.isTerminating) - Number(b.isTerminating))
+    },
     imported: (namespace, name) => stores.imports.get(`${namespace}/${name}`),
     imports: () => stores.imports.all(),
     importedSlices: (namespace, service) => stores.importedSlices.group(`${namespace}/${service}`),
@@ -155,12 +159,16 @@ function applyChange(stores: Stores, change: ClusterChange, seconds: number): Ch
 }
 
 function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds: number): ChangedNames | undefined {
-  const after = object && clusterPod(object)
-  // COMPAT: a terminating pod stays as it was until it is deleted; one first seen terminating is never added
-  // (CoreDNS plugin/kubernetes/object/pod.go).
-  if (after?.isTerminating) return undefined
+  let after = object && clusterPod(object)
+  // COMPAT: a terminating pod keeps its addresses and labels until it is deleted; one first seen terminating is never
+  // added (CoreDNS plugin/kubernetes/object/pod.go).
+  if (after?.isTerminating) {
+    const before = stores.pods.get(key)
+    if (before === undefined || before.isTerminating) return undefined
+    after = { ...before, version: after.version, isTerminating: true }
+  }
   const moves = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] => (podUpdateMoves(a, b) ? ['internal'] : [])
-  return replace(stores.pods, key, after, stores.serials, seconds, moves, () => [undefined, []])
+  return replace(stores.pods, key, after, stores.serials, seconds, moves, (pod) => [undefined, pod.addresses])
 }
 
 function replace<T extends { readonly version: string }>(
@@ -190,7 +198,7 @@ function replace<T extends { readonly version: string }>(
 }
 
 function serviceNames(service: ClusterService): [string, readonly string[]] {
-  return [`${service.namespace}/${service.name}`, service.addresses]
+  return [`${service.namespace}/${service.name}`, [...service.addresses, ...service.externalAddresses]]
 }
 
 function sliceNames(slice: ClusterSlice): [string, readonly string[]] {

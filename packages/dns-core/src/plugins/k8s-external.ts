@@ -78,12 +78,23 @@ function configureExternal(input: ConfigureInput): ExternalConfig {
   }
 }
 
-function createExternal(config: ExternalConfig, ports: Ports): Plugin {
+/** A running k8s_external plugin. */
+export interface ExternalPlugin extends Plugin {
+  readonly externalZones: readonly Name[]
+}
+
+/** Whether a plugin is k8s_external. */
+export function isExternal(plugin: Plugin): plugin is ExternalPlugin {
+  return 'externalZones' in plugin
+}
+
+function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
   let source: ExternalSource | undefined
   const localAddresses = ports.localAddresses()
   const servers = (known: ExternalSource): readonly string[] =>
     externalServerAddresses(known.index, config.hasHeadless, localAddresses)
   return {
+    externalZones: config.zones,
     join(plugins) {
       const plugin = plugins.find(({ plugin: other }) => isKubernetes(other))?.plugin
       if (plugin === undefined || !isKubernetes(plugin)) return

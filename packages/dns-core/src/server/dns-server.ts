@@ -165,7 +165,7 @@ function createListener(
   )
   const answer = (
     query: Query,
-    depth: number,
+    lookups: readonly Query[],
     answeredBy: Context['answeredBy'],
     observe?: ChainObserver,
     acceptsEncoded = false,
@@ -183,18 +183,24 @@ function createListener(
       server: facts,
       metadata: new Map(),
       answeredBy,
-      lookup: (inner) => lookupAgain(inner, depth, answeredBy),
+      lookup: (inner) => lookupAgain(inner, lookups, answeredBy),
       observe,
       acceptsEncoded,
     }
     return runGuarded(entry, query, context, boundary)
   }
-  const lookupAgain = (query: Query, depth: number, outer: Context['answeredBy']): Eventually<Reply | undefined> => {
-    if (depth >= maxDepth || !isValidName(query.name)) return undefined
+  // `lookups` are those that wait for this one. A question that is among them would go round in a circle.
+  const lookupAgain = (
+    query: Query,
+    lookups: readonly Query[],
+    outer: Context['answeredBy'],
+  ): Eventually<Reply | undefined> => {
+    const isLoop = lookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
+    if (isLoop || lookups.length >= maxDepth || !isValidName(query.name)) return undefined
     const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
     const startMs = ports.nowMs()
     const answeredBy: Context['answeredBy'] = { plugin: '' }
-    return whenReady(answer(inner, depth + 1, answeredBy), (result) => {
+    return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
       outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const { reply, plugin } = result.kind === 'reply' ? result : { reply: undefined, plugin: '' }
       const given = reply === undefined ? { plugin } : { reply, plugin }
@@ -212,8 +218,8 @@ function createListener(
     blocks,
     answer: (query, observe, acceptsEncoded) =>
       query.edns === undefined || repeated.size === 0
-        ? answer(query, 0, { plugin: '' }, observe, acceptsEncoded)
-        : whenReady(answer(query, 0, { plugin: '' }, observe, acceptsEncoded), (result) =>
+        ? answer(query, [], { plugin: '' }, observe, acceptsEncoded)
+        : whenReady(answer(query, [], { plugin: '' }, observe, acceptsEncoded), (result) =>
             repeatOptions(result, query, repeated),
           ),
   }

@@ -1,6 +1,6 @@
 // The two maps of a cache, and which entries a change of a cluster object touches.
 
-import { subjectOf, subjectsOf } from '../../kube/subjects.ts'
+import { externalSubjectOf, subjectOf, subjectsOf } from '../../kube/subjects.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
 import { foldName, longestZone, type Name } from '../../message/name.ts'
@@ -9,6 +9,7 @@ import type { KubernetesPlugin } from '../kubernetes/kubernetes.ts'
 import type { CacheConfig } from './cache-config.ts'
 import { type CacheItem, remainingSeconds, supersede } from './cache-item.ts'
 import { ItemQueue } from './item-queue.ts'
+import { RecentChanges } from './recent-changes.ts'
 
 type Side = 'success' | 'denial'
 
@@ -25,7 +26,8 @@ export class CacheStore {
   }
   private readonly config: CacheConfig
   private readonly subjects = new Map<string, Set<string>>()
-  private followed: ZoneOptions | undefined
+  private followed: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
+  readonly changes: RecentChanges = new RecentChanges()
 
   private readonly maxSideBytes: number
 
@@ -61,11 +63,20 @@ export class CacheStore {
     return denial.rcode === rcode.SERVFAIL && positive !== undefined ? positive : denial
   }
 
+  /** What the answers for these names depend on in the cluster. */
+  subjectsOfNames(names: readonly (Name | undefined)[]): string[] {
+    if (this.followed === undefined) return []
+    const { options, externalZones } = this.followed
+    return names
+      .flatMap((name) => (name === undefined ? [] : [subjectOf(name, options), externalSubjectOf(name, externalZones)]))
+      .filter((subject) => subject !== undefined)
+  }
+
   /**
-   * Stores an item that depends on `names` and on further `subjects`; a positive one that `ousts` removes the denial of its key. Returns how many
+   * Stores an item that depends on `subjects`; a positive one that `ousts` removes the denial of its key. Returns how many
    * of the oldest items were evicted to stay within the capacity and the bytes.
    */
-  set(item: CacheItem, names: readonly (Name | undefined)[], ousts: boolean, subjects: readonly string[] = []): number {
+  set(item: CacheItem, subjects: readonly string[], ousts: boolean): number {
     const { key } = item
     const side = sideOf(item.sort)
     const queue = this.sides[side]
@@ -74,8 +85,6 @@ export class CacheStore {
     const beside = this.peek(key)
     if (beside !== undefined) supersede(beside)
     if (side === 'success' && ousts) this.remove('denial', key)
-    const { followed } = this
-    if (followed !== undefined) for (const name of names) this.remember(item, name && subjectOf(name, followed))
     for (const subject of subjects) this.remember(item, subject)
     queue.add(item)
     let evicted = 0
@@ -87,8 +96,8 @@ export class CacheStore {
   }
 
   /** Drops entries of a cluster's zones as its objects change. */
-  follow(plugin: KubernetesPlugin, report: (dropped: number) => void): void {
-    this.followed = plugin.config.options
+  follow(plugin: KubernetesPlugin, externalZones: readonly Name[], report: (dropped: number) => void): void {
+    this.followed = { options: plugin.config.options, externalZones }
     plugin.index.onChange((changed) => {
       const dropped = this.dropChanged(changed)
       if (dropped > 0) report(dropped)
@@ -109,21 +118,24 @@ export class CacheStore {
     return true
   }
 
-  private remember(item: CacheItem, subject: string | undefined): void {
-    if (subject === undefined || item.subjects.includes(subject)) return
+  private remember(item: CacheItem, subject: string): void {
+    if (item.subjects.includes(subject)) return
     item.subjects = [...item.subjects, subject]
     this.subjects.set(subject, (this.subjects.get(subject) ?? new Set<string>()).add(item.key))
   }
 
   private dropChanged(changed: ChangedNames): number {
-    if (this.subjects.size === 0) return 0
-    return this.drop(changed.isEverything ? [...this.subjects.keys()] : subjectsOf(changed))
+    // While nothing is stored, as during the first lists, it does not pay to work out the subjects.
+    if (!changed.isEverything && this.subjects.size > 0) return this.drop(subjectsOf(changed))
+    this.changes.addAll()
+    return this.drop([...this.subjects.keys()])
   }
 
   /** Removes the entries that depend on any of the subjects, and returns their number. */
   drop(touched: Iterable<string>): number {
     let dropped = 0
     for (const subject of touched) {
+      this.changes.add(subject)
       for (const key of this.subjects.get(subject) ?? []) {
         const wasThere = this.remove('success', key)
         if (this.remove('denial', key) || wasThere) dropped++

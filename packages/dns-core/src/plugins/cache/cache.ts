@@ -16,6 +16,7 @@ import type { Query } from '../../message/query.ts'
 import { targetOf } from '../../message/record.ts'
 import { opcode, rcode } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
+import { isExternal } from '../k8s-external.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 import { type CacheConfig, cacheProperties, configureCache } from './cache-config.ts'
 import {
@@ -31,7 +32,7 @@ import {
   withUniformTtl,
 } from './cache-item.ts'
 import { CacheStore, sideOf } from './cache-store.ts'
-import { type ClusterReaders, followReaders } from './cluster-readers.ts'
+import { type ClusterReader, followReaders } from './cluster-readers.ts'
 import { packReply, unpackReply } from './packed-reply.ts'
 
 export const cache: PluginDefinition<CacheConfig> = definePlugin({
@@ -50,7 +51,7 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
 
 function createCache(config: CacheConfig, ports: Ports): Plugin {
   const store = new CacheStore(config, ports.cacheBytes)
-  const cached: Caching = { config, ports, store, zonesLabel: config.zones.join(','), readers: { all: [], changes: 0 } }
+  const cached: Caching = { config, ports, store, zonesLabel: config.zones.join(','), readers: [] }
   return {
     handle(query, context) {
       const name = foldName(query.name)
@@ -78,7 +79,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
     join(plugins) {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
-      for (const { plugin } of plugins) if (isKubernetes(plugin)) store.follow(plugin, report)
+      const externalZones = plugins.flatMap(({ plugin }) => (isExternal(plugin) ? plugin.externalZones : []))
+      for (const { plugin } of plugins) if (isKubernetes(plugin)) store.follow(plugin, externalZones, report)
       cached.readers = followReaders(plugins, (subject) => report(store.drop([subject])))
     },
   }
@@ -89,7 +91,7 @@ interface Caching {
   readonly ports: Ports
   readonly store: CacheStore
   readonly zonesLabel: string
-  readers: ClusterReaders
+  readers: readonly ClusterReader[]
 }
 
 function serveItem(
@@ -195,7 +197,7 @@ function refresh(
   context: Context,
   mode: RefreshMode,
 ): Eventually<Outcome> {
-  const askedAt = caching.readers.changes
+  const askedAt = caching.store.changes.count
   // COMPAT: the refresh asks with AD set, so that the stored entry knows about it (CoreDNS authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = caching
@@ -239,15 +241,15 @@ function keep(
   if (!store.accepts(sort, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
-  const readers = caching.readers.all.filter((reader) => reader.mayAffect(query, aliases))
-  if (readers.some(({ changedAt }) => changedAt > askedAt)) return
+  const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
+  const readers = caching.readers.filter((reader) => reader.mayAffect(query, aliases))
+  const subjects = [...store.subjectsOfNames(names), ...readers.map(({ subject }) => subject)]
+  if (subjects.some((subject) => store.changes.hasChanged(subject, askedAt))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   const isBehind = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
   // A positive answer beside a denial takes its place where nobody waited for it, or where positive ones are preferred.
   const ousts = config.prefersPositive ? replacesStale(query, reply, true) : isBehind
-  const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
-  const subjects = readers.map(({ subject }) => subject)
-  const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), names, ousts, subjects)
+  const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), subjects, ousts)
   if (evicted > 0)
     ports.metrics.add('coredns_cache_evictions_total', sideLabels(caching, context, sideOf(sort)), evicted)
   ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'success'), store.size('success'))
