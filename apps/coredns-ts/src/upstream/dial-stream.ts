@@ -22,7 +22,7 @@ export function dialStream(
   socket.on('connect', () => {
     local = { address: socket.localAddress ?? '', port: socket.localPort ?? 0 }
   })
-  socket.on('secureConnect', () => onConnected?.())
+  socket.on(upstream.transport === 'tls' ? 'secureConnect' : 'connect', () => onConnected?.())
   socket.on('error', onError)
   socket.on('close', () => onError('EOF'))
   socket.on('data', (chunk: Buffer) => {

@@ -42,6 +42,8 @@ export class UpstreamTls {
     })
     // Node reports a session only after the certificate was verified.
     socket.on('session', (next: Buffer) => this.sessions.set(upstream, next))
+    // After a reset at the end of the handshake, Node may never finish a write, and so never close the socket by itself.
+    socket.once('end', () => socket.destroy())
     socket.on('error', () => {
       if (!socket.authorized) this.sessions.delete(upstream)
     })

@@ -8,7 +8,7 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Every reply takes 10 ms, unless its socket is marked dead. */
-function setUp({ maxConnections = 100, maxAgeMs = 0 } = {}) {
+function setUp({ maxConnections = 100, maxAgeMs = 0, connectMs = 0 } = {}) {
   const sockets: { isOpen: boolean; isDead: boolean }[] = []
   const pool = new ConnectionPool(
     {
@@ -22,11 +22,12 @@ function setUp({ maxConnections = 100, maxAgeMs = 0 } = {}) {
         const timer = setTimeout(callback, delayMs)
         return () => clearTimeout(timer)
       },
-      dial({ onMessage }) {
+      dial({ onMessage, onConnected }) {
+        if (connectMs > 0) setTimeout(onConnected, connectMs)
         const socket = { isOpen: true, isDead: false }
         sockets.push(socket)
         return {
-          send: (query) => socket.isDead || setTimeout(onMessage, 10, query.with(2, 0x80)),
+          send: (query) => socket.isDead || setTimeout(onMessage, connectMs + 10, query.with(2, 0x80)),
           localAddress: () => undefined,
           close: () => Object.assign(socket, { isOpen: false }),
         }
@@ -63,6 +64,12 @@ it('queues queries beyond its connections, and closes idle ones after expire', a
   expect([await ask(9), openCount()]).toEqual(['reply', 2])
   await vi.advanceTimersByTimeAsync(12_000)
   expect(openCount()).toBe(0)
+})
+
+it('does not count the time to connect against the response', async () => {
+  const asked = setUp({ connectMs: 95 }).ask()
+  await vi.advanceTimersByTimeAsync(200)
+  expect(await asked).toBe('reply')
 })
 
 it('finishes queries in flight when it is closed', async () => {

@@ -24,7 +24,7 @@ export interface UpstreamEvents {
   onMessage(message: Uint8Array): void
   /** The socket failed, or the peer closed it. */
   onError(cause: unknown): void
-  /** The handshake is done. It must be called if `maxHandshakes` is set. */
+  /** The handshake is done, and the time for the response starts. It must be called if `maxHandshakes` is set. */
   onConnected?(): void
 }
 
@@ -151,13 +151,13 @@ export class ConnectionPool {
     for (const exchange of this.waiting) {
       if (!this.hasRoom()) return
       this.waiting.delete(exchange)
-      this.restartTimer(exchange)
+      if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
       this.start(exchange)
     }
   }
 
   private restartTimer(exchange: Exchange | undefined, timeoutMs?: number): void {
-    if (exchange === undefined || this.ports.maxHandshakes === undefined) return
+    if (exchange === undefined) return
     exchange.stopTimer()
     exchange.stopTimer = this.ports.schedule(timeoutMs ?? exchange.timeoutMs, () => this.timeOut(exchange))
   }
