@@ -95,12 +95,18 @@ describe('a configuration that is taken without a word', () => {
   })
 })
 
-it('with a gate whose feature is not offered is taken, with a warning', async () => {
-  const gate = 'featureGates: {KubeProxyNFTablesLocalhostNodePorts: true}'
-  const { configuration, problems } = await load(`mode: nftables\n${gate}`)
-  expect(configuration?.mode).toBe('nftables')
-  expect(problems).toMatchObject([{ severity: 'warning', fallback: 'NodePorts are not served on localhost' }])
-  expect((await load(`mode: iptables\n${gate}`)).problems).toEqual([])
+it.each([
+  ['mode: nftables\nnodePortAddresses: [primary, localhost]', 1],
+  ['mode: nftables\nnodePortAddresses: [127.0.0.0/8]', 1],
+  ['mode: nftables\nnodePortAddresses: ["::1/128"]', 1],
+  ['mode: nftables\nnodePortAddresses: [0.0.0.0/0]', 0],
+  ['mode: nftables\nfeatureGates: {KubeProxyNFTablesLocalhostNodePorts: true}', 0],
+  ['mode: nftables\nnodePortAddresses: [localhost]\nfeatureGates: {KubeProxyNFTablesLocalhostNodePorts: false}', 0],
+  ['mode: iptables\nnodePortAddresses: [localhost]', 0],
+])('takes %j with %i warnings about NodePorts on loopback', async (text, count) => {
+  const { configuration, problems } = await load(text)
+  expect(configuration).toBeDefined()
+  expect(problems).toMatchObject(Array(count).fill({ severity: 'warning', path: 'nodePortAddresses' }))
 })
 
 describe('flags', () => {

@@ -56,6 +56,13 @@ describe('the back end of nftables mode', () => {
     expect(nft.take()).toBe('')
   })
 
+  it("deletes the counters of kube-proxy's NodePorts on loopback, and no others", async () => {
+    const counters = ['localhost-nodeport-rejected-udp', 'mine'].map((name) => `\tcounter ${name} {\n\t}\n`)
+    nft.listing = `table ip kube-proxy {\n${counters.join('')}}\n`
+    await apply(true, web)
+    expect(nft.loads.at(-1)).toBe('delete counter ip kube-proxy localhost-nodeport-rejected-udp\n')
+  })
+
   it('replaces the table after a refusal, whatever is listed', async () => {
     nft.listing = 'table ip kube-proxy {\n}\n'
     nft.refuses = true

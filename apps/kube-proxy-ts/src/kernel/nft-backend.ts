@@ -15,6 +15,7 @@ import {
   type NftPlanOptions,
   type NftStep,
   type NftTableBuilder,
+  nftTableName,
   parseNftListing,
   planNft,
   printNftRemoval,
@@ -65,8 +66,10 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
       const before = isFull ? undefined : state.installed
       const started = listing
+      let counterRemoval = ''
       const list = async (): Promise<string | undefined> => {
         const text = await (started ?? nft.listTable(family))
+        counterRemoval = printCounterRemoval(text ?? '', family)
         onListed?.(text ?? '')
         onListed = undefined
         return text
@@ -90,6 +93,8 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       }
       state.hasFailed = false
       state.installed = wanted
+      // A counter that stays does no harm, and the next full sync tries again.
+      if (counterRemoval !== '') await nft.load(counterRemoval).catch(() => {})
       return undefined
     },
     async audit() {
@@ -104,6 +109,13 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       return judge(auditNftListing(listed, audited), state)
     },
   }
+}
+
+/** kube-proxy's rules for NodePorts on loopback count in named counters, which outlive those rules. */
+function printCounterRemoval(listing: string, family: IpFamily): string {
+  const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
+  const counters = [...listing.matchAll(/^\tcounter (localhost-nodeport-[\w-]+) \{$/gm)]
+  return counters.map(([, name]) => `delete counter ${table} ${name}\n`).join('')
 }
 
 /** What has to be repaired; throws once about what a repair does not change. */

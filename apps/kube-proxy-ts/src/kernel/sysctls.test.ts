@@ -17,6 +17,7 @@ describe('the settings of connection tracking', () => {
       2,
       { nf_conntrack_max: 2_097_152, ...timeouts },
     ],
+    ['keep that minimum on many CPUs too', { 'conntrack.min': 3e6 }, 128, { nf_conntrack_max: 3e6, ...timeouts }],
     ['have a ceiling', {}, 128, { nf_conntrack_max: 1_048_576, ...timeouts }],
     ['leave the limit alone', { 'conntrack.maxPerCore': 0 }, 8, timeouts],
     [

@@ -20,7 +20,7 @@ export function conntrackSettings(
   const settings: Record<string, number> = {}
   if (configuration.maxPerCore > 0) {
     const scaled = configuration.maxPerCore * cpus
-    settings['nf_conntrack_max'] = scaled > maxEntries ? maxEntries : Math.max(scaled, configuration.min)
+    settings['nf_conntrack_max'] = Math.max(Math.min(scaled, maxEntries), configuration.min)
   }
   const timeouts = [
     ['nf_conntrack_tcp_timeout_established', configuration.tcpEstablishedTimeoutMs],

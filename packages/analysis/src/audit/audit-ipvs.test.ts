@@ -34,6 +34,16 @@ it('has nothing to say about another mode, and reports a file that it cannot rea
   expect(audited(`${head}mode: [ipvs`).problems).toMatchObject([{ severity: 'error' }])
 })
 
+it.each([
+  ['nftables', 'iptables', 1],
+  ['ipvs', 'nftables', 1],
+  ['ipvs', 'iptables', 0],
+  ['iptables', 'nftables', 0],
+])('in mode %s, with %s in place of ipvs, warns %i times of NodePorts on loopback', (mode, next, count) => {
+  const { problems } = audited(`${head}mode: ${mode}\nnodePortAddresses: [primary, localhost]`, next)
+  expect(problems).toMatchObject(Array(count).fill({ severity: 'warning', path: 'nodePortAddresses' }))
+})
+
 it("finds the configuration in kubeadm's file and in a ConfigMap", () => {
   const text = `kind: ClusterConfiguration\n---\n${head}mode: ipvs\n`
   expect(audited(text).entries[0].name).toBe('mode')

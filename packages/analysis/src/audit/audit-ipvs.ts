@@ -1,7 +1,7 @@
 // The audit of kube-proxy configurations in IPVS mode: what changes when the nodes run another mode.
 
 import { parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
-import { ipvsChanges } from '@kubewire/iptables-gen/internal'
+import { ipvsChanges, loopbackWarnings } from '@kubewire/iptables-gen/internal'
 import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
@@ -43,7 +43,7 @@ export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly 
     )
 }
 
-/** What changes for each configuration that is in IPVS mode. */
+/** What changes for each configuration that is in IPVS mode, and the problems of those in any mode. */
 export function auditIpvs(
   configurations: readonly ProxyConfigurationText[],
   mode: 'iptables' | 'nftables',
@@ -68,7 +68,13 @@ export function auditIpvs(
       }),
     )
   })
-  return { entries, problems: parsed.flatMap(({ object, problems }) => problems.map((one) => ({ ...one, object }))) }
+  const problems = parsed.flatMap(({ object, values, problems }) => {
+    const own = problems.map((problem) => ({ ...problem, object }))
+    if (values === undefined) return own
+    const running = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
+    return [...own, ...loopbackWarnings(withDefaults(running), object)]
+  })
+  return { entries, problems }
 }
 
 /** A Markdown table for each configuration. */

@@ -6,6 +6,7 @@ import { checkConfiguration } from './check.ts'
 import { type ProxyConfiguration, withDefaults, withPort } from './defaults.ts'
 import { gateErrors } from './feature-gates.ts'
 import type { ProxyFlags } from './flags.ts'
+import { loopbackWarnings } from './loopback-warnings.ts'
 import { type GivenValues, parseConfiguration } from './parse.ts'
 
 /** A configuration, or why there is none. */
@@ -77,16 +78,12 @@ function checked(
     gateWarning(source, message, 'the gate is ignored'),
   )
   const faults = [...checkConfiguration(configuration), ...loggingFaults(configuration)]
-  const problems = [...before, ...faults, ...gates, ...gatesWithoutEffect(configuration, source)]
+  const problems = [...before, ...faults, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
   return faults.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
-// A gate that is off by default and whose feature is not built here: whoever switches it on has to know.
-function gatesWithoutEffect({ featureGates, mode }: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
-  const name = 'KubeProxyNFTablesLocalhostNodePorts'
-  if (featureGates[name] !== true || mode !== 'nftables') return []
-  const message = `feature gate ${name} is not supported`
-  return [gateWarning(source, message, 'NodePorts are not served on localhost')]
+function addressSource(source: ObjectRef): ObjectRef {
+  return source.kind === 'Flag' ? { ...source, name: 'nodeport-addresses' } : source
 }
 
 function gateWarning(source: ObjectRef, message: string, fallback: string): Problem {

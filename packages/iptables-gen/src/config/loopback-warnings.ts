@@ -1,0 +1,29 @@
+// kube-proxy 1.38 serves NodePorts on loopback in nftables mode, through a proxy in user space. We do not, and say so.
+// Source: pkg/proxy/util/nodeport_addresses.go, ContainsExplicitLoopback.
+
+import { type ObjectRef, type Problem, parseCidrSloppy } from '@kubewire/kube-model'
+import { isLoopback } from '../proxy/node-addresses.ts'
+import type { ProxyConfiguration } from './defaults.ts'
+
+/** A warning if the configuration asks for such NodePorts. */
+export function loopbackWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
+  const { mode, featureGates, nodePortAddresses } = configuration
+  if (mode !== 'nftables' || featureGates['KubeProxyNFTablesLocalhostNodePorts'] === false) return []
+  const entries = nodePortAddresses.filter(namesLoopback)
+  if (entries.length === 0) return []
+  return [
+    {
+      code: 'IPT_CONFIG_VALUE',
+      severity: 'warning',
+      object: source,
+      path: 'nodePortAddresses',
+      message: `${entries.join(', ')} asks for NodePorts on loopback, which kube-proxy-ts serves only in iptables mode and over IPv4`,
+      fallback: 'NodePorts are not served on localhost',
+    },
+  ]
+}
+
+function namesLoopback(entry: string): boolean {
+  const cidr = parseCidrSloppy(entry)
+  return cidr === undefined ? entry === 'localhost' : isLoopback(cidr.address)
+}
