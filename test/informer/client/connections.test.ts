@@ -210,7 +210,7 @@ describe('an HTTP/2 connection', () => {
   it.each([
     ['', 'ping'],
     [' after a GOAWAY', 'remoteSettings'],
-  ])('is kept busy%s, and given up after 40 s of silence', async (goaway, event) => {
+  ])('is kept busy%s, and given up after 50 s of silence', async (goaway, event) => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     const { watch, watches, sessions, links, ask } = await startTestServer()
     const next = await watch()
@@ -227,7 +227,7 @@ describe('an HTTP/2 connection', () => {
       await deliver()
     }
     links[0].upstream.unpipe()
-    vi.advanceTimersByTime(40_000)
+    vi.advanceTimersByTime(50_000)
     await expect(next()).rejects.toThrow('did not answer an HTTP/2 ping')
     expect(await ask()).toBe('2.0')
   })

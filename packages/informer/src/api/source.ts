@@ -87,7 +87,7 @@ export interface ClusterRequest {
   /** Default `application/json`; a PATCH must say which kind of patch it is. */
   readonly contentType?: string
   readonly signal?: AbortSignal
-  /** Until the whole answer is there; default 30 000. */
+  /** Until the whole answer is there; default 70 000. */
   readonly timeoutMs?: number
 }
 

@@ -147,6 +147,15 @@ describe('a running watch', () => {
     await watch.close()
   })
 
+  it('repeats a throttled list at the pace that the server asks for', async () => {
+    const source = scriptedSource<KubeObject>([fruit('fig')])
+    source.refuse('list', { code: 429, message: 'busy', retryAfterSeconds: 1 }, 5)
+    const { clock, told, watch } = run(source)
+    await clock.advance(5000)
+    expect(told).toEqual([...Array(5).fill('INF_THROTTLED 1000'), 'init', 'initApply fig', 'initDone'])
+    await watch.close()
+  })
+
   it('gives silence up after the watchdog and resumes', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     const { clock, told, watch } = run(source)
@@ -163,11 +172,13 @@ describe('a running watch', () => {
     await watch.close()
   })
 
-  it('gives a connection up that has no headers after 30 s', async () => {
+  it('gives a connection up that has no headers after five minutes, and no sooner', async () => {
     const source = scriptedSource<KubeObject>([fruit('fig')])
     source.stall('list')
     const { clock, told, watch } = run(source)
-    await clock.advance(30_000)
+    await clock.advance(299_999)
+    expect(told).toEqual([])
+    await clock.advance(1)
     expect(told).toEqual(['INF_CONNECT 800'])
     source.stall('list', false)
     await clock.advance(800)

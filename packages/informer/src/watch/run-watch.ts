@@ -6,8 +6,8 @@ import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, ResourceSource, WatchFrame, WatchOptions } from '../api/source.ts'
 import { asWatchError, type WatchError, type WatchStep, withRetry } from '../api/watch-error.ts'
 import { type Clock, nextTurn, systemClock } from '../clock.ts'
-import { type Backoff, exponentialBackoff } from './backoff.ts'
 import { laterLandmark } from './landmark.ts'
+import { createRetryDelays, type RetryDelays } from './retry-delay.ts'
 import { watchStep } from './watch-machine.ts'
 import type { WatchResourceOptions } from './watch-options.ts'
 import {
@@ -55,7 +55,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #settings: WatchSettings
   readonly #clock: Clock
   readonly #random: () => number
-  readonly #backoff: Backoff
+  readonly #delays: RetryDelays
   readonly #life = new AbortController()
   #connection = new AbortController()
   #state = initialWatchState
@@ -67,6 +67,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #asleepUntilMs = Number.POSITIVE_INFINITY
   #toldAliveAtMs = Number.NEGATIVE_INFINITY
   #lastDelayMs = 0
+  #hasResponse = false
 
   constructor(source: ResourceSource<T>, options: WatchResourceOptions, sink: WatchSink<T>) {
     const { clock = systemClock, random = Math.random } = options
@@ -74,7 +75,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#sink = sink
     this.#clock = clock
     this.#random = random
-    this.#backoff = options.backoff ?? exponentialBackoff({ clock, random })
+    this.#delays = createRetryDelays(options.backoff, clock, random)
     this.#settings = settingsOf(options)
     this.#track(this.#guardSilence())
     this.#dispatch({ kind: 'start' })
@@ -95,8 +96,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#state = state
     if (before.phase === 'watching' && state.phase !== 'watching') this.#forgetFailuresAfter(before, context.nowMs)
     // Otherwise each throttled page of a long list would wait twice as long as the one before.
-    if (signal.kind === 'page' && before.listing?.repeats) this.#backoff.reset()
-    const delayMs = this.#delayOf(commands)
+    if (signal.kind === 'page' && before.listing?.repeats) this.#delays.reset()
+    if (signal.kind === 'opened') this.#hasResponse = true
+    const refusal = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
+    const delayMs = this.#delayOf(commands, refusal)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
     if (state.deadlineMs !== undefined && state.deadlineMs < this.#asleepUntilMs) this.#wake.abort()
@@ -126,11 +129,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
-  #delayOf(commands: readonly WatchCommand<T>[]): number | undefined {
+  #delayOf(commands: readonly WatchCommand<T>[], refusal: WatchError | undefined): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
-    // What the server asks for is a lower bound; jitter keeps a fleet from coming back together.
-    this.#lastDelayMs = Math.max(this.#backoff.next(), wait.atLeastMs * (1 + 0.2 * this.#random()))
+    this.#lastDelayMs = this.#delays.next(refusal, wait.atLeastMs)
     return this.#lastDelayMs
   }
 
@@ -139,7 +141,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   // client-go forgets after two minutes only, and is up to a minute late with a server that restarts more often.
   #forgetFailuresAfter({ connection }: WatchState, nowMs: number): void {
     if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(heldMs, this.#lastDelayMs))
-      this.#backoff.reset()
+      this.#delays.reset()
   }
 
   async #wait(delayMs: number): Promise<void> {
@@ -150,6 +152,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   async #read(step: WatchStep, read: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.#connection.abort()
     this.#connection = new AbortController()
+    this.#hasResponse = false
     const { signal } = this.#connection
     if (this.#life.signal.aborted) return
     try {
@@ -249,6 +252,6 @@ function settingsOf(options: WatchResourceOptions): WatchSettings {
     listSemantics: options.listSemantics ?? 'any',
     minWatchTimeoutSeconds: options.minWatchTimeoutSeconds ?? 300,
     idleTimeoutMs: options.idleTimeoutMs ?? 70_000,
-    connectTimeoutMs: options.connectTimeoutMs ?? 30_000,
+    connectTimeoutMs: options.connectTimeoutMs ?? 300_000,
   }
 }

@@ -4,8 +4,12 @@
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
-/** Without a frame for so long while the initial events are awaited, the server is taken not to send their end mark. */
-export const streamingIdleMs = 10_000
+const unmarkedStreamMs = 10_000
+
+/** How long a streamed list may be silent. Where a list can take over, the server is soon taken not to mark the end. */
+export function streamingIdleMs({ settings }: WatchContext): number {
+  return settings.initialList === 'auto' ? unmarkedStreamMs : Math.max(unmarkedStreamMs, settings.connectTimeoutMs)
+}
 
 /** Obtains the state: streamed when the server is believed to do that, else by pages. */
 export function beginState<T>(state: WatchState, context: WatchContext): WatchTransition<T> {

@@ -79,7 +79,7 @@ function opened<T>(state: WatchState, context: WatchContext): WatchTransition<T>
   if (!connection || (phase !== 'streaming' && phase !== 'connecting')) return stay(state)
   const open: WatchState = { ...state, connection: { ...connection, openedAtMs: context.nowMs } }
   if (phase === 'streaming') {
-    const next: WatchState = { ...open, deadlineMs: context.nowMs + streamingIdleMs }
+    const next: WatchState = { ...open, deadlineMs: context.nowMs + streamingIdleMs(context) }
     return { state: next, commands: [{ kind: 'emit', event: initEvent(state) }] }
   }
   return stay(watchDeadline({ ...open, phase: 'watching' }, context))
@@ -114,7 +114,9 @@ function signOfLife(state: WatchState, connection: Connection, isBookmark: boole
     failedResumes: 0,
     hasWaited: false,
   }
-  return state.phase === 'streaming' ? { ...alive, deadlineMs: nowMs + streamingIdleMs } : watchDeadline(alive, context)
+  return state.phase === 'streaming'
+    ? { ...alive, deadlineMs: nowMs + streamingIdleMs(context) }
+    : watchDeadline(alive, context)
 }
 
 function pageDone<T>(

@@ -16,7 +16,7 @@ export interface WatchResourceOptions {
   readonly minWatchTimeoutSeconds?: number
   /** A watch is resumed on a new connection after this long without a frame; default 70 000. Bookmarks come every 60 s. */
   readonly idleTimeoutMs?: number
-  /** Until response headers; default 30 000. */
+  /** Until response headers; default 300 000, because asking a slow server again only adds to its load. */
   readonly connectTimeoutMs?: number
   readonly backoff?: Backoff
   readonly clock?: Clock

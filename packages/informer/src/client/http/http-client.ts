@@ -167,8 +167,7 @@ function transportError(thrown: unknown, request: HttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)
   const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
-  // The error for a name with several addresses has a code and no message.
-  const message = `${label(request)}: ${(thrown instanceof Error ? thrown.message : String(thrown)) || code}`
+  const message = `${label(request)}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
   return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
 }
 

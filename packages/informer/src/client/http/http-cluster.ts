@@ -11,7 +11,8 @@ import type { Login } from './login.ts'
 import { printQuery } from './print-query.ts'
 import { withRateLimit, withRetries } from './throttle.ts'
 
-const requestTimeoutMs = 30_000
+/** Longer than the API server's own limit of 60 s. */
+const requestTimeoutMs = 70_000
 
 /** A cluster that talks to the login's server. */
 export function createHttpCluster(login: Login, options: HttpClientOptions = {}): Cluster {

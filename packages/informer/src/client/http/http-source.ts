@@ -11,7 +11,7 @@ import { readFrames } from './read-frames.ts'
 import { readPage } from './read-page.ts'
 
 /** A list that sends nothing for so long is given up (a watch is judged by the watch machine). */
-const listIdleMs = 60_000
+const listIdleMs = 300_000
 
 /** The source of a resource within a scope. */
 export function createHttpSource<T extends KubeObject>(

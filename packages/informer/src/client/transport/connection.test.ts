@@ -73,11 +73,53 @@ describe.each([
     await once(response, 'close')
   })
 
+  it.each([1000, 60_000])(
+    'keeps a response of %i bytes that was not read before its connection closed',
+    async (size) => {
+      const { connection, socket } = await start(protocol, open, (_request, response) =>
+        response.once('close', () => setTimeout(() => socket.end())).end('x'.repeat(size)),
+      )
+      const [{ body }] = await Promise.all([connection.send(request()), once(socket, 'close')])
+      if (connection.isMultiplexed) await connection.closed
+      expect(await text(body)).toHaveLength(size)
+    },
+  )
+
   it('fails its request and takes no other once it is cut', async () => {
     const { connection, socket } = await start(protocol, open, () => setImmediate(() => socket.destroy()))
     await expect(connection.send(request())).rejects.toHaveProperty('code', 'ECONNRESET')
     await connection.closed
     expect(connection.canSend()).toBe(false)
+  })
+})
+
+describe('an HTTP/2 response that nobody reads yet', () => {
+  const size = 900_000
+  const endings = [
+    ['the socket closes', ({ socket }) => socket.end()],
+    ['the server says goodbye', ({ session }) => session.destroy()],
+    ['the server reports an error', ({ session }) => session.goaway(http2.constants.NGHTTP2_INTERNAL_ERROR)],
+  ]
+  async function endAfter(method, end) {
+    const { connection, server, socket } = await start(http2, openHttp2, () => {})
+    const sent = connection.send(request())
+    const [, response] = await once(server, 'request')
+    const { session } = response.stream
+    await new Promise((resolve) => response[method]('x'.repeat(size), resolve))
+    const { body } = await sent
+    await new Promise((resolve) => session.ping(resolve))
+    end({ socket, session })
+    await connection.closed
+    for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate)
+    return text(body)
+  }
+
+  it.each(endings)('is kept if it is whole when %s', async (_name, end) => {
+    expect(await endAfter('end', end)).toHaveLength(size)
+  })
+
+  it.each(endings)('fails if it is not whole when %s', async (_name, end) => {
+    await expect(endAfter('write', end)).rejects.toThrow()
   })
 })
 

@@ -1,15 +1,24 @@
 // Opens one connection: TCP, the proxy's tunnel, TLS, and then the protocol that the server chose.
 
 import { once } from 'node:events'
-import { connect as connectTcp, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { cancellable } from './cancellable.ts'
-import type { Connection } from './connection.ts'
-import { http1Connection, keepAliveMs } from './http1.ts'
+import { connectTcp } from './connect-tcp.ts'
+import { type Connection, connectionError } from './connection.ts'
+import { http1Connection } from './http1.ts'
 import { http2Connection } from './http2.ts'
 import type { Environment } from './proxy-of.ts'
 import { proxyTrust, serverTrust, type TlsMaterial } from './trust.ts'
 import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
+
+/** The limits of client-go's transport/cache.go and Go's net/http. For the settings, they are those of its health check. */
+const limitsMs = {
+  'the TCP connection': 30_000,
+  'the TLS handshake': 10_000,
+  "the proxy's tunnel": 60_000,
+  'the HTTP/2 settings': 45_000,
+}
 
 /** How a server is reached. */
 export interface Route {
@@ -30,25 +39,24 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   const direct = { headers: { host: server.host }, pathPrefix: '' }
 
-  const negotiate = async (tcp: Socket): Promise<Connection> => {
-    await once(tcp, 'connect')
-    const socket = toProxy ? await handshake(tcp, toProxy) : tcp
+  const negotiate = async (tcp: Socket, signal: AbortSignal): Promise<Connection> => {
+    const socket = toProxy ? await step('the TLS handshake', signal, () => handshake(tcp, toProxy)) : tcp
     if (proxy && !isSocks(proxy) && !toServer)
       return http1Connection(socket, {
         headers: { ...direct.headers, ...proxyHeaders(proxy) },
         pathPrefix: server.origin,
       })
-    if (proxy) await openTunnel(socket, proxy, server)
+    if (proxy) await step("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
     if (!toServer) return http1Connection(socket, direct)
-    const secure = await handshake(socket, { ...toServer, ALPNProtocols })
-    return secure.alpnProtocol === 'h2' ? http2Connection(secure, server.origin) : http1Connection(secure, direct)
+    const secure = await step('the TLS handshake', signal, () => handshake(socket, { ...toServer, ALPNProtocols }))
+    if (secure.alpnProtocol !== 'h2') return http1Connection(secure, direct)
+    return step('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
   return async (signal) => {
-    const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }
-    // An error also reaches whatever is using the socket.
-    const tcp = connectTcp({ ...socketAddress(proxy ?? server), ...options }).on('error', () => undefined)
+    const { host, port } = socketAddress(proxy ?? server)
+    const tcp = await step('the TCP connection', signal, (stop) => connectTcp(host, port, stop))
     try {
-      return await cancellable([signal], () => negotiate(tcp))
+      return await negotiate(tcp, signal)
     } catch (error) {
       tcp.destroy()
       throw error
@@ -56,8 +64,27 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
   }
 }
 
+async function step<T>(
+  name: keyof typeof limitsMs,
+  signal: AbortSignal,
+  run: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const limit = new AbortController()
+  const timer = setTimeout(() => limit.abort(), limitsMs[name])
+  try {
+    return await cancellable([signal, limit.signal], run)
+  } catch (error) {
+    if (!limit.signal.aborted) throw error
+    throw connectionError('ETIMEDOUT', `timed out after ${limitsMs[name] / 1000} s waiting for ${name}`)
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
 async function handshake(socket: Socket, options: ConnectionOptions): Promise<TLSSocket> {
   const secure = connectTls({ ...options, socket }).on('error', () => undefined)
+  // After a reset at the end of the handshake, Node may never finish a write, and so never close the socket by itself.
+  secure.once('end', () => secure.destroy())
   await once(secure, 'secureConnect')
   return secure
 }

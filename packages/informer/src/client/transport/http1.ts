@@ -59,9 +59,9 @@ function exchange(agent: Agent, target: Http1Target, wire: WireRequest): Promise
     const cancel = (): void => void (response?.complete ? response.resume() : abort())
     signal.addEventListener('abort', abort)
     request.once('close', () => signal.removeEventListener('abort', abort))
-    request.setTimeout(idleTimeoutMs, () =>
-      request.destroy(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)),
-    )
+    request.setTimeout(idleTimeoutMs, () => {
+      if (!response?.complete) request.destroy(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`))
+    })
     request.on('error', reject)
     request.once('response', (message) => {
       // The reader of the body gets the error; until there is one, it must not end the process.

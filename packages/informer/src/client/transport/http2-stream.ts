@@ -8,7 +8,9 @@ import { connectionError, errorCode, type WireRequest, type WireResponse } from 
 /** A request under way. */
 export interface Exchange {
   readonly response: Promise<WireResponse>
-  /** Fails the request or the rest of its body. */
+  /** Takes a response that has arrived whole out of Node's stream, which drops it when the connection ends. */
+  keepIfWhole(): void
+  /** Fails the request or the rest of its body, unless that has arrived. */
   fail(error: Error): void
 }
 
@@ -21,7 +23,19 @@ export interface Exchange {
 export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Exchange {
   const { signal, idleTimeoutMs = 0 } = request
   const body = new PassThrough()
-  const fail = (error: Error): void => void (body.writableEnded || body.destroy(error))
+  let hasResponse = false
+  // A stream also ends when it is cancelled or its socket closes.
+  const isIntact = (): boolean => hasResponse && !stream.rstCode && !stream.destroyed
+  const keepIfWhole = (): void => {
+    if (!body.writable || !stream.closed || !isIntact()) return
+    stream.unpipe(body)
+    for (let chunk = stream.read(); chunk !== null; chunk = stream.read()) body.write(chunk)
+    body.end()
+  }
+  const fail = (error: Error): void => {
+    keepIfWhole()
+    if (!body.writableEnded) body.destroy(error)
+  }
   const cancel = (): void => void body.destroy(abortError())
   const onLost = (error: Error = lostError()): void => {
     const isRefused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM
@@ -37,9 +51,8 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
     })
   })
   stream.on('error', onLost).once('close', onLost)
-  let hasResponse = false
-  // A stream also ends when it is cancelled or its socket closes. This listener must precede Node's own, which destroys it.
-  stream.once('end', () => (hasResponse && !stream.rstCode && !stream.destroyed ? body.end() : onLost()))
+  // This listener must precede Node's own, which destroys the stream.
+  stream.once('end', () => (isIntact() ? body.end() : onLost()))
   stream.pipe(body, { end: false })
   stream.setTimeout(idleTimeoutMs, () => fail(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)))
   if (request.body !== undefined) stream.end(request.body)
@@ -50,7 +63,7 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
       resolve({ statusCode: headers[':status'] ?? 0, headers, body, cancel })
     })
   })
-  return { response, fail }
+  return { response, keepIfWhole, fail }
 }
 
 /** The error of a request whose stream or connection went away. */

@@ -3,15 +3,16 @@
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { abortError } from './cancellable.ts'
 import { type Connection, connectionError } from './connection.ts'
 import { type Exchange, lostError, startExchange } from './http2-stream.ts'
 
 // Silence is counted in ticks, so that a blocked event loop does not look like a dead server. That gives a ping after 20 to
-// 25 s, within the idle timeout of common load balancers, and 15 s for its answer. client-go has 30 s and 15 s.
+// 25 s, within the idle timeout of common load balancers, and the end after 45 to 50 s. client-go has 30 s and 45 s.
 const tickMs = 5000
 const pingAtTick = 4
-const deadAtTick = 7
+const deadAtTick = 9
 /** The most that a slow reader holds, and that a large list can queue ahead of another response. */
 const streamWindowBytes = 1 << 20
 /** As in Go: so large that only the windows of the streams count. */
@@ -20,8 +21,9 @@ const connectionWindowBytes = 1 << 30
 /** Speaks HTTP/2 on a connected socket. Resolves when the server has sent its limits. */
 export async function http2Connection(socket: Socket, origin: string): Promise<Connection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
+  const wire = withoutHandle(socket)
   const session = connect(origin, {
-    createConnection: () => withoutHandle(socket),
+    createConnection: () => wire,
     settings: { enablePush: false, initialWindowSize: streamWindowBytes },
     maxSessionMemory: connectionWindowBytes >> 20,
   })
@@ -30,6 +32,9 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
     session.on('error', reject).once('remoteSettings', resolve)
     socket.on('error', reject)
     void closed.then(() => reject(lostError()))
+  }).catch((error: unknown) => {
+    wire.destroy()
+    throw error
   })
   session.setLocalWindowSize(connectionWindowBytes)
 
@@ -49,18 +54,23 @@ export async function http2Connection(socket: Socket, origin: string): Promise<C
     if (ticks === deadAtTick) destroy(connectionError('ETIMEDOUT', 'the API server did not answer an HTTP/2 ping'))
     else if (ticks === pingAtTick) ping(session)
   })
-  socket.once('error', destroy)
   session.once('close', () => destroy(lostError()))
-  void closed.then(() => {
+  // After a GOAWAY with an error, Node destroys every stream.
+  session.on('goaway', () => {
+    for (const exchange of open) exchange.keepIfWhole()
+  })
+  void closed.then(async () => {
     clearInterval(timer)
-    destroy(lostError())
+    await parsed(wire)
+    destroy(socket.errored ?? lostError())
+    wire.destroy()
   })
   release()
   return {
     isMultiplexed: true,
     closed,
     canSend: () => {
-      const isOpen = !isRetired && !session.closed && !session.destroyed
+      const isOpen = !isRetired && !socket.destroyed && !session.closed && !session.destroyed
       return isOpen && open.size < (session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY)
     },
     send: (request) => {
@@ -96,8 +106,16 @@ function withoutHandle(socket: Socket): Duplex {
       socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), () => done())
     },
   })
-  socket.on('data', (chunk) => stream.push(chunk)).once('close', () => stream.destroy())
+  socket.on('data', (chunk) => stream.push(chunk))
   return stream
+}
+
+/** Resolves when the session has read all that arrived. It pauses during each write, until the next turn of the event loop. */
+async function parsed(wire: Duplex): Promise<void> {
+  for (let quietTurns = 0; quietTurns < 2 && !wire.destroyed; ) {
+    await nextTurn()
+    quietTurns = wire.readableLength + wire.writableLength === 0 ? quietTurns + 1 : 0
+  }
 }
 
 function onSilence(socket: Socket, report: (ticks: number) => void): NodeJS.Timeout {

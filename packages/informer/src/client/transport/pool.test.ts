@@ -1,10 +1,8 @@
 import { getEventListeners, once } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { afterEach, expect, it, vi } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { connectionError } from './connection.ts'
 import { ConnectionPool } from './pool.ts'
-
-afterEach(() => vi.useRealTimers())
 
 /** A pool of scripted connections, which are `open`, `retired` or `destroyed`. */
 function poolOf(overrides = {}) {
@@ -66,6 +64,23 @@ it.each([
   expect(send).toHaveBeenCalledTimes(times)
 })
 
+it.each([
+  ['GET', 'ECONNRESET', 2],
+  ['GET', 'ETIMEDOUT', 1],
+  // The server may have applied a write whose connection was lost.
+  ...['POST', 'PUT', 'PATCH', 'DELETE'].flatMap((method) => [
+    [method, 'ECONNRESET', 1],
+    [method, 'REFUSED_STREAM', 2],
+  ]),
+])('sends a %s that meets %s on a reused connection %i times', async (method, code, times) => {
+  const send = vi.fn().mockResolvedValue({ body: new PassThrough() })
+  const { pool } = poolOf({ send })
+  await pool.send(get())
+  send.mockClear().mockRejectedValueOnce(connectionError(code, 'lost'))
+  const [{ status }] = await Promise.allSettled([pool.send({ ...get(), method })])
+  expect([send.mock.calls.length, status]).toEqual([times, times === 1 ? 'rejected' : 'fulfilled'])
+})
+
 it('sends no aborted request on an open connection', async () => {
   const { pool } = poolOf()
   await pool.send(get())
@@ -85,19 +100,16 @@ it.each([
 })
 
 it.each([
-  ['after 30 s', () => vi.advanceTimersByTime(1)],
   ['when its last request gives up', (_pool, stop) => stop.abort()],
   ['at close()', (pool) => pool.close()],
 ])('stops a dial %s', async (_when, act) => {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const dial = vi.fn((signal) => once(signal, 'abort').then(() => Promise.reject(signal.reason)))
   const [pool, stop] = [new ConnectionPool(dial), new AbortController()]
   const sent = pool.send(get(stop.signal)).catch((error) => error.message)
   const [signal] = dial.mock.lastCall
-  vi.advanceTimersByTime(29_999)
   expect(signal.aborted).toBe(false)
   act(pool, stop)
   await new Promise(setImmediate)
-  expect([signal.aborted, vi.getTimerCount()]).toEqual([true, 0])
+  expect(signal.aborted).toBe(true)
   expect(await sent).toContain('aborted')
 })

@@ -7,8 +7,6 @@ import type { Dial } from './dial.ts'
 
 /** A request that is given up after waiting this long for headers casts doubt on its connection. */
 const suspectAfterMs = 1000
-/** client-go: 30 s for TCP, and 10 s for TLS. */
-const dialTimeoutMs = 30_000
 const maxRepeats = 3
 
 interface Dialing {
@@ -112,13 +110,9 @@ export class ConnectionPool {
 
   #startDialing(): Dialing {
     const stop = new AbortController()
-    const timer = setTimeout(() => stop.abort(), dialTimeoutMs)
     const opened = this.#dial(stop.signal)
       .then((connection) => this.#add(connection))
-      .finally(() => {
-        clearTimeout(timer)
-        this.#dialings.delete(dialing)
-      })
+      .finally(() => this.#dialings.delete(dialing))
     const dialing: Dialing = { opened, stop, waiters: 0 }
     this.#dialings.add(dialing)
     return dialing

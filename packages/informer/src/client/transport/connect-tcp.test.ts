@@ -1,0 +1,43 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { raceAddresses } from './connect-tcp.ts'
+
+beforeEach(() => vi.useFakeTimers())
+afterEach(() => vi.useRealTimers())
+
+/** Each address answers after so many ms, fails after a negative number, or does neither. */
+async function race(plan, signal = new AbortController().signal) {
+  const startMs = Date.now()
+  const log = []
+  const note = (text) => log.push(`${Date.now() - startMs} ${text}`)
+  const attempt = (address, stop) =>
+    new Promise((resolve, reject) => {
+      note(`try ${address}`)
+      stop.addEventListener('abort', () => {
+        note(`stop ${address}`)
+        reject('stopped')
+      })
+      const ms = plan[address]
+      if (ms !== undefined) setTimeout(ms > 0 ? resolve : reject, Math.abs(ms), address)
+    })
+  raceAddresses(Object.keys(plan), attempt, signal).then(
+    (address) => note(`connected ${address}`),
+    (error) => note(`failed ${error}`),
+  )
+  await vi.runAllTimersAsync()
+  return log.join(', ')
+}
+
+it.each([
+  ['a near address is the only one tried', { a: 10, b: 10 }, '0 try a, 10 connected a'],
+  ['a distant address outlasts one without a route', { a: 640, b: -1 }, '0 try a, 300 try b, 640 connected a'],
+  ['a silent address costs 300 ms', { a: undefined, b: 10 }, '0 try a, 300 try b, 310 stop a, 310 connected b'],
+  ['a refusal costs no wait', { a: -5, b: 10 }, '0 try a, 5 try b, 15 connected b'],
+  ['the first error is reported', { a: -5, b: -5 }, '0 try a, 5 try b, 10 failed a'],
+  ['the other family comes second', { '::1': -1, '::2': -1, a: -1 }, '0 try ::1, 1 try a, 2 try ::2, 3 failed ::1'],
+])('%s', async (_name, plan, expected) => expect(await race(plan)).toBe(expected))
+
+it('tries no further address once it is aborted', async () => {
+  const stop = new AbortController()
+  setTimeout(() => stop.abort(), 100)
+  expect(await race({ a: undefined, b: 10 }, stop.signal)).toBe('0 try a, 100 stop a, 100 failed stopped')
+})
