@@ -172,9 +172,9 @@ export const commonCases = [
   ["a CA in the system's bundle", { cluster: noCa, env: systemCa }, 'ann'],
   ["a CA in the system's directories", { cluster: noCa, env: { SSL_CERT_DIR: '<home>/none:<home>/account' } }, 'ann'],
   ['no verification', { cluster: insecure }, 'ann'],
-  ['a wrong server name', { cluster: { 'tls-server-name': 'other.invalid' } }, /not for other.invalid/],
+  ['a wrong server name', { cluster: { 'tls-server-name': 'other.invalid' } }, /not other.invalid/],
   ['an address as server name', { cluster: { 'tls-server-name': '192.0.2.1' } }, 'ann'],
-  ['a wrong address as server name', { cluster: { 'tls-server-name': '192.0.2.2' } }, /not for 192.0.2.2/],
+  ['a wrong address as server name', { cluster: { 'tls-server-name': '192.0.2.2' } }, /not 192.0.2.2/],
   [
     'a server name with a final dot',
     { cluster: { server: 'https://<teleport>', 'tls-server-name': 'api.invalid.' } },
@@ -228,7 +228,7 @@ export const commonCases = [
   [
     'a proxy and a wrong server name',
     through('http://<http>', { 'tls-server-name': 'other.invalid' }),
-    /not for other/,
+    /not other/,
   ],
   ['a proxy and no verification', through('http://<http>', insecure), 'ann'],
   [

@@ -8,10 +8,9 @@ import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { divideMemory, emptyReply, encodeReply, queryOf, rrType } from '@kubewire/dns-core'
+import { checkName } from '@kubewire/informer/internal'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
-import { checkName } from './check-name.ts'
-import { systemRoots } from './system-roots.ts'
 import { createUpstreamClient } from './upstream.ts'
 import { UpstreamTls } from './upstream-tls.ts'
 
@@ -104,11 +103,6 @@ it.each([
   ['root', 'root.test', false],
 ])('the certificate %s is valid for %s: %s', (file, name, isValid) => {
   expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
-})
-
-it("trusts none of Node's authorities once SSL_CERT_FILE is set, even if that file is missing", () => {
-  createClient()
-  expect(systemRoots()).toEqual([])
 })
 
 it('shares no client certificate between directives that have the same CA', () => {

@@ -3,8 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
-import { checkName } from './check-name.ts'
-import { certificatesIn, systemRoots } from './system-roots.ts'
+import { certificatesIn, checkName, systemAuthorities } from '@kubewire/informer/internal'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
 
@@ -52,7 +51,7 @@ export class UpstreamTls {
 }
 
 function createContext({ cert, key, ca }: TlsFiles): SecureContext {
-  const roots = ca === undefined ? systemRoots() : certificatesIn(read(ca, `error reading ${ca}`))
+  const roots = ca === undefined ? systemAuthorities() : certificatesIn(read(ca, `error reading ${ca}`))
   if (ca !== undefined && roots.length === 0) throw new Error(`could not read root certs: no certificate in ${ca}`)
   const failure = 'could not load TLS cert'
   const pair = cert === undefined || key === undefined ? {} : { cert: read(cert, failure), key: read(key, failure) }

@@ -1,10 +1,9 @@
-// The one place that decides which TLS peers are trusted, with or without a proxy. The rules are those of Go's crypto/x509.
+// Which authorities and which name apply to the API server and to a proxy before it.
 
-import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
-import { type ConnectionOptions, createSecureContext, type PeerCertificate } from 'node:tls'
+import { type ConnectionOptions, createSecureContext } from 'node:tls'
+import { checkName, systemAuthorities } from './go-trust.ts'
 import type { Environment } from './proxy-of.ts'
-import { systemAuthorities } from './system-authorities.ts'
 
 /** TLS options of a connection, as `node:tls` names them. */
 export interface TlsMaterial {
@@ -43,17 +42,6 @@ function trust(host: string, authorities: () => Authorities, material: TlsMateri
     rejectUnauthorized: isVerified,
     // RFC 6066 §3: neither an address nor a final dot in SNI.
     ...(isIP(name) ? {} : { servername: name }),
-    checkServerIdentity: (_host, peer) => nameError(name, peer),
+    checkServerIdentity: (_host, peer) => checkName(name, peer.raw),
   }
-}
-
-// Node would also accept the Common Name.
-function nameError(name: string, peer: PeerCertificate): Error | undefined {
-  const certificate = new X509Certificate(peer.raw)
-  const match = isIP(name)
-    ? certificate.checkIP(name)
-    : certificate.checkHost(name, { subject: 'never', partialWildcards: false })
-  if (match !== undefined) return undefined
-  const message = `the certificate is valid for ${certificate.subjectAltName ?? 'no name'}, not for ${name}`
-  return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
 }

@@ -1,0 +1,34 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { systemAuthorities } from './go-trust.ts'
+
+const pem = (text) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----`
+
+it('has authorities by default', () => {
+  expect(systemAuthorities({ SSL_CERT_FILE: '', SSL_CERT_DIR: '/dev/null' }).length).toBeGreaterThan(50)
+})
+
+it('takes each certificate that the variables name once, and no other', () => {
+  const root = mkdtempSync(join(tmpdir(), 'authorities-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  mkdirSync(join(root, 'certs/directory'), { recursive: true })
+  const files = {
+    bundle: `# a\n${pem('a')}\n${pem('b')}`,
+    'certs/b': pem('b'),
+    'certs/c': pem('c'),
+    'certs/README': 'text',
+  }
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text)
+
+  const trusted = (file, directories, extra) =>
+    systemAuthorities({
+      SSL_CERT_FILE: join(root, file),
+      SSL_CERT_DIR: directories.map((name) => join(root, name)).join(':'),
+      NODE_EXTRA_CA_CERTS: join(root, extra),
+    })
+  expect(trusted('none', ['none'], 'none')).toEqual([])
+  expect(trusted('none', ['none'], 'certs/c')).toEqual([pem('c')])
+  expect(trusted('bundle', ['none', 'certs'], 'none')).toEqual([pem('a'), pem('b'), pem('c')])
+})
