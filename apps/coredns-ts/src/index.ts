@@ -2,7 +2,8 @@
 
 import { createDaemonLog } from './daemon-log.ts'
 import { freePort } from './free-port.ts'
-import { type ServeOptions, type Serving, serve } from './serve.ts'
+import { type Serving, serve } from './serve.ts'
+import type { ServeOptions } from './serve-options.ts'
 
 /**
  * Starts the server that the coredns-ts daemon runs. It resolves once the server listens, which is after the first lists

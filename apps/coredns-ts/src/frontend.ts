@@ -1,0 +1,85 @@
+// The DNS and HTTP ports of the process, and the configuration that answers on them.
+
+import type { HealthConfig } from '@kubewire/dns-core'
+import { onUnusedPorts } from './free-port.ts'
+import { InFlight } from './in-flight.ts'
+import { configsOf, type Instance } from './instance.ts'
+import { createRequestCounter } from './metrics/count-requests.ts'
+import type { HttpState } from './metrics/http-routes.ts'
+import { createHttpServers } from './metrics/http-servers.ts'
+import { recordInstance } from './metrics/record-instance.ts'
+import { sumExpositions } from './metrics/sum-expositions.ts'
+import { checkAddresses, createOpenListeners } from './open-listeners.ts'
+import type { ProcessParts } from './process-parts.ts'
+import type { ServeOptions } from './serve-options.ts'
+
+/** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
+const drainMs = 5000
+
+/** The open ports. */
+export interface Frontend {
+  running(): Instance
+  /** Opens the HTTP ports, waits for the first lists, and opens the DNS ports. If it rejects, everything is closed. */
+  open(): Promise<void>
+  /** Makes another configuration answer, or rejects with nothing changed. */
+  switchTo(next: Instance): Promise<void>
+  /** Sleeps for the longest lameduck while still serving, answers the queries in flight, then closes everything. */
+  shutDown(): Promise<void>
+}
+
+/** No port is open before `open`. */
+export function createFrontend(first: Instance, parts: ProcessParts, { group, isExclusive }: ServeOptions): Frontend {
+  const { log, metrics } = parts
+  let running = first
+  const state: HttpState = {
+    server: first.server,
+    isListening: false,
+    isShuttingDown: false,
+    metricsText: group === undefined ? parts.metricsText : async () => sumExpositions(await group.gather('metrics')),
+    ...(group === undefined ? {} : { waiting: async () => (await group.gather('waiting')).flat() }),
+  }
+  const ways = { backend: parts.udpBackend(), checksPorts: group === undefined || group.isFirst }
+  const inFlight = new InFlight(parts.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
+  const listeners = createOpenListeners({ ...parts, ways, inFlight, count: createRequestCounter(metrics) })
+  const http = createHttpServers(state, log, metrics)
+
+  const answerWith = async (next: Instance): Promise<void> => {
+    await listeners.switchTo(next.server)
+    if (!next.hasSynced()) log.warn('plugin/kubernetes: starting server with unsynced Kubernetes API')
+    running = next
+    state.server = next.server
+    state.isListening = true
+    next.onListening()
+    recordInstance(metrics, next)
+  }
+  return {
+    running: () => running,
+    async open() {
+      try {
+        await http.switchTo(first.server)
+        await first.waitForClusters()
+        await (isExclusive ? onUnusedPorts(first.server, () => answerWith(first)) : answerWith(first))
+      } catch (error) {
+        await http.close()
+        await first.close()
+        throw error
+      }
+    },
+    async switchTo(next) {
+      await checkAddresses(next.server)
+      await http.switchTo(next.server, () => answerWith(next))
+    },
+    async shutDown() {
+      state.isShuttingDown = true
+      const lameduckMs = Math.max(0, ...configsOf<HealthConfig>(running, 'health').map((config) => config.lameduckMs))
+      if (lameduckMs > 0) {
+        log.info(`plugin/health: Going into lameduck mode for ${lameduckMs / 1000}s`)
+        await new Promise((resolve) => setTimeout(resolve, lameduckMs))
+      }
+      await inFlight.drain(drainMs)
+      await listeners.close()
+      await http.close()
+      await running.close()
+    },
+  }
+}

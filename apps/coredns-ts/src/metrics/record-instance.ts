@@ -1,0 +1,36 @@
+// The metrics that describe the running configuration.
+
+import type { Instance } from '../instance.ts'
+import type { MetricStore } from './metric-store.ts'
+
+/** Plugins that only set something; CoreDNS does not list them. */
+const withoutHandler: ReadonlySet<string> = new Set([
+  'root',
+  'https',
+  'timeouts',
+  'multisocket',
+  'reload',
+  'bind',
+  'debug',
+  'ready',
+  'health',
+  'tls',
+])
+
+/** Replaces those of the configuration before. */
+export function recordInstance(metrics: MetricStore, { server, hash }: Instance): void {
+  metrics.forget(['coredns_plugin_enabled', 'coredns_reload_version_info', 'coredns_build_info'])
+  metrics.set('coredns_build_info', ['1.15.0', '', process.version], 1)
+  metrics.set('coredns_reload_version_info', ['sha512', hash], 1)
+  for (const { blocks, scheme, port, bind } of server.listeners) {
+    for (const { plan, view, plugins } of blocks) {
+      if (!plugins.some(({ name }) => name === 'prometheus')) continue
+      for (const zone of plan.facts.zones) {
+        for (const { name } of plugins) {
+          if (withoutHandler.has(name)) continue
+          metrics.set('coredns_plugin_enabled', [`${scheme}://${bind[0] ?? ''}:${port}`, zone, view, name], 1)
+        }
+      }
+    }
+  }
+}

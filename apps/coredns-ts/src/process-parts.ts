@@ -1,0 +1,74 @@
+// What lives as long as the process, whichever Corefile runs: metrics, the watches of the cluster, timers and limits.
+
+import { createMetrics } from '@kubewire/daemon-kit'
+import { createContactMetric, type TrackContact } from '@kubewire/daemon-kit/internal'
+import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core'
+import { monotonicMs } from './clock.ts'
+import { connectAccess } from './connect-access.ts'
+import type { InstanceOptions } from './instance.ts'
+import { createMetricStore, type MetricStore } from './metrics/metric-store.ts'
+import { memoryLimitBytes } from './process-memory.ts'
+import type { ServeOptions } from './serve-options.ts'
+import { shareClusters } from './shared-clusters.ts'
+import { chooseUdpBackend } from './udp/choose-udp-backend.ts'
+import type { UdpBackend } from './udp/udp-backend.ts'
+import { watchCluster } from './watch-cluster.ts'
+import { watchObjects } from './watch-objects.ts'
+
+/** What every configuration is started with. */
+export interface ProcessParts extends InstanceOptions {
+  readonly boundary: ErrorBoundary
+  /** All metrics of this process, in Prometheus' format. */
+  metricsText(): Promise<string>
+}
+
+/** Opens nothing yet. */
+export function createProcessParts(options: ServeOptions): ProcessParts {
+  const { log, defaultPort, extension, plugins = [], fatal } = options
+  const metrics = createMetricStore(metricDefinitions)
+  const processMetrics = createMetrics()
+  // rate() misses the first increase of a series that does not start at 0.
+  for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
+  log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
+
+  const boundary = createErrorBoundary({ metrics, nowMs: monotonicMs, log: (_level, message) => log.error(message) })
+  const runTimer = boundary.guard('timer', (callback: () => void) => callback())
+  let backend: UdpBackend | undefined
+  return {
+    log,
+    defaultPort,
+    extension,
+    plugins,
+    fatal,
+    metrics,
+    boundary,
+    limits: divideMemory(memoryLimitBytes(options.workers)),
+    leaseClusters: watchClusters(options, metrics, boundary, createContactMetric(processMetrics)),
+    metricsText: async () => `${metrics.text()}${await processMetrics.text()}`,
+    schedule(delayMs, callback) {
+      const timer = setTimeout(runTimer, delayMs, callback)
+      return () => clearTimeout(timer)
+    },
+    // The native part takes its time to load, so that waits until the first lists have been asked for.
+    udpBackend() {
+      backend ??= chooseUdpBackend(options.udpBackend)
+      return backend
+    },
+  }
+}
+
+function watchClusters(
+  { log, cluster: defaultAccess }: ServeOptions,
+  metrics: MetricStore,
+  boundary: ErrorBoundary,
+  trackContact: TrackContact,
+): InstanceOptions['leaseClusters'] {
+  return shareClusters({
+    connect(access) {
+      const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
+      return connectAccess(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
+    },
+    watch: (cluster, request, index) => watchCluster(cluster, request, index, { log, metrics, boundary }),
+    watchObjects: (cluster, resource) => watchObjects(cluster, resource, log),
+  })
+}

@@ -1,0 +1,52 @@
+// Opens the health and metrics ports that the configuration names.
+
+import { type Node, objectKey } from '@kubewire/kube-model'
+import { recordEvent } from '../events.ts'
+import type { Shared } from '../shared.ts'
+import { isNodeEligible } from './proxy-health.ts'
+import { listenUntilBound, serveHealth, serveMetrics } from './servers.ts'
+
+/** With `bindAddressHardFail`, it rejects if an address is taken. Otherwise that server keeps trying in the background. */
+export async function startServers(shared: Shared): Promise<void> {
+  const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = shared
+  const { configuration, log, shutdown } = options
+  const node = (): Node | undefined => nodeInformer.store.getByKey(objectKey(undefined, nodeName))
+  const common = {
+    configuration,
+    process: options.process,
+    metrics,
+    clock,
+    wallMs: Date.now,
+    log,
+    health: () => state.health,
+    hasSynced: () => state.hasSynced,
+    isNodeEligible: () => isNodeEligible(node()),
+  }
+  const binding = { clock, log, isFatal: configuration.bindAddressHardFail, signal: shutdown.signal }
+  const start = async (name: 'healthz' | 'metrics', listen: () => ReturnType<typeof serveHealth>): Promise<void> => {
+    try {
+      const server = await listenUntilBound(name, listen, binding)
+      if (server !== undefined) shutdown.defer(name, () => server.close())
+    } catch (error) {
+      const note = `${name} server failed: ${error instanceof Error ? error.message : String(error)}`
+      await recordEvent(cluster, nodeName, serverEvent(nodeName, name, note), Date.now(), log)
+      throw new Error(note)
+    }
+  }
+  const servers = [
+    ...(configuration.healthzBindAddress === '' ? [] : [start('healthz', () => serveHealth(common))]),
+    ...(configuration.metricsBindAddress === '' ? [] : [start('metrics', () => serveMetrics(common))]),
+  ]
+  // An address that is taken must not hold up the rules unless the configuration says that it is fatal.
+  if (configuration.bindAddressHardFail) await Promise.all(servers)
+}
+
+function serverEvent(nodeName: string, server: 'healthz' | 'metrics', note: string) {
+  return {
+    type: 'Warning',
+    reason: server === 'healthz' ? 'FailedToStartProxierHealthcheck' : 'FailedToStartMetricServer',
+    action: 'StartKubeProxy',
+    note,
+    regarding: { kind: 'Node', name: nodeName },
+  } as const
+}

@@ -1,0 +1,41 @@
+// Before the first rule: checks the configuration against the Node and the kernel, and writes the kernel's settings.
+
+import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
+import { ipvsChanges } from '@kubewire/iptables-gen/internal'
+import type { Node } from '@kubewire/kube-model'
+import { hasIpvsInterface } from './kernel/ipvs-cleanup.ts'
+import { type UsableFamily, usableFamilies, writeSysctls } from './kernel/platform.ts'
+import { needsRouteLocalnet, readSysctl, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
+import type { ServeOptions } from './shared.ts'
+import { checkStart } from './start-checks.ts'
+
+/** What the rules depend on, beside the cluster's objects. */
+export interface PreparedNode {
+  readonly nodeIps: NodeIps
+  readonly families: readonly UsableFamily[]
+  readonly isTcpLiberal: boolean
+}
+
+/** Logs the warnings. Rejects when the node cannot be served. */
+export async function prepareNode(node: Node | undefined, options: ServeOptions): Promise<PreparedNode> {
+  const { configuration, log } = options
+  const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
+  await writeSysctls(configuration, log)
+  const families = await usableFamilies(configuration.mode, nodeIps, log, options.nftablesLayout)
+  const podCidrs = node?.spec?.podCIDRs ?? []
+  const facts = {
+    configuration,
+    podCidrs,
+    families: families.map((one) => one.family),
+    primaryFamily: nodeIps.primaryFamily,
+  }
+  const { warnings, fatal } = checkStart(facts)
+  for (const warning of warnings) log.warn(warning)
+  if (hasIpvsInterface())
+    for (const { field, change, action } of ipvsChanges(configuration))
+      log.warn(`Leaving IPVS mode: ${change} ${action}`, { field })
+  if (fatal.length > 0) throw new Error(fatal.join('; '))
+  if (needsRouteLocalnet(configuration, nodeIps, facts.families)) await writeSysctl(routeLocalnet, 1)
+  const isTcpLiberal = ((await readSysctl('net/netfilter/nf_conntrack_tcp_be_liberal')) ?? 0) !== 0
+  return { nodeIps, families, isTcpLiberal }
+}
