@@ -66,3 +66,47 @@ it.each([
 ])('names what is wrong with scenario %#', (text, wanted) => {
   expect(read(text)).toMatch(wanted)
 })
+
+const flow = (from, port) =>
+  `config: {nodeName: a}\nflows: [{from: ${from}, to: {ip: b, port: ${port}, protocol: TCP}, expect: {}}]`
+
+it.each([
+  ["requests: [{repeat: '2', expect: {status: 404}}]", 'requests: [{repeat: 2, expect: {status: 404}}]'],
+  [
+    "requests: [{expect: {setCookie: [{name: 1, maxAge: '3600', secure: 'true'}]}}]",
+    "requests: [{expect: {setCookie: [{name: '1', maxAge: 3600, secure: true}]}}]",
+  ],
+  [
+    "requests: [{expect: {distribution: {a: ['1', '2']}, notSeen: b}}]",
+    'requests: [{expect: {distribution: {a: [1, 2]}, notSeen: [b]}}]',
+  ],
+  [
+    'configMap: []\nflags: {}\nrequests: [{method: [PUT], scheme: HTTP, headers: {A: [b, c]}, expect: {status: 404}}]',
+    "configMap: {}\nflags: []\nrequests: [{method: PUT, scheme: http, headers: {A: 'b,c'}, expect: {status: 404}}]",
+  ],
+  [
+    "queries: [{q: a, transport: TCP, edns: {udpSize: '512', do: 0}, expect: {aa: 1, ordered: null}}]",
+    'queries: [{q: a, transport: tcp, edns: {udpSize: 512, do: false}, expect: {aa: true, ordered: false}}]',
+  ],
+  [flow('{ip: a, kind: outside}', 80), flow('{ip: a}', 80)],
+  [
+    'config: {nodeName: a}\nchains: [{table: nat, chain: A, saved: [b]}]',
+    'config: {nodeName: a}\nchains: [{table: nat, chain: A, rules: [], saved: [b]}]',
+  ],
+  [flow('{ip: a, kind: Pod}', "'80'"), flow('{ip: a, kind: pod}', 80)],
+])('reads the spelling of an earlier release: %s', (stored, usual) => {
+  expect(readCase('a.yaml', stored)).toEqual({ ...readCase('a.yaml', usual), faults: undefined })
+})
+
+it.each([
+  [flow('{ip: a, kind: pods}', 80), /found "pods"/],
+  ['config: {nodeName: a}\nchains: [{table: nat, chain: A}]', /something to compare/],
+  ["requests: [{repeat: '', expect: {status: 404}}]", /repeat: expected a number, found ""/],
+  ["requests: [{repeat: '1.5', expect: {status: 404}}]", /expected a whole number/],
+  ['requests: [{method: [GET, PUT], expect: {status: 404}}]', /expected a string, found a list/],
+  ['requests: [{rawPath: maybe, expect: {status: 404}}]', /expected true or false/],
+  ['requests: [{expect: {absentHeaders: {}}}]', /something to compare/],
+  ["requests: [{expect: {notSeen: ''}}]", /expected a list/],
+])('guesses no meaning for %s', (text, wanted) => {
+  expect(read(text)).toMatch(wanted)
+})

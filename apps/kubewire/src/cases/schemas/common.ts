@@ -1,12 +1,7 @@
 // What the schemas of all scenarios share.
-import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
+import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-
-export const text = v.string()
-export const flag = v.boolean()
-export const count = v.pipe(v.number(), v.integer())
-export const texts = sequenceOf(scalar)
-export const textsByName = mappingOf(scalar)
+import { text } from './values.ts'
 
 /** Keys that are not read. */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
@@ -22,7 +17,7 @@ export const fileKeys = {
   ...remarks,
   scenario: v.unknown(),
   about: v.unknown(),
-  manifests: v.array(text, 'a list of files and directories'),
+  manifests: v.array(v.string(), 'a list of files and directories'),
   environment: text,
   cluster: sequenceOf(manifest),
 }

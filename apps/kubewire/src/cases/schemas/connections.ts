@@ -1,7 +1,8 @@
 // Scenarios of `connections` and `isolated`.
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { fileKeys, flag, text, textsByName } from './common.ts'
+import { fileKeys } from './common.ts'
+import { flag, text, textsByName } from './values.ts'
 
 const expected = mapping(
   { verdict: v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown') },

@@ -2,19 +2,22 @@
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { assertion, changeKeys, count, fileKeys, flag, text, texts, textsByName } from './common.ts'
+import { assertion, changeKeys, fileKeys } from './common.ts'
+import { count, flag, text, texts, textsByName, word } from './values.ts'
 
-const records = sequenceOf(text)
 const reply = mapping(
   {},
   {
     rcode: text,
     aa: flag,
     tc: flag,
-    answer: records,
-    authority: records,
-    additional: records,
-    ordered: flag,
+    answer: texts,
+    authority: texts,
+    additional: texts,
+    ordered: v.pipe(
+      v.nullable(flag),
+      v.transform((isOrdered) => isOrdered ?? false),
+    ),
     answerCount: count,
     serial: v.picklist(['increased', 'same']),
   },
@@ -25,7 +28,7 @@ const queries = sequenceOf(
   mapping(
     { q: text, expect: assertion(reply, (one) => Object.keys(one).some((key) => key !== 'ordered')) },
     {
-      transport: v.picklist(['udp', 'tcp']),
+      transport: word(['udp', 'tcp']),
       edns: mapping({}, { udpSize: count, do: flag, version: count }),
       client: text,
       unsure: flag,

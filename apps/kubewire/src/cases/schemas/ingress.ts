@@ -1,18 +1,18 @@
 // Scenarios of `requests`. See test/conformance/cases/ingress/README.md.
 
-import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
+import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import * as v from 'valibot'
-import { assertion, changeKeys, count, fileKeys, flag, hasContent, text, texts, textsByName } from './common.ts'
+import { assertion, changeKeys, fileKeys, hasContent } from './common.ts'
+import { count, flag, number, text, texts, textsByName, word } from './values.ts'
 
 const statuses = v.union([count, sequenceOf(count)], 'a status or a list of them')
-const oneOrMore = v.union([scalar, texts], 'a string or a list')
-const ranges = mappingOf(v.strictTuple([v.number(), v.number()], '[least, most]'))
+const ranges = mappingOf(v.strictTuple([number, number], '[least, most]'))
 
 const response = mapping(
   {},
   {
-    status: v.nullable(v.union([statuses, text], 'a status, a list of them or a /regex/')),
+    status: v.nullable(v.union([statuses, v.string()], 'a status, a list of them or a /regex/')),
     notStatus: statuses,
     backend: text,
     location: text,
@@ -22,7 +22,7 @@ const response = mapping(
     upstream: mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
     upstreamLacks: textsByName,
     seen: sequenceOf(
-      mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: scalar, bodyEmpty: flag }),
+      mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: flag }),
     ),
     notSeen: texts,
     distribution: ranges,
@@ -44,10 +44,10 @@ const response = mapping(
       ),
     ),
     tlsSubject: text,
-    httpVersion: scalar,
-    bodyLacks: oneOrMore,
-    locationLacks: oneOrMore,
-    reply: scalar,
+    httpVersion: text,
+    bodyLacks: texts,
+    locationLacks: texts,
+    reply: text,
     refused: flag,
   },
   { rejectsNull: true },
@@ -64,22 +64,22 @@ const requests = sequenceOf(
     { expect: expected },
     {
       method: text,
-      scheme: v.picklist(['http', 'https']),
+      scheme: word(['http', 'https']),
       host: text,
       path: text,
       headers: textsByName,
-      body: scalar,
+      body: text,
       bodySize: count,
       client: text,
       repeat: v.pipe(count, v.minValue(1)),
-      jar: scalar,
+      jar: text,
       sni: text,
       clientCert: text,
       rawPath: flag,
-      http: scalar,
+      http: text,
       tcp: count,
       udp: count,
-      send: scalar,
+      send: text,
     },
   ),
 )
@@ -128,15 +128,12 @@ export const ingressSchema = mapping(
     configMap: textsByName,
     env: textsByName,
     certificates: sequenceOf(
-      mapping(
-        { name: text },
-        { cn: text, dns: texts, days: v.number(), org: text, ca: flag, issuer: text, client: flag },
-      ),
+      mapping({ name: text }, { cn: text, dns: texts, days: number, org: text, ca: flag, issuer: text, client: flag }),
     ),
     backends: sequenceOf(
       mapping(
         { name: text, address: text, port: count },
-        { role: v.picklist(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
+        { role: word(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
       ),
     ),
     requests,

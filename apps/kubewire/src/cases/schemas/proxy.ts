@@ -1,19 +1,10 @@
 // Scenarios of `flows`. See test/conformance/cases/proxy/README.md.
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
-import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
+import { nearestWord } from '@kubewire/kube-model'
+import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import {
-  assertion,
-  changeKeys,
-  count,
-  fileKeys,
-  flag,
-  hasContent,
-  remarks,
-  text,
-  texts,
-  textsByName,
-} from './common.ts'
+import { assertion, changeKeys, fileKeys, hasContent, remarks } from './common.ts'
+import { count, flag, listOf, text, texts, textsByName, word } from './values.ts'
 
 const family = v.picklist(['IPv4', 'IPv6'])
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
@@ -24,10 +15,19 @@ const protocol = v.pipe(
 const saved = mappingOf(mappingOf(mappingOf(v.nullable(texts)), table), family)
 const tables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
 
+/** Another word, such as `outside`, has always meant `external`. One that is close to the other two is a mistake. */
+const clientKind = v.pipe(
+  text,
+  v.transform((kind): unknown =>
+    nearestWord(kind.toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
+  ),
+  word(['node', 'pod', 'external']),
+)
+
 const flow = mapping(
   {
     from: v.pipe(
-      mapping({ ip: text }, { kind: v.picklist(['node', 'pod', 'external']), iface: text }),
+      mapping({ ip: text }, { kind: clientKind, iface: text }),
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
@@ -36,7 +36,7 @@ const flow = mapping(
       {},
       {
         verdict: v.picklist(['accept', 'drop', 'reject']),
-        dnat: sequenceOf(text),
+        dnat: texts,
         masquerade: v.union([flag, assertion(mappingOf(flag))], 'true, false or a mapping of endpoints'),
       },
       { rejectsNull: true },
@@ -49,25 +49,32 @@ const flow = mapping(
 const stateKeys = {
   ...remarks,
   flows: sequenceOf(flow),
-  chains: sequenceOf(mapping({ table, chain: text, rules: texts }, { ...remarks, family, saved: texts })),
+  chains: sequenceOf(
+    v.pipe(
+      assertion(
+        mapping({ table, chain: text }, { ...remarks, family, rules: texts, saved: texts }),
+        ({ rules, saved }) => (rules ?? saved) !== undefined,
+      ),
+      v.transform((chain) => ({ rules: [], ...chain })),
+    ),
+  ),
   rules: sequenceOf(mapping({ table, rule: text }, { ...remarks, family, saved: text })),
   absent: sequenceOf(
     assertion(
-      mapping({ table }, { ...remarks, family, chain: text, contains: scalar, rule: text }),
+      mapping({ table }, { ...remarks, family, chain: text, contains: text, rule: text }),
       ({ chain, contains, rule }) => hasContent([chain, contains, rule]),
     ),
   ),
-  openPorts: sequenceOf(count),
+  openPorts: listOf(count),
   healthCounts: mappingOf(count),
   noLocalEndpoints: mapping({}, { internal: count, external: count }),
   requests: sequenceOf(
-    mapping(
-      {
-        port: count,
-        path: text,
-        expect: mapping({ status: count, headers: textsByName, json: v.unknown(), text }, {}),
-      },
-      remarks,
+    v.pipe(
+      mapping(
+        { port: count, expect: mapping({ status: count, headers: textsByName, json: v.unknown(), text }, {}) },
+        { ...remarks, path: text },
+      ),
+      v.transform((request) => ({ path: '/', ...request })),
     ),
   ),
   saved,
@@ -111,7 +118,7 @@ const step = mapping(
   {
     ...stateKeys,
     ...changeKeys,
-    note: scalar,
+    note: text,
     forceFullSync: flag,
     sync,
     sync6: sync,
@@ -123,7 +130,7 @@ const step = mapping(
     conntrack: sequenceOf(
       mapping({ op: v.picklist(['keep', 'delete']) }, { ...remarks, ...trackedKeys, ...seededKeys }),
     ),
-    remaining: sequenceOf(count),
+    remaining: listOf(count),
     savedChanges: saved,
     tableChanges: tables,
   },
@@ -161,7 +168,7 @@ const configurationKeys = v.entriesFromList(
 const config = mapping(
   {},
   {
-    nodeName: scalar,
+    nodeName: text,
     nodeIPs: texts,
     localAddresses: texts,
     clusterCIDR: text,
