@@ -1,6 +1,6 @@
 // A connection to a Service: its port, its load balancer, kube-proxy's rules, and on to each endpoint.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
-import { hasInternalAnnotation, isInternalName } from '../input/access.ts'
+import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { meshRouteFor } from '../input/vendor-objects.ts'
 import type { Flow, Peer } from '../policy/network-policy.ts'
@@ -94,14 +94,12 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
 function balancerHops(scene: Scene, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
-  const isOfInternalClass = isInternalName(service.spec.loadBalancerClass)
-  const isInternal = isOfInternalClass || hasInternalAnnotation(service.metadata?.annotations)
-  if (ip === undefined && isOutsider(scene, from) && isInternal)
+  if (ip === undefined && isOutsider(scene, from) && isInternalBalancer(service))
     return [
       fails('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
         object,
-        field: isOfInternalClass ? 'spec.loadBalancerClass' : 'metadata.annotations',
+        field: isInternalName(service.spec.loadBalancerClass) ? 'spec.loadBalancerClass' : 'metadata.annotations',
         fix: 'connect from the private network, and ask with --from such an address',
       }),
     ]

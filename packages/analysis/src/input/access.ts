@@ -1,5 +1,6 @@
 // Who can connect to a load balancer, class or Gateway, as far as names and annotations say.
 
+import type { Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 
 /** Whether the name of a class or Gateway says that it is not public. */
@@ -13,6 +14,11 @@ export function hasInternalAnnotation(annotations: { readonly [key: string]: str
       (/scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/.test(key) &&
         /^(?:internal|private|intranet)$/i.test(value)),
   )
+}
+
+/** Whether the load balancer of a Service is on a private network, by its class or annotations. */
+export function isInternalBalancer({ metadata, spec }: Service): boolean {
+  return isInternalName(spec?.loadBalancerClass) || hasInternalAnnotation(metadata?.annotations)
 }
 
 /** Whether an annotation or setting lists the clients that may connect. */

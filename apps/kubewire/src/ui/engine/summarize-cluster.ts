@@ -1,7 +1,14 @@
 // What the page knows of the cluster without asking: who is there, for the map and for completing what is typed.
 // Small next to the objects themselves; the objects stay in the worker.
 
-import { type ServedPath, type ServedRule, type ServedStream, writtenRoute } from '@kubewire/analysis/internal'
+import {
+  describeSkipped,
+  isInternalBalancer,
+  type ServedPath,
+  type ServedRule,
+  type ServedStream,
+  writtenRoute,
+} from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
@@ -57,6 +64,8 @@ export interface ClusterSummary {
   readonly source: string
   readonly generation: number
   readonly failure: string | undefined
+  /** What was not rendered or read, and so is missing from the map: one line for each reason. */
+  readonly gaps: readonly string[]
   readonly counts: readonly (readonly [kind: string, count: number])[]
   readonly services: readonly MapService[]
   readonly nodes: readonly string[]
@@ -98,16 +107,23 @@ export function summarizeCluster(
     const ref = { kind: 'Service', namespace, name }
     return [{ ref, type, address: '', ports: [], firstPort: undefined, ways: waysOf(key), isMissing: true }]
   })
+  const all = [...services, ...missing].sort(
+    (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
+  )
   const written = (kind: string): number => document.objects.filter((object) => object.kind === kind).length
   return {
     source: document.source,
     generation: document.generation,
     failure: document.failure,
+    gaps: describeSkipped(
+      (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest'),
+      1,
+    ),
     counts: (
       [
-        ['namespaces', written('Namespace')],
+        ['namespaces', new Set(all.map(({ ref }) => ref.namespace)).size],
         ['nodes', written('Node')],
-        ['services', snapshot.services.size],
+        ['services', all.length],
         ['ingresses', snapshot.ingresses.size],
         [
           'routes',
@@ -120,9 +136,7 @@ export function summarizeCluster(
         ['pods', written('Pod')],
       ] as const
     ).filter(([, count]) => count > 0),
-    services: [...services, ...missing].sort(
-      (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
-    ),
+    services: all,
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
     pods: sortedObjects(snapshot.pods)
       .filter(({ status }) => status?.podIP !== undefined)
@@ -154,7 +168,8 @@ function distinctWays(ways: readonly MapWay[]): readonly MapWay[] {
 
 function ownWays(service: Service): readonly MapWay[] {
   const { type, ports = [], externalIPs = [] } = service.spec ?? {}
-  const host = type === 'LoadBalancer' ? 'load balancer' : type === 'NodePort' ? 'node port' : externalIPs[0]
+  const balancer = isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
+  const host = type === 'LoadBalancer' ? balancer : type === 'NodePort' ? 'node port' : externalIPs[0]
   if (host === undefined) return []
   return ports.map(({ port, protocol = 'TCP' }) => {
     const name = protocol === 'TCP' ? String(port) : `${port}/${protocol.toLowerCase()}`
@@ -229,8 +244,8 @@ function streamWay({ listener: { object }, hostname, port }: ServedStream): MapW
   return { url, host, path, isCanary: false, isStream: true }
 }
 
-/** The part of a path before its first sign of an expression: something that can be asked for. */
+/** The part of a path before its first sign of a regex. A single dot stays: it matches itself either way. */
 function literalStart(path: string): string {
-  const [start = '/'] = path.split(/[(\\[.*+?|^$]/)
+  const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)
   return start === '' ? '/' : start
 }

@@ -34,7 +34,7 @@ kind: HTTPRoute
 metadata: {name: wiki, namespace: shop}
 spec: {parentRefs: [{name: edge}], hostnames: [wiki.example.org], rules: [{backendRefs: [{name: wiki, port: 80}]}]}
 `
-const engine = createEngine({
+const document = {
   source: 'files',
   isCluster: false,
   generation: 1,
@@ -44,7 +44,8 @@ const engine = createEngine({
   positions: [],
   today: '2030-01-01',
   flags: { ingress: {}, 'cluster-cidr': [], 'masquerade-all': false },
-})
+}
+const engine = createEngine(document)
 const serviceNamed = (name) => engine.summary.services.find(({ ref }) => ref.name === name)
 
 it.each([
@@ -84,4 +85,25 @@ it('shows no address or readiness that the files do not state', async () => {
   ])
   expect(shown).toContain('Answers ‹IP of shop/web›')
   expect(shown.match(/.{30}(?:\b10(?:\.\d+){3}|isReady|\d ready).{10}/g)).toBeNull()
+})
+
+it.each([
+  ['/.well-known', '/.well-known'],
+  ['/a\\.b/.*', '/a.b/'],
+])('asks for the path %s as %s', (written, asked) => {
+  const { objects } = readManifests([
+    { name: 'a.yaml', text: text.replace('/blog, pathType: Prefix', `'${written}', pathType: ImplementationSpecific`) },
+  ])
+  const { services } = createEngine({ ...document, objects }).summary
+  expect(services.find(({ ref }) => ref.name === 'blog').ways[0].url).toBe(`http://shop.example.org${asked}`)
+})
+
+it('counts what the map shows, and says what was not rendered', () => {
+  const skipped = [
+    { name: 'Application argocd/a', reason: 'release' },
+    { name: 'notes.yaml', reason: 'not-manifest' },
+  ]
+  const { counts, services, gaps } = createEngine({ ...document, skipped }).summary
+  expect(Object.fromEntries(counts)).toMatchObject({ namespaces: 1, services: services.length })
+  expect(gaps).toEqual([expect.stringContaining('not rendered: 1 (Application argocd/a)')])
 })

@@ -29,9 +29,10 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const count = h('p', { class: 'quiet', role: 'status' })
   const body = h('div', { class: 'map-body' })
   const head = h('div', { class: 'map-head' }, h('h1', {}, 'Who may call whom'), count, filter)
+  const gaps = h('div', { class: 'map-gaps', role: 'note', hidden: true })
   const picture = createMapPicture()
   let pictured: readonly MapService[] = []
-  const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, picture.element, body)
+  const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, gaps, picture.element, body)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
   let drawn: readonly unknown[] = []
@@ -57,6 +58,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       if (filter.value !== state.filter) filter.value = state.filter
       const next = [state.summary, state.filter, state.shown, state.findings]
       if (next.some((value, at) => value !== drawn[at])) body.replaceChildren(...draw(state))
+      if (state.summary !== drawn[0]) showGaps(gaps, state.summary?.gaps ?? [])
       if (state.summary && (state.summary !== drawn[0] || state.filter !== drawn[1]))
         pictured = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY).groups.flatMap(
           ({ services }) => services,
@@ -66,6 +68,14 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       for (const [key, row] of rows) row.show(state.surveys[key])
     },
   }
+}
+
+function showGaps(element: HTMLElement, gaps: readonly string[]): void {
+  element.hidden = gaps.length === 0
+  element.replaceChildren(
+    h('strong', {}, 'This map is not the whole input.'),
+    h('ul', {}, ...gaps.map((line) => h('li', {}, line))),
+  )
 }
 
 function drawGroups(

@@ -24,9 +24,18 @@ export interface MapLayout {
 
 /** Lays the graph out with dagre. */
 export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
-  const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep: 64, marginx: 16, marginy: 16 })
+  const clients = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
+  // If no Service calls another, they form one column. The outside is then on its left and the Pods are on its right,
+  // so that their arrows do not cross.
+  const isOneColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
+  const hasTwoSides = isOneColumn && arrows.some(({ from }) => from === 'outside')
+  const ranksep = isOneColumn ? 220 : 64
+  const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep, marginx: 16, marginy: 16 })
   for (const box of boxes) graph.setNode(box.id, sizeOf(box))
-  for (const { from, to } of arrows) graph.setEdge(from, to, {})
+  for (const { from, to } of arrows) {
+    if (hasTwoSides && clients.has(from)) graph.setEdge(to, from, {})
+    else graph.setEdge(from, to, {})
+  }
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
   // The boxes of a column are equally wide, so that arrows bend only between columns.
@@ -44,7 +53,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   )
   const pathOf = ({ from, to }: Arrow): string => {
     const [start, end] = [graph.node(from), graph.node(to)]
-    const points: readonly Point[] = graph.edge(from, to).points.slice(1, -1)
+    const points: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
     const bends = points.flatMap(({ x, y }) => {
       const half = (Math.sign(end.x - start.x) * (columns.get(x) ?? 0)) / 2
       return half === 0

@@ -51,3 +51,16 @@ it('draws 200 Services as ten folded boxes that do not overlap', () => {
     a !== b && a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
   expect([boxes.length, boxes.some((a) => boxes.some((b) => overlap(a, b)))]).toEqual([10, false])
 })
+
+it('puts the outside and the Pods on opposite sides where no Service calls another', () => {
+  const open = ['shop/web', 'blog/web'].map((key) =>
+    service(key, [{ name: 'any Pod', access: 'allowed' }], 'http://a.test/'),
+  )
+  const { boxes } = layoutMap(buildMapGraph(open, () => false))
+  expect(boxes.toSorted((a, b) => a.x - b.x).map(({ kind }) => kind)).toEqual([
+    'outside',
+    'services',
+    'services',
+    'clients',
+  ])
+})
