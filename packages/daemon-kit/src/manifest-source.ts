@@ -26,6 +26,8 @@ export interface ManifestClusterOptions extends WatchFileOptions {
 /**
  * Reads every `*.yaml`, `*.yml` and `*.json` below `folder` and follows it. Resolves after the first look, so the
  * first list is complete.
+ *
+ * @deprecated Since 0.3.0. Use `followManifests` of `@kubewire/mini-apiserver`, which also validates and takes writes.
  */
 export async function manifestCluster(folder: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
   const state: FolderState = { folder: emptyManifestFolder, history: [], changed: new Subject() }

@@ -2,9 +2,10 @@
 // Secret volumes by swapping a symlink, which a watch on the file never sees; a periodic look heals what a watch
 // misses. Content is compared, so touching a file is no event.
 
-import { type FSWatcher, watch } from 'node:fs'
+import { watch } from 'node:fs'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
+import { followDirectories } from '@kubewire/kube-model/internal'
 import { Observable } from 'rxjs'
 
 /** A file at one moment. */
@@ -72,63 +73,27 @@ interface Look<T> {
 function observeChanges<T>(options: WatchFileOptions, look: () => Promise<Look<T>>): Observable<T> {
   const { pollMs = 2000, settleMs = 50 } = options
   return new Observable((subscriber) => {
-    const watchers = new Map<string, FSWatcher>()
     let identity: string | undefined
-    let timer: NodeJS.Timeout | undefined
-    let isLooking = false
-    let hasChanged = false
-    let isClosed = false
-    const schedule = (ms: number): void => {
-      clearTimeout(timer)
-      if (!isClosed) timer = setTimeout(() => void lookNow(), ms)
-    }
-    // The first change sets the time of the next look; later ones do not put it off, or a folder in which something is
-    // written all the time would never be looked at.
-    const noteChange = (): void => {
-      if (!hasChanged && !isLooking) schedule(settleMs)
-      hasChanged = true
-    }
-    const lookNow = async (): Promise<void> => {
-      isLooking = true
-      hasChanged = false
-      const seen = await look()
-      isLooking = false
-      if (isClosed) return
-      followFolders(watchers, seen.folders, noteChange)
-      schedule(hasChanged ? settleMs : pollMs)
-      if (seen.identity === identity) return
-      identity = seen.identity
-      subscriber.next(seen.value)
-    }
-    void lookNow()
-    return () => {
-      isClosed = true
-      clearTimeout(timer)
-      followFolders(watchers, [], () => {})
-    }
+    const followed = followDirectories({
+      pollMs,
+      settleMs,
+      watch: (directory, onChange) => watch(directory, onChange),
+      schedule(run, delayMs) {
+        const timer = setTimeout(run, delayMs)
+        return () => clearTimeout(timer)
+      },
+      async read() {
+        const seen = await look()
+        return { value: seen, directories: seen.folders }
+      },
+      onRead(seen) {
+        if (seen.identity === identity) return
+        identity = seen.identity
+        subscriber.next(seen.value)
+      },
+    })
+    return followed.close
   })
-}
-
-function followFolders(watchers: Map<string, FSWatcher>, folders: readonly string[], notice: () => void): void {
-  for (const [folder, watcher] of watchers) {
-    if (folders.includes(folder)) continue
-    watcher.close()
-    watchers.delete(folder)
-  }
-  for (const folder of folders) {
-    if (watchers.has(folder)) continue
-    try {
-      const watcher = watch(folder, { persistent: true }, notice)
-      // A folder that is removed makes its watch fail; the periodic look goes on and watches it again.
-      watcher.on('error', () => {
-        watcher.close()
-        watchers.delete(folder)
-      })
-      watchers.set(folder, watcher)
-    } catch {
-      // Not there yet, or no watches left: the periodic look is enough.
-    }
-  }
 }
 
 async function readState(path: string): Promise<FileState> {

@@ -1,6 +1,7 @@
 // Shared by Kubewire's own packages. Not covered by the compatibility promise.
 
 export { expectProblem } from './cases/expect-problem.ts'
+export { followDirectories } from './follow-directories.ts'
 export { closestNamed, printPlace } from './places/closest-named.ts'
 export { type Place, parsePlace } from './places/parse-place.ts'
 export { PlaceError } from './places/place-error.ts'

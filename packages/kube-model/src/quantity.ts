@@ -19,7 +19,11 @@ const factors: { readonly [suffix: string]: number } = {
   Ei: 2 ** 60,
 }
 
-/** Parses a quantity such as `500m` or `1Gi` into a number; `undefined` if it is invalid. */
+/**
+ * Parses a quantity such as `500m` or `1Gi` into a number; `undefined` if it is invalid.
+ *
+ * @deprecated Since 0.3.0. There is no public successor; nothing in Kubewire reads quantities.
+ */
 export function parseQuantity(text: string): number | undefined {
   const match = /^([+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+))(?:([eE][+-]?[0-9]+)|([numkMGTPE]|[KMGTPE]i))?$/.exec(text)
   if (!match) return undefined

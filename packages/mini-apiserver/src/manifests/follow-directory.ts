@@ -1,10 +1,11 @@
 // Follows a folder of manifests: what files declare is written, what they no longer declare is deleted. What others wrote
 // over the API stays until the file itself changes.
 
-import { type FSWatcher, watch } from 'node:fs'
+import { watch } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deepEqual, type KubeObject, type Problem, refOf } from '@kubewire/kube-model'
+import { followDirectories } from '@kubewire/kube-model/internal'
 import { storageKey } from '../api-object.ts'
 import { ApiStatusError } from '../api-status.ts'
 import { applyDirectly, kindOfObject, placeOf, UnknownKindError } from '../direct-access.ts'
@@ -36,40 +37,21 @@ export async function followDirectory(
 ): Promise<FollowedDirectory> {
   const { settleMs = 100, pollMs = 2000 } = options
   const follower = createFollower(state, options.onProblem)
-  const watchers = new Map<string, FSWatcher>()
   const readFiles = createFileReader()
-  let timer: NodeJS.Timeout | undefined
-  let isClosed = false
-  let isLooking = false
-  let hasChanged = false
-  const schedule = (ms: number): void => {
-    clearTimeout(timer)
-    if (!isClosed) timer = setTimeout(() => void look(), ms).unref()
-  }
-  // The first change sets the time of the next look; later ones do not put it off, or a folder in which something is
-  // written all the time would never be read.
-  const noteChange = (): void => {
-    if (!hasChanged && !isLooking) schedule(settleMs)
-    hasChanged = true
-  }
-  const look = async (): Promise<void> => {
-    isLooking = true
-    hasChanged = false
-    const files = await readManifestDirectory(directory)
-    if (isClosed) return
-    follower.update(readFiles(files))
-    await watchFolders(directory, watchers, noteChange)
-    isLooking = false
-    schedule(hasChanged ? settleMs : pollMs)
-  }
-  await look()
-  return {
-    close: () => {
-      isClosed = true
-      clearTimeout(timer)
-      for (const watcher of watchers.values()) watcher.close()
+  // Neither the watches nor the timer keep the process alive.
+  const { started, close } = followDirectories({
+    pollMs,
+    settleMs,
+    watch: (folder, onChange) => watch(folder, { persistent: false }, onChange),
+    schedule(run, delayMs) {
+      const timer = setTimeout(run, delayMs).unref()
+      return () => clearTimeout(timer)
     },
-  }
+    read: async () => ({ value: await readManifestDirectory(directory), directories: await listFolders(directory) }),
+    onRead: (files) => follower.update(readFiles(files)),
+  })
+  await started
+  return { close }
 }
 
 type ReadFile = ReturnType<typeof readManifestFile>
@@ -173,25 +155,6 @@ function refusal({ object, position }: Declared, error: unknown): Problem {
 function causesOf({ status }: ApiStatusError): readonly { readonly field?: string }[] {
   const details = status['details'] as { causes?: readonly { field?: string }[] } | undefined
   return details?.causes ?? []
-}
-
-async function watchFolders(root: string, watchers: Map<string, FSWatcher>, onChange: () => void): Promise<void> {
-  const folders = await listFolders(root)
-  for (const [folder, watcher] of watchers) {
-    if (folders.includes(folder)) continue
-    watcher.close()
-    watchers.delete(folder)
-  }
-  for (const folder of folders) {
-    if (watchers.has(folder)) continue
-    try {
-      const watcher = watch(folder, { persistent: false }, onChange)
-      watcher.on('error', () => watcher.close())
-      watchers.set(folder, watcher)
-    } catch {
-      // The folder went away between listing and watching; the next look finds out.
-    }
-  }
 }
 
 async function listFolders(root: string): Promise<string[]> {
