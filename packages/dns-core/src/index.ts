@@ -1,3 +1,23 @@
+// Cluster DNS without a network. Most programs need only `createResolver` or `queryDns`.
+
+// Answer queries from objects
+
+export { createResolver, type Resolver, type ResolverOptions, type ResponsePacket } from './server/create-resolver.ts'
+export { type DnsResponse, type QueryDnsOptions, queryDns } from './server/query-dns.ts'
+
+// Write a plugin
+
+export {
+  definePlugin,
+  type PluginContext,
+  type PluginHandler,
+  type PluginPorts,
+  type PluginSpec,
+} from './extension/define-plugin.ts'
+export type { PluginCluster } from './extension/plugin-cluster.ts'
+export { type PluginKit, pluginKit } from './extension/plugin-kit.ts'
+export type { PluginWatch } from './extension/watched-kinds.ts'
+export { createPlugins } from './plan/create-plugins.ts'
 export { type MetricDefinition, metricDefinitions, monitoredTypes } from './chain/metric-definitions.ts'
 export type {
   ConfigureInput,
@@ -9,26 +29,18 @@ export type {
   ServerFacts,
   Upstream,
 } from './chain/plugin.ts'
-export {
-  definePlugin,
-  type PluginContext,
-  type PluginHandler,
-  type PluginPorts,
-  type PluginSpec,
-} from './extension/define-plugin.ts'
-export type { PluginCluster } from './extension/plugin-cluster.ts'
-export { type PluginKit, pluginKit } from './extension/plugin-kit.ts'
-export type { PluginWatch } from './extension/watched-kinds.ts'
-export { HotAnswers, type HotArrival, type HotOptions } from './hot/hot-answers.ts'
-export type { HotGroup } from './hot/hot-entry.ts'
-export type { ClusterAccess, WatchedKind, WatchRequest, WatchScope } from './kube/cluster-view.ts'
-export { type ProgrammingLatency, programmingLatency } from './kube/programming-latency.ts'
-export type { ZoneIndex } from './kube/zone-index.ts'
-export { createZoneIndex } from './kube/zone-index.ts'
-export { listZone } from './kube/zone-listing.ts'
-export { defaultZoneOptions, type ZoneOptions } from './kube/zone-options.ts'
-export type { Claim, FairHolder } from './limits/fair-holder.ts'
-export { type BudgetShare, ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
+
+// Run the server blocks of a Corefile, and see which plugin answers
+
+export type { Answer, DnsServer, Listener, RunningBlock } from './server/dns-server.ts'
+export { createDnsServer } from './server/dns-server.ts'
+export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
+export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
+export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
+export { applyObject, isWatched, type PlainWorld, plainPorts, watchedObjects } from './server/plain-ports.ts'
+
+// Names, records, queries and replies, and their text
+
 export { foldName, isUnder, type Name } from './message/name.ts'
 export type { Outcome } from './message/outcome.ts'
 export type { PeerAddress, Query, Transport } from './message/query.ts'
@@ -45,7 +57,20 @@ export {
   typeNumber,
 } from './message/record-types.ts'
 export { type EncodedRecords, emptyReply, type Reply } from './message/reply.ts'
-export { createPlugins } from './plan/create-plugins.ts'
+export { parseRecord } from './zone/parse-record.ts'
+export { printRecord } from './zone/print-record.ts'
+
+// The records of a cluster
+
+export type { ClusterAccess, WatchedKind, WatchRequest, WatchScope } from './kube/cluster-view.ts'
+export { type ProgrammingLatency, programmingLatency } from './kube/programming-latency.ts'
+export type { ZoneIndex } from './kube/zone-index.ts'
+export { createZoneIndex } from './kube/zone-index.ts'
+export { listZone } from './kube/zone-listing.ts'
+export { defaultZoneOptions, type ZoneOptions } from './kube/zone-options.ts'
+
+// The built-in plugins and their configuration
+
 export type { HealthConfig, PrometheusConfig, ReadyConfig, ReloadConfig } from './plugins/endpoints.ts'
 export { type ForwardConfig, forwardHosts } from './plugins/forward/forward-config.ts'
 export type { HttpsConfig } from './plugins/https.ts'
@@ -53,20 +78,17 @@ export { isKubernetes, type KubernetesPlugin } from './plugins/kubernetes/kubern
 export type { KubernetesConfig } from './plugins/kubernetes/kubernetes-config.ts'
 export { pluginRegistry, unsupportedPlugins } from './plugins/registry.ts'
 export type { BindConfig, TimeoutsConfig, TlsConfig } from './plugins/settings.ts'
-export { createResolver, type Resolver, type ResolverOptions, type ResponsePacket } from './server/create-resolver.ts'
-export type { Answer, DnsServer, Listener, RunningBlock } from './server/dns-server.ts'
-export { createDnsServer } from './server/dns-server.ts'
-export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
-export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
-export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
-export { applyObject, isWatched, type PlainWorld, plainPorts, watchedObjects } from './server/plain-ports.ts'
-export { type DnsResponse, type QueryDnsOptions, queryDns } from './server/query-dns.ts'
-export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
-export { readResponse } from './upstream/exchange-result.ts'
+
+// For daemons: the wire format, pre-encoded responses, upstream connections and memory limits
+
 export { decodeMessage, type Message } from './wire/decode-message.ts'
 export { type Arrival, type DecodedQuery, decodeQuery } from './wire/decode-query.ts'
 export { encodeQuery } from './wire/encode-query.ts'
 export { upstreamReply } from './wire/upstream-reply.ts'
 export { borrowEncodedReply, encodeHeaderOnly, encodeReply } from './wire/writer.ts'
-export { parseRecord } from './zone/parse-record.ts'
-export { printRecord } from './zone/print-record.ts'
+export { HotAnswers, type HotArrival, type HotOptions } from './hot/hot-answers.ts'
+export type { HotGroup } from './hot/hot-entry.ts'
+export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
+export { readResponse } from './upstream/exchange-result.ts'
+export type { Claim, FairHolder } from './limits/fair-holder.ts'
+export { type BudgetShare, ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'

@@ -1,10 +1,22 @@
-// Streams of one resource
+// Kubernetes objects as RxJS streams. Most programs need `createInformer`, and the entries `/connect` and `/resources`.
 
-// Identity, from kube-model
-export type { KubeObject, ObjectKey } from '@kubewire/kube-model'
-export { keyOf, objectKey } from '@kubewire/kube-model'
+// Informers
+
+export { createInformer, type Informer, type InformerOptions } from './informer.ts'
+export { createInformerFactory, type InformerFactory } from './informer-factory.ts'
+export type { InformerStatus } from './informer-status.ts'
 export type { InformerEvent, ResourceEvent, UpdateCause } from './api/event.ts'
-// Resources and the port to a cluster
+
+// Operators for their streams
+
+export { batchByKey } from './operators/batch-by-key.ts'
+export { changedBy, predicates } from './operators/changed-by.ts'
+export { type CoalesceOptions, coalesce } from './operators/coalesce.ts'
+export { project } from './operators/project.ts'
+export { whenSynced } from './operators/synced.ts'
+
+// Resources, and the cluster that serves them
+
 export {
   defineResource,
   identityOf,
@@ -14,7 +26,6 @@ export {
   resourcePath,
   transformed,
 } from './api/resource.ts'
-export { compareVersions, isOlder } from './api/resource-version.ts'
 export type {
   Cluster,
   ClusterRequest,
@@ -25,38 +36,49 @@ export type {
   WatchFrame,
   WatchOptions,
 } from './api/source.ts'
-export { isExpired, isTooLargeVersion, type Status, statusOf } from './api/status.ts'
-export { errorOfStatus, isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
-export { type Clock, systemClock } from './clock.ts'
+export { compareVersions, isOlder } from './api/resource-version.ts'
 export { discoverGatewayKinds } from './gateway-kinds.ts'
-// Informers
-export { createInformer, type Informer, type InformerOptions } from './informer.ts'
-export { createInformerFactory, type InformerFactory } from './informer-factory.ts'
-export type { InformerStatus } from './informer-status.ts'
+export type { KubeObject, ObjectKey } from '@kubewire/kube-model'
+export { keyOf, objectKey } from '@kubewire/kube-model'
+
+// Errors
+
+export { errorOfStatus, isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
+export { isExpired, isTooLargeVersion, type Status, statusOf } from './api/status.ts'
+export { type InformerCode, informerCodes } from './problem-codes.ts'
+
+// Work queues
+
+export { ownerKeyOf } from './workqueue/owner-key.ts'
+export {
+  type ExponentialLimiterOptions,
+  type RateLimiter,
+  rateLimiters,
+} from './workqueue/rate-limiters.ts'
+export { type ReconcileResult, type RunWorkersOptions, runWorkers } from './workqueue/run-workers.ts'
+export { createWorkQueue, type WorkQueue, type WorkQueueOptions } from './workqueue/work-queue.ts'
+
 // Leader election
+
 export { type Leadership, type LeaseOptions, runAsLeader, watchLeadership } from './leader-election/leadership.ts'
 export type { Lease, LeaseSpec } from './leader-election/lease-machine.ts'
-// Operators
-export { batchByKey } from './operators/batch-by-key.ts'
-export { changedBy, predicates } from './operators/changed-by.ts'
-export { type CoalesceOptions, coalesce } from './operators/coalesce.ts'
-export { project } from './operators/project.ts'
-export { whenSynced } from './operators/synced.ts'
-// Errors
-export { type InformerCode, informerCodes } from './problem-codes.ts'
+
+// The parts of an informer: a watch, a store, and their clock
+
+export { watchResource } from './watch/watch-resource.ts'
+export { shareWatch } from './watch/share-watch.ts'
+export type { WatchResourceOptions } from './watch/watch-options.ts'
+export { type Backoff, type ExponentialBackoffOptions, exponentialBackoff } from './watch/backoff.ts'
 export type { Indexers, IndexFunction } from './store/index-table.ts'
 export type { Lister } from './store/lister.ts'
 export { createLister } from './store/lister.ts'
 export { deltas, reflectInto } from './store/reflect.ts'
-// Stores
 export { createStore, type Store, type StoreOptions, type StoreWriter } from './store/store.ts'
-// Time and versions
-export { type Backoff, type ExponentialBackoffOptions, exponentialBackoff } from './watch/backoff.ts'
-export { shareWatch } from './watch/share-watch.ts'
-// The pure machine under `watchResource`
+export { type Clock, systemClock } from './clock.ts'
+
+// The state machine under `watchResource`
+
 export { watchStep } from './watch/watch-machine.ts'
-export type { WatchResourceOptions } from './watch/watch-options.ts'
-export { watchResource } from './watch/watch-resource.ts'
 export {
   initialWatchState,
   type WatchCommand,
@@ -66,12 +88,3 @@ export {
   type WatchState,
   type WatchTransition,
 } from './watch/watch-state.ts'
-// Work queue
-export { ownerKeyOf } from './workqueue/owner-key.ts'
-export {
-  type ExponentialLimiterOptions,
-  type RateLimiter,
-  rateLimiters,
-} from './workqueue/rate-limiters.ts'
-export { type ReconcileResult, type RunWorkersOptions, runWorkers } from './workqueue/run-workers.ts'
-export { createWorkQueue, type WorkQueue, type WorkQueueOptions } from './workqueue/work-queue.ts'

@@ -1,38 +1,13 @@
-// Rules as data
+// Services into kube-proxy's rules. Most programs need only `generateRules`.
 
-// What happens to a packet
-export { explainPacket, tracedObjects } from './explain.ts'
+// Objects into text that iptables-restore or nft loads
+
 export { type GeneratedRules, type GenerateRulesOptions, generateRules } from './generate-rules.ts'
-export type { Match } from './match/registry.ts'
-// nftables mode, from the same facts
-export {
-  type BuiltNftTable,
-  buildNftTable,
-  createNftTableBuilder,
-  type NftTableBuilder,
-} from './nftables/build-table.ts'
-export type { NftChanges } from './nftables/changes.ts'
-export { auditNftListing, diffFromNothing, diffNftListing, type NftFault } from './nftables/diff-listing.ts'
-export { diffNftTables } from './nftables/diff-tables.ts'
-export { type NftTrace, traceNftPacket } from './nftables/explain.ts'
-export { type ListedTable, listNftTable } from './nftables/list-table.ts'
-export { type NftLayout, type NftOptions, nftLayouts } from './nftables/nft-options.ts'
-export { parseNftListing } from './nftables/parse-listing.ts'
-export { isNftRuleset, type ParsedNftRuleset, parseNftRuleset } from './nftables/parse-ruleset.ts'
-export { type NftPlanOptions, type NftStep, planNft, planNftLoad, printNftRemoval } from './nftables/plan-load.ts'
-export { type NftOutcome, simulateNftPacket } from './nftables/simulate.ts'
-export { type NftTable, nftTableName } from './nftables/table.ts'
-export type { TraceableTable } from './nftables/traceable.ts'
-// Services and slices in, rules out
+
+// The same in steps: Services and EndpointSlices into rules as data
+
 export { buildRuleset } from './one-ruleset.ts'
-export type { IpSetMember, Machine, Packet, PacketState } from './packet.ts'
-// Whether the kernel still holds what was installed
-export { type AuditedChain, type AuditTurn, auditChain, auditTurn } from './plan/audit.ts'
-export { obsoleteModeMarkers, planCleanup, planIpSetCleanup, planIpvsCleanup } from './plan/cleanup.ts'
-// From the installed to the wanted rules
-export { type PlanOptions, planRestore, type RestoreStep, type TableEdit } from './plan/plan.ts'
-export { printStep, printStepParts, type StepPart } from './plan/print-step.ts'
-export { type Presumption, presumptions } from './presumptions.ts'
+export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 export {
   type BuiltRuleset,
   createRulesetBuilder,
@@ -52,7 +27,6 @@ export type { TextDigest } from './proxy/hash.ts'
 export { type HealthCheck, type HealthCheckAnswer, healthCheckAnswer, healthChecks } from './proxy/health-checks.ts'
 export type { LocalDetector } from './proxy/local-traffic.ts'
 export { type NodePortAddresses, nodePortAddresses, type ResolvedNodePorts } from './proxy/node-addresses.ts'
-export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 export { invalidCounter } from './proxy/sections/forward.ts'
 export { type JumpHook, jumpHooks } from './proxy/sections/jump-hooks.ts'
 export { localhostCounter } from './proxy/sections/node-port.ts'
@@ -60,17 +34,57 @@ export type { PortView } from './proxy/sections/section.ts'
 export { createServiceChanges, type ServiceChanges } from './proxy/service-changes.ts'
 export { type AcceptedSlices, createSliceChanges, type SliceChanges } from './proxy/slice-changes.ts'
 export { type StaleFlow, staleFlows, type TrackedFlow } from './proxy/stale-flows.ts'
+
+// Rules as data
+
 export type { Chain, Policy } from './ruleset/chain.ts'
 export type { Rule } from './ruleset/rule.ts'
 export { countRules, emptyRuleset, type Ruleset, type Table, type TableName, tableNames } from './ruleset/ruleset.ts'
-export { simulatePacket } from './simulate/run.ts'
-export type { Outcome, Trace, TraceStep } from './simulate/trace.ts'
+export type { Match } from './match/registry.ts'
 export type { Target } from './target/registry.ts'
+
+// Rules as text
+
 export { listingToSave } from './text/listing-to-save.ts'
 export { parseIpSets } from './text/parse-ip-sets.ts'
-// Text
 export { type ParseSaveOptions, parseSave } from './text/parse-save.ts'
 export { printRestore, printSave } from './text/print-restore.ts'
 export { printRestoreRule, printSaveRule } from './text/print-rule.ts'
 export { unprintedTables } from './text/unprinted-tables.ts'
 export { splitWords } from './words.ts'
+
+// From the installed to the wanted rules, and whether the kernel still has them
+
+export { type AuditedChain, type AuditTurn, auditChain, auditTurn } from './plan/audit.ts'
+export { obsoleteModeMarkers, planCleanup, planIpSetCleanup, planIpvsCleanup } from './plan/cleanup.ts'
+export { type PlanOptions, planRestore, type RestoreStep, type TableEdit } from './plan/plan.ts'
+export { printStep, printStepParts, type StepPart } from './plan/print-step.ts'
+
+// What happens to a packet
+
+export { simulatePacket } from './simulate/run.ts'
+export type { Outcome, Trace, TraceStep } from './simulate/trace.ts'
+export { explainPacket, tracedObjects } from './explain.ts'
+export type { IpSetMember, Machine, Packet, PacketState } from './packet.ts'
+export { type Presumption, presumptions } from './presumptions.ts'
+
+// All of the above in nftables mode
+
+export {
+  type BuiltNftTable,
+  buildNftTable,
+  createNftTableBuilder,
+  type NftTableBuilder,
+} from './nftables/build-table.ts'
+export type { NftChanges } from './nftables/changes.ts'
+export { auditNftListing, diffFromNothing, diffNftListing, type NftFault } from './nftables/diff-listing.ts'
+export { diffNftTables } from './nftables/diff-tables.ts'
+export { type NftTrace, traceNftPacket } from './nftables/explain.ts'
+export { type ListedTable, listNftTable } from './nftables/list-table.ts'
+export { type NftLayout, type NftOptions, nftLayouts } from './nftables/nft-options.ts'
+export { parseNftListing } from './nftables/parse-listing.ts'
+export { isNftRuleset, type ParsedNftRuleset, parseNftRuleset } from './nftables/parse-ruleset.ts'
+export { type NftPlanOptions, type NftStep, planNft, planNftLoad, printNftRemoval } from './nftables/plan-load.ts'
+export { type NftOutcome, simulateNftPacket } from './nftables/simulate.ts'
+export { type NftTable, nftTableName } from './nftables/table.ts'
+export type { TraceableTable } from './nftables/traceable.ts'

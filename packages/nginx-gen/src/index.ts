@@ -1,50 +1,23 @@
-// Translation and rendering: Ingresses in, configuration out
+// Ingresses into nginx configuration. Most programs need only `generateNginx`.
 
-export { type ConfigPaths, defaultConfigPaths } from './generate/nginx-conf/paths.ts'
-export { createRenderer, type Renderer, renderConfig } from './generate/nginx-conf/render.ts'
-export type { HostPlan } from './generate/routing/plan-hosts.ts'
-export {
-  createRoutedRenderer,
-  type RoutedConfig,
-  type RoutedRenderer,
-  readFrame,
-  renderRouted,
-} from './generate/routing/render-routed.ts'
+// Objects into the files that stock nginx serves
+
+export { type GeneratedNginx, type GenerateNginxOptions, generateNginx } from './stock/generate-nginx.ts'
+
+// The same in steps: objects into a model, and the model into a configuration tree
+
+export { createTranslator, translateIngresses } from './generate/translate-objects.ts'
 export type {
   Translation,
   Translator,
 } from './generate/translate-ingresses.ts'
-export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
-export { type ControllerOptions, defaultControllerOptions } from './read/flags/controller-options.ts'
-export type { InstalledModules, ModsecurityFiles } from './read/flags/optional-modules.ts'
+export { type ConfigPaths, defaultConfigPaths } from './generate/nginx-conf/paths.ts'
+export { createRenderer, type Renderer, renderConfig } from './generate/nginx-conf/render.ts'
 export type { ExtendedOptions } from './read/model/extended-options.ts'
 export { findServicePort } from './read/translate/endpoints.ts'
 export { ingressFeatures } from './read/translate/ingress-features.ts'
 export { ownClass, selectIngresses } from './read/translate/select.ts'
-
-// Admission: whether an Ingress may be written
-
-export { type Admission, admitIngress } from './control/admission/admit-ingress.ts'
-export { predictSnippetFaults } from './control/admission/snippet-faults.ts'
-
-// Annotations and settings, for reference pages, linters and extensions
-
-export { annotations, families } from './read/annotations/registry.ts'
-export type { Setting } from './read/config-map/define.ts'
-export { parseSettings } from './read/config-map/parse.ts'
-export { type Settings, settings } from './read/config-map/registry.ts'
-export {
-  type Annotation,
-  type AnnotationFault,
-  defineAnnotation,
-  defineFamily,
-  type Family,
-  featureOf,
-} from './read/model/annotation.ts'
-
-// Extensions
-
-export { createExtension, type Extension, type ExtensionKit, extensionKit } from './read/extension.ts'
+export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
 
 // The model
 
@@ -55,7 +28,7 @@ export { catchAllHost, type Server } from './read/model/server.ts'
 export type { StreamService } from './read/model/stream.ts'
 export type { Certificate, ConfigFile, TlsModel } from './read/model/tls.ts'
 
-// The configuration tree, text ↔ tree, and the check of a tree
+// The configuration tree: build, print, parse and check it
 
 export { checkConfig } from './language/syntax/check.ts'
 export type {
@@ -91,16 +64,63 @@ export { type PlainNode, plainLine, plainTree } from './language/syntax/plain.ts
 export { printConfig } from './language/syntax/print.ts'
 export { literalDollar } from './language/syntax/quote.ts'
 
-// Routes as data: the table of the router, and the router's twin
+// What happens to a request
 
+export { isInspected } from './simulate/modsecurity.ts'
+export { explainRequest, printOutcome } from './simulate/explain.ts'
+export { type DataPlaneFacts, kubewireLua, type LuaEffect, type LuaPort } from './simulate/lua-port.ts'
+export { modelLua } from './simulate/model-lua.ts'
+export type { SimulatedRequest } from './simulate/request.ts'
+export { type SimulateOptions, simulateRequest, simulateSource } from './simulate/run.ts'
+export { type SourceNode, sourceTree } from './simulate/source-tree.ts'
+export type { RequestOutcome, Trace, TraceStep } from './simulate/trace.ts'
+export { backendsByName, type ServingBackend, servingBackends } from './simulate/canary.ts'
+
+// Annotations and ConfigMap keys, for reference pages, linters and extensions
+
+export { annotations, families } from './read/annotations/registry.ts'
+export type { Setting } from './read/config-map/define.ts'
+export { parseSettings } from './read/config-map/parse.ts'
+export { type Settings, settings } from './read/config-map/registry.ts'
+export {
+  type Annotation,
+  type AnnotationFault,
+  defineAnnotation,
+  defineFamily,
+  type Family,
+  featureOf,
+} from './read/model/annotation.ts'
+export { createExtension, type Extension, type ExtensionKit, extensionKit } from './read/extension.ts'
+
+// The controller's options and flags
+
+export { type ControllerOptions, defaultControllerOptions } from './read/flags/controller-options.ts'
+export type { InstalledModules, ModsecurityFiles } from './read/flags/optional-modules.ts'
+export { imageModsecurity, imageModules } from './read/flags/image-modules.ts'
+export { checkIngressFlags, maxmindEditions } from './read/flags/check-flags.ts'
+export { type IngressFlags, type IngressFlagTable, ingressFlags } from './read/flags/flags.ts'
+export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
+export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
+
+// Admission and status
+
+export { type Admission, admitIngress } from './control/admission/admit-ingress.ts'
+export { predictSnippetFaults } from './control/admission/snippet-faults.ts'
+export { type AddressSources, statusAddresses } from './control/status/status-addresses.ts'
+
+// Routes as data, and what Lua reads from shared memory
+
+export type { HostPlan } from './generate/routing/plan-hosts.ts'
+export {
+  createRoutedRenderer,
+  type RoutedConfig,
+  type RoutedRenderer,
+  readFrame,
+  renderRouted,
+} from './generate/routing/render-routed.ts'
 export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './generate/routing/match.ts'
 export type { HostEntry, HostRoutes, RouteEntry } from './generate/routing/route.ts'
 export { lookupIn, type RouteTable } from './generate/routing/table.ts'
-export { imageModsecurity, imageModules } from './read/flags/image-modules.ts'
-export { isInspected } from './simulate/modsecurity.ts'
-
-// The data plane in Lua, and what an update of a running nginx takes
-
 export {
   backendTexts,
   type DynamicData,
@@ -118,36 +138,12 @@ export { inspectState } from './generate/shared-memory/inspect.ts'
 export { luaFiles } from './lua/manifest.ts'
 export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-directives.ts'
 
-// Simulation of requests on any tree
-
-export { explainRequest, printOutcome } from './simulate/explain.ts'
-export { type DataPlaneFacts, kubewireLua, type LuaEffect, type LuaPort } from './simulate/lua-port.ts'
-export { modelLua } from './simulate/model-lua.ts'
-export type { SimulatedRequest } from './simulate/request.ts'
-export { type SimulateOptions, simulateRequest, simulateSource } from './simulate/run.ts'
-export { type SourceNode, sourceTree } from './simulate/source-tree.ts'
-export type { RequestOutcome, Trace, TraceStep } from './simulate/trace.ts'
-
 // Problem codes
 
 export { type NginxProblemCode, nginxProblemCodes } from './problem-codes.ts'
 
-// Command-line flags of the controller
-
-export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
-export { checkIngressFlags, maxmindEditions } from './read/flags/check-flags.ts'
-export { type IngressFlags, type IngressFlagTable, ingressFlags } from './read/flags/flags.ts'
-export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
-
-// Canary selection and Ingress status
-
-export { type AddressSources, statusAddresses } from './control/status/status-addresses.ts'
-export { backendsByName, type ServingBackend, servingBackends } from './simulate/canary.ts'
-
 // Deprecated: updates planned from whole states
 
-export { createTranslator, translateIngresses } from './generate/translate-objects.ts'
 export { foundState } from './legacy/found-state.ts'
 export { planUpdate, type UpdatePlan, withChange, withDataOf } from './legacy/plan-update.ts'
 export { refreshEndpoints } from './legacy/refresh-endpoints.ts'
-export { type GeneratedNginx, type GenerateNginxOptions, generateNginx } from './stock/generate-nginx.ts'
