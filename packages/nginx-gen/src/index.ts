@@ -10,7 +10,7 @@ export { createTranslator, translateIngresses } from './generate/translate-objec
 export type {
   Translation,
   Translator,
-} from './generate/translate-ingresses.ts'
+} from './generate/translate-cluster.ts'
 export { type ConfigPaths, defaultConfigPaths } from './generate/nginx-conf/paths.ts'
 export { createRenderer, type Renderer, renderConfig } from './generate/nginx-conf/render.ts'
 export type { ExtendedOptions } from './read/model/extended-options.ts'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { dynamicData } from '../generate/shared-memory/backends.ts'
-import { translateIngresses } from '../generate/translate-ingresses.ts'
+import { translateIngresses } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import { refreshEndpoints } from './refresh-endpoints.ts'
 

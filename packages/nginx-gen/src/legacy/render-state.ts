@@ -24,7 +24,7 @@ import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/ren
 import { backendTexts, dynamicData } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
 import { type DictionarySizes, grownDictionaries, storedBytes } from '../generate/shared-memory/dictionary-sizes.ts'
-import type { Translator } from '../generate/translate-ingresses.ts'
+import type { Translator } from '../generate/translate-cluster.ts'
 import { createTranslator } from '../generate/translate-objects.ts'
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { printConfig } from '../language/syntax/print.ts'

@@ -11,7 +11,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { predictSnippetFaults } from '../control/admission/snippet-faults.ts'
-import { type Translation, translateIngresses } from '../generate/translate-ingresses.ts'
+import { type Translation, translateIngresses } from '../generate/translate-cluster.ts'
 import { snippetNode } from '../language/syntax/set-misc.ts'
 import { nestedDirectives, snippetDirectives } from '../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'

@@ -3,7 +3,7 @@
 import { type KubeObject, type ObjectRef, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { staticEndpoints } from '../generate/nginx-conf/static-balancing.ts'
-import type { Translation } from '../generate/translate-ingresses.ts'
+import type { Translation } from '../generate/translate-cluster.ts'
 import type { Backend } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'

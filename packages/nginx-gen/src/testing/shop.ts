@@ -4,7 +4,7 @@
 import { type KubeObject, type Problem, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
-import { type Translation, translateIngresses } from '../generate/translate-ingresses.ts'
+import { type Translation, translateIngresses } from '../generate/translate-cluster.ts'
 import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'

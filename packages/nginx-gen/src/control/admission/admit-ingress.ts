@@ -14,7 +14,7 @@ import {
   refOf,
 } from '@kubewire/kube-model'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
-import { claimantsOf, translateIngresses } from '../../generate/translate-ingresses.ts'
+import { claimantsOf, translateIngresses } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'

@@ -2,7 +2,7 @@
 // every other fault is for its status.
 
 import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { claimantsOf, translateIngresses } from '../../generate/translate-ingresses.ts'
+import { claimantsOf, translateIngresses } from '../../generate/translate-cluster.ts'
 import type { Claimant } from '../../read/claims/claims.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'

@@ -5,7 +5,7 @@ import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { renderModelOf } from '../../generate/nginx-conf/render-model.ts'
 import { renderServer } from '../../generate/nginx-conf/server.ts'
-import type { Translation } from '../../generate/translate-ingresses.ts'
+import type { Translation } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
 import { directiveRule } from '../../language/syntax/directives.ts'
 import { block, type ConfigTree } from '../../language/syntax/node.ts'

@@ -3,7 +3,7 @@
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, gateway, gatewayObject, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { translateIngresses } from '../../generate/translate-ingresses.ts'
+import { translateIngresses } from '../../generate/translate-cluster.ts'
 import { gatewayServiceName, planGatewayServices, planGatewaySlices } from './services.ts'
 
 const options = { controllerName: 'a/b', serviceType: 'LoadBalancer', portsConfigMap: 'system/ports' }

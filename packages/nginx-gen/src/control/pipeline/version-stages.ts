@@ -1,7 +1,7 @@
 // The stages that decide what of each Ingress is translated: which version, and which of its names.
 
 import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refOf } from '@kubewire/kube-model'
-import { keepsLastGood } from '../../generate/translate-ingresses.ts'
+import { keepsLastGood } from '../../generate/translate-cluster.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
 import { planOwnerRecord, recordedOwners } from '../../read/claims/owner-record.ts'
 import { decideAliases, decideOwnership, isAliasRival } from '../../read/claims/ownership.ts'

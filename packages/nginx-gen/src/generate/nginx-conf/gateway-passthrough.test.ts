@@ -8,7 +8,7 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { renderRouted } from '../routing/render-routed.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 
 const https = (hostname) => ({ protocol: 'HTTPS', port: 443, hostname, tls: { certificateRefs: [{ name: 'pair' }] } })
 const tls = (hostname) => ({ protocol: 'TLS', port: 443, hostname, tls: { mode: 'Passthrough' } })

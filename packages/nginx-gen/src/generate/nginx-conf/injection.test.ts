@@ -14,7 +14,7 @@ import { annotations } from '../../read/annotations/registry.ts'
 import { defaultSettings, parseSettings } from '../../read/config-map/parse.ts'
 import { settings } from '../../read/config-map/registry.ts'
 import { configMap, secret } from '../../testing/objects.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderConfig } from './render.ts'
 
 const payloads: readonly string[] = [

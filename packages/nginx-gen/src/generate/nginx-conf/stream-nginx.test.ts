@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { configMap } from '../../testing/objects.ts'
 import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { defaultConfigPaths } from './paths.ts'
 import { renderStreamNginx } from './stream-nginx.ts'
 

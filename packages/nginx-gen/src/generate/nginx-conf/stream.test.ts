@@ -3,7 +3,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { configMap } from '../../testing/objects.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderConfig } from './render.ts'
 

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { gateway, gatewayObject } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderSharedRouter } from './gateway-headers.ts'
 
 const objects = [gatewayObject('GatewayClass', 'kubewire', { controllerName: 'a/b' }), gateway('shop/edge')]

@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { gateway, gatewayObject, httpRoute, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderRoute } from './gateway-rules.ts'
 import { routingOf } from './routing.ts'
 

@@ -3,7 +3,7 @@ import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'

@@ -4,7 +4,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { routedLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 import { lookupIn } from './table.ts'
 

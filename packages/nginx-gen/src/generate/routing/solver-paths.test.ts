@@ -5,7 +5,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
 import { around, httpRoute, settings, site } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const host = 'a.example.org'

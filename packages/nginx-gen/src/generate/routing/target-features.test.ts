@@ -15,7 +15,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { translateIngresses } from '../translate-ingresses.ts'
+import { translateIngresses } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const token = '/.well-known/acme-challenge/a_B-9'

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
 import { gatewayServiceName, isGatewayService, planGatewayServices } from '../../control/gateway/services.ts'
-import { translateIngresses } from '../../generate/translate-ingresses.ts'
+import { translateIngresses } from '../../generate/translate-cluster.ts'
 
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
 const apiVersion = 'gateway.networking.k8s.io/v1'

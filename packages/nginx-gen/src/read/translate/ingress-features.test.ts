@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { translateIngresses } from '../../generate/translate-ingresses.ts'
+import { translateIngresses } from '../../generate/translate-cluster.ts'
 import { ingressFeatures } from './ingress-features.ts'
 
 test('an Ingress read by itself says what its locations in the model say', () => {

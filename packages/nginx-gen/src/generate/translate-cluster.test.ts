@@ -6,7 +6,7 @@ import { describeRequests } from '../testing/describe-requests.ts'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
 import { renderConfig } from './nginx-conf/render.ts'
-import { translateIngresses } from './translate-ingresses.ts'
+import { translateIngresses } from './translate-cluster.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
 
