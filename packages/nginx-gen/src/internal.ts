@@ -21,7 +21,7 @@ export type { Accepted, ReloadRequest, SyncPort, SyncReport } from './control/sy
 export { Synchronizer } from './control/sync/synchronizer.ts'
 export { namesUnderAliases } from './generate/routing/listed-names.ts'
 export type { ReloadCause } from './generate/shared-memory/changes.ts'
-export { claimantsOf, translateIngresses as translateCluster } from './generate/translate-cluster.ts'
+export { claimantsOf, translateCluster } from './generate/translate-cluster.ts'
 export { differenceOfRules } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'
 export { gatewayEquivalentOf } from './read/annotations/registry.ts'

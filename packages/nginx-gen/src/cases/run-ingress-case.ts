@@ -7,7 +7,7 @@ import { admitIngress } from '../control/admission/admit-ingress.ts'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
 import { lookupIn } from '../generate/routing/table.ts'
-import { translateIngresses } from '../generate/translate-cluster.ts'
+import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { plainTree } from '../language/syntax/plain.ts'
@@ -173,7 +173,7 @@ function optionsOf(data: IngressCase): object {
 
 function renderObjects(objects: readonly KubeObject[], data: IngressCase): Rendered {
   const snapshot = snapshotOf(objects)
-  const { value } = translateIngresses(snapshot, { modules: imageModules(snapshot), ...optionsOf(data) })
+  const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...optionsOf(data) })
   return renderModel(value)
 }
 

@@ -6,7 +6,7 @@ import { describeRequests } from '../testing/describe-requests.ts'
 import { configMap, secret } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
 import { renderConfig } from './nginx-conf/render.ts'
-import { translateIngresses } from './translate-cluster.ts'
+import { translateCluster } from './translate-cluster.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
 
@@ -36,7 +36,7 @@ const services: readonly KubeObject[] = ['tea', 'milk', 'sugar'].flatMap((name, 
 ])
 
 function translate(...objects: readonly KubeObject[]) {
-  return translateIngresses(snapshotOf([...services, ...objects]), { watchWithoutClass: true })
+  return translateCluster(snapshotOf([...services, ...objects]), { watchWithoutClass: true })
 }
 
 function treeOf(...objects: readonly KubeObject[]) {
@@ -252,7 +252,7 @@ describe('certificates', () => {
 
 describe('TCP and UDP services', () => {
   const streams = (data: { readonly [port: string]: string }) =>
-    translateIngresses(snapshotOf([...services, configMap('ingress/tcp', data)]), { tcpServices: 'ingress/tcp' })
+    translateCluster(snapshotOf([...services, configMap('ingress/tcp', data)]), { tcpServices: 'ingress/tcp' })
 
   it('are exposed by port', () => {
     const { value } = streams({ '9000': 'shop/tea:80', '9001': 'shop/milk:http:PROXY:PROXY' })

@@ -50,7 +50,7 @@ export interface Translator {
  * @returns the model, with every problem met (`NGX_*`)
  * @see ingress-nginx 1.15 internal/ingress/controller
  */
-export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
+export function translateCluster(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
   const base = baseOf(snapshot, options)
   const { context, reader } = base
   const { hostOwnership, annotationsPrefix } = context.options

@@ -5,7 +5,7 @@ import { skippedObjects } from '@kubewire/kube-model/internal'
 import type { ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { leftOutProblems } from './left-out.ts'
-import { type Translation, type Translator, translateIngresses as translateCluster } from './translate-cluster.ts'
+import { type Translation, type Translator, translateCluster } from './translate-cluster.ts'
 
 /**
  * Translates Ingresses into the model that `renderConfig` takes. The snapshot needs their IngressClass, Services,

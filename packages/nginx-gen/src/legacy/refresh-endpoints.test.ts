@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { dynamicData } from '../generate/shared-memory/backends.ts'
-import { translateIngresses } from '../generate/translate-cluster.ts'
+import { translateCluster } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import { refreshEndpoints } from './refresh-endpoints.ts'
 
@@ -53,9 +53,9 @@ describe('new endpoints without a translation', () => {
       fc.property(some, some, fc.subarray(names), (before, after, changed) => {
         const old = cluster(names.map((name, at) => slice(name, before[at] ?? [])))
         const now = cluster(names.map((name, at) => slice(name, (changed.includes(name) ? after : before)[at] ?? [])))
-        const { value } = translateIngresses(old, options)
+        const { value } = translateCluster(old, options)
         const refreshed = refreshEndpoints(value, now, keys(...changed))
-        const translated = translateIngresses(now, options).value
+        const translated = translateCluster(now, options).value
         expect(refreshed).toEqual(translated)
         expect(dynamicData(refreshed ?? value)).toEqual(dynamicData(translated))
         expect(printConfig(renderConfig(translated))).toBe(printConfig(renderConfig(value)))
@@ -66,7 +66,7 @@ describe('new endpoints without a translation', () => {
 
   it('leave a Service alone that is used by its cluster address', () => {
     const ours = [ingress('tea', { [`${prefix}/service-upstream`]: 'true' })]
-    const { value } = translateIngresses(cluster([slice('tea', ['10.1.0.1'])], ours), options)
+    const { value } = translateCluster(cluster([slice('tea', ['10.1.0.1'])], ours), options)
     const refreshed = refreshEndpoints(value, cluster([slice('tea', [])], ours), keys('tea'))
     expect(refreshed).toEqual(value)
   })
@@ -77,7 +77,7 @@ describe('new endpoints without a translation', () => {
       [['10.1.0.1'], []],
       [[], ['10.1.0.1']],
     ] as const) {
-      const { value } = translateIngresses(cluster([slice('tea', was), slice('jam', ['10.1.0.9'])], ours), options)
+      const { value } = translateCluster(cluster([slice('tea', was), slice('jam', ['10.1.0.9'])], ours), options)
       const now = cluster([slice('tea', is), slice('jam', ['10.1.0.9'])], ours)
       expect(refreshEndpoints(value, now, keys('tea'))).toBeUndefined()
       expect(refreshEndpoints(value, now, keys('jam'))).toBeUndefined()

@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
-import { translateIngresses } from '../generate/translate-cluster.ts'
+import { translateCluster } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import { createExtension, type ExtensionKit } from './extension.ts'
 import { defineFamily } from './model/annotation.ts'
@@ -48,7 +48,7 @@ describe('An extension', () => {
     const rules = [{ host: 'a.example.org', http: { paths: [] } }]
     const annotations = { 'nginx.ingress.kubernetes.io/team': '"; evil on; #' }
     const options = { watchWithoutClass: true, extraFamilies: families }
-    const { value } = translateIngresses(snapshotOf([ingress('shop/a', { rules } as never, annotations)]), options)
+    const { value } = translateCluster(snapshotOf([ingress('shop/a', { rules } as never, annotations)]), options)
     expect(printConfig(renderConfig(value))).toContain(String.raw`more_set_headers "X-Team: \"; evil on; #";`)
   })
 })

@@ -4,7 +4,7 @@ import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { objectsUnderTest } from '@kubewire/kube-model/internal'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
-import { translateIngresses } from '../generate/translate-cluster.ts'
+import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import type { Model } from '../read/model/model.ts'
@@ -50,7 +50,7 @@ export function ingressOf(
     problems,
     accepted,
     refused,
-  } = translateIngresses(inferred.snapshot, {
+  } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
     ...options,
   })

@@ -4,7 +4,7 @@
 import { type KubeObject, type Problem, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
-import { type Translation, translateIngresses } from '../generate/translate-cluster.ts'
+import { type Translation, translateCluster } from '../generate/translate-cluster.ts'
 import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
@@ -43,7 +43,7 @@ export function shop(test: ShopOptions = {}): Shop {
     { kind: 'ConfigMap', metadata: { namespace: 'ingress', name: 'main' }, data: test.configMap ?? {} } as KubeObject,
     ...(test.objects ?? []),
   ]
-  const translation = translateIngresses(snapshotOf(objects), {
+  const translation = translateCluster(snapshotOf(objects), {
     watchWithoutClass: true,
     configMap: 'ingress/main',
     ...test.options,

@@ -7,7 +7,7 @@ import { matchRoute } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
 import { lookupIn } from '../generate/routing/table.ts'
 import { dynamicData } from '../generate/shared-memory/backends.ts'
-import { translateIngresses } from '../generate/translate-cluster.ts'
+import { translateCluster } from '../generate/translate-cluster.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Cluster } from './sync-cluster.ts'
@@ -57,7 +57,7 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
 /** What the pipeline has, and what a translation of the whole cluster gives. */
 export function withFullTranslation(world: Cluster): readonly [object, object] {
   const pipeline = world.updated()
-  const { value: model, problems } = translateIngresses(world.snapshot(), pipeline.options.options)
+  const { value: model, problems } = translateCluster(world.snapshot(), pipeline.options.options)
   const { frame, outputs } = pipeline
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })

@@ -14,7 +14,7 @@ import {
   refOf,
 } from '@kubewire/kube-model'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
-import { claimantsOf, translateIngresses } from '../../generate/translate-cluster.ts'
+import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
@@ -84,7 +84,7 @@ export function admitAmong(
     value: model,
     problems,
     refused: setAside,
-  } = translateIngresses(candidate, { ...options, hostOwnership: false })
+  } = translateCluster(candidate, { ...options, hostOwnership: false })
   const own = problems.filter(({ object }) => isRefTo(object, ingress))
   const fault = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
   // COMPAT: what only denies, a list that does not parse for one, is let in: its locations answer 503 (Extract).

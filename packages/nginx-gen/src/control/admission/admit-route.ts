@@ -2,7 +2,7 @@
 // every other fault is for its status.
 
 import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { claimantsOf, translateIngresses } from '../../generate/translate-cluster.ts'
+import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
 import type { Claimant } from '../../read/claims/claims.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
@@ -26,7 +26,7 @@ export function admitRoute(
     grpcRoutes: only('GRPCRoute'),
     ...{ tlsRoutes: none, tcpRoutes: none, udpRoutes: none },
   }
-  const { problems } = translateIngresses(alone, options)
+  const { problems } = translateCluster(alone, options)
   const message =
     problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message ??
     (options.hostOwnership

@@ -3,7 +3,7 @@
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, gateway, gatewayObject, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { translateIngresses } from '../../generate/translate-cluster.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 import { gatewayServiceName, planGatewayServices, planGatewaySlices } from './services.ts'
 
 const options = { controllerName: 'a/b', serviceType: 'LoadBalancer', portsConfigMap: 'system/ports' }
@@ -12,7 +12,7 @@ const base = [
   endpointSlice('system/controller', ['10.0.0.1']),
 ]
 const modelOf = (objects: KubeObject[], more = {}) =>
-  translateIngresses(snapshotOf([...base, ...objects]), { gateway: { ...options, ...more } }).value
+  translateCluster(snapshotOf([...base, ...objects]), { gateway: { ...options, ...more } }).value
 
 function writesFor(objects: KubeObject[], more = {}) {
   const snapshot = snapshotOf([...base, ...objects])

@@ -8,7 +8,7 @@ import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { around, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
 import { renderRouted } from '../routing/render-routed.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 
 const https = (hostname) => ({ protocol: 'HTTPS', port: 443, hostname, tls: { certificateRefs: [{ name: 'pair' }] } })
 const tls = (hostname) => ({ protocol: 'TLS', port: 443, hostname, tls: { mode: 'Passthrough' } })
@@ -28,7 +28,7 @@ function serve(options, listeners, { parameters, more = [] } = {}) {
     gatewayObject('TLSRoute', 'db', { parentRefs: [{ name: 'edge' }], hostnames: ['db.test', 'www.test'], rules }),
     ...more,
   ]
-  const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
+  const { value: model, problems } = translateCluster(snapshotOf(objects), options)
   const { tree } = renderRouted(model)
   expect(checkConfig(tree)).toEqual([])
   const stream = sourceTree(tree).find(({ name }) => name === 'stream')?.children ?? []

@@ -14,7 +14,7 @@ import { annotations } from '../../read/annotations/registry.ts'
 import { defaultSettings, parseSettings } from '../../read/config-map/parse.ts'
 import { settings } from '../../read/config-map/registry.ts'
 import { configMap, secret } from '../../testing/objects.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderConfig } from './render.ts'
 
 const payloads: readonly string[] = [
@@ -84,7 +84,7 @@ function render(objects: readonly KubeObject[], validatesAnnotations = true) {
     configMap: 'ingress/main',
     tcpServices: 'ingress/tcp',
   }
-  return renderConfig(translateIngresses(snapshotOf(objects), options).value)
+  return renderConfig(translateCluster(snapshotOf(objects), options).value)
 }
 
 // With and without hoisted defaults; test/ingress/forms.kernel.ts shows that both behave alike.

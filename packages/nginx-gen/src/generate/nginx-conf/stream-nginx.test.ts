@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { configMap } from '../../testing/objects.ts'
 import { around, gateway, gatewayObject } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { defaultConfigPaths } from './paths.ts'
 import { renderStreamNginx } from './stream-nginx.ts'
 
@@ -16,7 +16,7 @@ function modelOf(tcpService, settings = {}) {
     configMap('ingress/tcp', { '9000': tcpService }),
     configMap('ingress/main', settings),
   ]
-  return translateIngresses(snapshotOf(objects), {
+  return translateCluster(snapshotOf(objects), {
     tcpServices: 'ingress/tcp',
     configMap: 'ingress/main',
     gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] },

@@ -3,7 +3,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { configMap } from '../../testing/objects.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderConfig } from './render.ts'
 
@@ -17,7 +17,7 @@ const objects = [
 function stream(value: string, settings: { readonly [key: string]: string }, paths: Partial<ConfigPaths>): string {
   const maps = [configMap('ingress/tcp', { '9000': value }), configMap('ingress/main', settings)]
   const options = { tcpServices: 'ingress/tcp', configMap: 'ingress/main' }
-  const text = printConfig(renderConfig(translateIngresses(snapshotOf([...objects, ...maps]), options).value, paths))
+  const text = printConfig(renderConfig(translateCluster(snapshotOf([...objects, ...maps]), options).value, paths))
   return text.slice(text.indexOf('\nstream {'))
 }
 
@@ -52,7 +52,7 @@ describe('TCP services', () => {
 describe('in the daemon', () => {
   const options = { tcpServices: 'ingress/tcp', host: { addresses: [], hasResolver: true } }
   const exposed = (value) =>
-    translateIngresses(snapshotOf([...objects, configMap('ingress/tcp', { 9000: value })]), options)
+    translateCluster(snapshotOf([...objects, configMap('ingress/tcp', { 9000: value })]), options)
 
   it('a port has the deprecated backend', () => {
     expect(exposed('shop/tea:80').value.stream[0].backend).toMatchObject({

@@ -1,11 +1,11 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { gateway, gatewayObject } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderSharedRouter } from './gateway-headers.ts'
 
 const objects = [gatewayObject('GatewayClass', 'kubewire', { controllerName: 'a/b' }), gateway('shop/edge')]
-const { value: model } = translateIngresses(snapshotOf(objects), { gateway: { controllerName: 'a/b' } })
+const { value: model } = translateCluster(snapshotOf(objects), { gateway: { controllerName: 'a/b' } })
 
 it.each([
   [{}, 'true,true'],

@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { gateway, gatewayObject, httpRoute, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderRoute } from './gateway-rules.ts'
 import { routingOf } from './routing.ts'
 
@@ -14,7 +14,7 @@ function readsOfManagedHeaders(matchCount) {
     service('shop/web', { clusterIP: '10.96.0.1' }),
     httpRoute('shop/web', [{ matches, backendRefs: [{ name: 'web', port: 80 }] }], { parentRefs: [{ name: 'edge' }] }),
   ]
-  const { value: model } = translateIngresses(snapshotOf(objects), { gateway: { controllerName: 'a/b' } })
+  const { value: model } = translateCluster(snapshotOf(objects), { gateway: { controllerName: 'a/b' } })
   const { render, splitTarget: split } = routingOf(model, defaultConfigPaths)
   let reads = 0
   const headers = new Proxy(render.headers, { get: (all, key) => ++reads && all[key] })

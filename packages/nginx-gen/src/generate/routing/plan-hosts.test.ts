@@ -3,7 +3,7 @@ import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
@@ -26,7 +26,7 @@ function plan(
   data: { readonly [key: string]: string } = settings,
 ): { readonly [host: string]: string | undefined } {
   const all = [...objects, configMap('shop/settings', data), secret('shop/authority', { 'ca.crt': pem.certificate })]
-  const { value } = translateIngresses(snapshotOf(all), { watchWithoutClass: true, configMap: 'shop/settings' })
+  const { value } = translateCluster(snapshotOf(all), { watchWithoutClass: true, configMap: 'shop/settings' })
   return Object.fromEntries(
     renderRouted(value).hosts.map((one) => [one.host, one.kind === 'static' ? one.reason : undefined]),
   )

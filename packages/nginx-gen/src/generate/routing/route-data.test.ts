@@ -4,7 +4,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { routedLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 import { lookupIn } from './table.ts'
 
@@ -14,7 +14,7 @@ const options = {
   configMap: 'shop/settings',
   host: { addresses: [], hasResolver: true },
 }
-const modelOf = (...objects) => translateIngresses(snapshotOf(objects), options).value
+const modelOf = (...objects) => translateCluster(snapshotOf(objects), options).value
 const textOf = (...objects) => printConfig(renderRouted(modelOf(...objects)).tree)
 const office = { 'allowlist-source-range': '10.1.0.0/16' }
 const application = (at, more = {}) =>
@@ -112,6 +112,6 @@ it.each([{}, { 'custom-http-errors': '503' }])(
 )
 
 it('without the option, the table of Ingresses has only hosts', () => {
-  const { value } = translateIngresses(snapshotOf([application(1)]), { watchWithoutClass: true })
+  const { value } = translateCluster(snapshotOf([application(1)]), { watchWithoutClass: true })
   expect(Object.keys(renderRouted(value).table).sort()).toEqual(['_', 'app1.example.org'])
 })

@@ -5,7 +5,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
 import { around, httpRoute, settings, site } from '../../testing/sync-objects.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const host = 'a.example.org'
@@ -17,7 +17,7 @@ const modules = { modsecurity: { rules: '/rules.conf' } }
 /** What the simulator, the problems and nginx.conf say about the host. */
 function served(objects) {
   const snapshot = snapshotOf([...around, ...objects])
-  const { value: model, problems } = translateIngresses(snapshot, { ...simulatedOptions, modules })
+  const { value: model, problems } = translateCluster(snapshot, { ...simulatedOptions, modules })
   const { tree, table } = renderRouted(model)
   const blocks = printConfig(tree).split(/^ *server \{$/m)
   const named = blocks.filter((text) => text.includes(`server_name ${host};`))

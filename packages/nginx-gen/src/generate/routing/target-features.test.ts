@@ -15,7 +15,7 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { translateIngresses } from '../translate-cluster.ts'
+import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const token = '/.well-known/acme-challenge/a_B-9'
@@ -58,7 +58,7 @@ function serve({ policy, extension, settings = {}, rule, more = [], listeners, r
     gateway: gatewayOptions,
     modules,
   }
-  const { value: model, problems } = translateIngresses(snapshotOf(objects), options)
+  const { value: model, problems } = translateCluster(snapshotOf(objects), options)
   const branch = simulateGateway(model, { host: 'a.test', path: '/', clientAddress: '192.0.2.1', ...request })
     ?.branches[0]
   const outcome = branch?.trace.outcome

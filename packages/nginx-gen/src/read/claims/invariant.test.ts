@@ -8,7 +8,7 @@ import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
 import { lookupIn } from '../../generate/routing/table.ts'
 import { dynamicData } from '../../generate/shared-memory/backends.ts'
-import { translateIngresses } from '../../generate/translate-cluster.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { modelLua, routedLua } from '../../simulate/model-lua.ts'
@@ -224,7 +224,7 @@ function observe(nodes, trace) {
 }
 
 function served(objects, options) {
-  const { value: model } = translateIngresses(snapshotOf(objects), { ...simulatedOptions, ...options })
+  const { value: model } = translateCluster(snapshotOf(objects), { ...simulatedOptions, ...options })
   const { tree, table } = renderRouted(model)
   const [routed, blocks] = [tree, renderConfig(model)].map(sourceTree)
   const data = dynamicData(model, () => [], table)

@@ -2,7 +2,7 @@ import { printProblem, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
-import { claimantsOf, translateIngresses } from '../../generate/translate-cluster.ts'
+import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
 import { around, gateway, httpRoute, site } from '../../testing/sync-objects.ts'
 import { decideOwnership, whyNotAdmitted } from './ownership.ts'
@@ -17,7 +17,7 @@ const byAge = (objects) =>
     metadata: { ...one.metadata, creationTimestamp: `2026-01-01T00:0${minute}:00Z` },
   }))
 const snapshot = (objects) => snapshotOf([...around, ...byAge(objects)])
-const translated = (objects, flags = options) => translateIngresses(snapshot(objects), flags)
+const translated = (objects, flags = options) => translateCluster(snapshot(objects), flags)
 const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
 const withDefault = (one, rules = one.spec.rules) => ({ ...one, spec: { rules, defaultBackend } })
 

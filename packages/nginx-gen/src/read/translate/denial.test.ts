@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
-import { translateIngresses } from '../../generate/translate-cluster.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
@@ -10,7 +10,7 @@ import { simulatedOptions } from '../../testing/sync-cluster.ts'
 import { around, settings, site } from '../../testing/sync-objects.ts'
 
 const translated = (objects, options = {}) =>
-  translateIngresses(snapshotOf([...around, ...objects]), { ...simulatedOptions, ...options })
+  translateCluster(snapshotOf([...around, ...objects]), { ...simulatedOptions, ...options })
 
 function statusOf({ value }, path, host = 'a.example.org') {
   const { outcome } = simulateRequest(renderConfig(value), { host, path })

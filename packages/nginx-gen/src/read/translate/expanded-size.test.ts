@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
 import { gatewayServiceName, isGatewayService, planGatewayServices } from '../../control/gateway/services.ts'
-import { translateIngresses } from '../../generate/translate-cluster.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
 const apiVersion = 'gateway.networking.k8s.io/v1'
@@ -54,7 +54,7 @@ it.each([
 
 const recordedSockets = (...objects) => {
   const snapshot = snapshotOf([...base, ...objects, gateway('victim', 'edge', 1)])
-  return Object.values(planGatewayServices(translateIngresses(snapshot, options).value, snapshot)[0].object.data)
+  return Object.values(planGatewayServices(translateCluster(snapshot, options).value, snapshot)[0].object.data)
 }
 
 it.each(['forged', 'tenant-own'])('a Service with the owner %s reserves no ports beyond its listeners', (uid) => {

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { translateIngresses } from '../../generate/translate-cluster.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 import { ingressFeatures } from './ingress-features.ts'
 
 test('an Ingress read by itself says what its locations in the model say', () => {
@@ -11,7 +11,7 @@ test('an Ingress read by itself says what its locations in the model say', () =>
   const rules = [{ host: 'shop.example.org', http: { paths } }]
   const front = ingress('shop/front', { rules }, annotations)
   const snapshot = snapshotOf([front])
-  const { value: model } = translateIngresses(snapshot, { watchWithoutClass: true })
+  const { value: model } = translateCluster(snapshot, { watchWithoutClass: true })
   const [location] = model.servers.find(({ host }) => host === 'shop.example.org')?.locations ?? []
   expect(location?.features['proxy']).toMatchObject({ readTimeout: 120 })
   expect(ingressFeatures(front, snapshot, model)).toEqual(location?.features)
