@@ -145,14 +145,22 @@ export function after(plan: Plan, then: (hops: readonly Hop[]) => Plan): Fork {
   return { branches: [plan], join: ([hops = []]) => then(hops) }
 }
 
-/** The policies on both sides of a flow, and then its destination. */
-export function toEndpoint(flow: Flow, call?: ServiceCall): Plan {
+/**
+ * The policies on both sides of a flow, and then its destination.
+ *
+ * @param seenAs - the client that the destination's policies see, if SNAT replaces its address
+ */
+export function toEndpoint(flow: Flow, call?: ServiceCall, seenAs?: Peer): Plan {
   const { from, to } = flow
   // A Pod cannot block itself. Through a Service, plugins differ.
   const isSelf = from.kind === 'pod' && to.kind === 'pod' && from.pod === to.pod
   const isExempt = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
-  return [
-    next('policy', { flow, call, directions: isExempt ? [] : ['egress', 'ingress'] }),
-    next('endpoint', { flow, call }),
-  ]
+  const policies =
+    seenAs === undefined
+      ? [next('policy', { flow, call, directions: isExempt ? [] : ['egress', 'ingress'] })]
+      : [
+          next('policy', { flow, call, directions: ['egress'] }),
+          next('policy', { flow: { ...flow, from: seenAs }, call, directions: ['ingress'] }),
+        ]
+  return [...policies, next('endpoint', { flow, call })]
 }

@@ -3,11 +3,11 @@ import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { meshRouteFor } from '../input/vendor-objects.ts'
-import type { Flow, Peer } from '../policy/network-policy.ts'
+import type { Peer } from '../policy/network-policy.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import type { ServiceCall } from './plan.ts'
-import { next, oneOf, type Plan, split, toEndpoint } from './plan.ts'
+import { oneOf, type Plan, split, toEndpoint } from './plan.ts'
 import { externalAddresses, isOutsider, portOf, type Scene } from './scene.ts'
 import { type Backend, endpointsOf, printBackends, slicesFor } from './service-endpoints.ts'
 import { nodeIpOf, throughRules } from './service-rules.ts'
@@ -47,9 +47,11 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
       passes('service', `${printRef(object)} has port ${port.port}`, [object]),
       whyNoBackend(scene, service, port),
     ]
-  const toEach = (reached: readonly Backend[], way: (flow: Flow) => Plan = (flow) => toEndpoint(flow, call)): Plan => [
+  const toEach = (reached: readonly Backend[], seenAs?: Peer): Plan => [
     split(
-      reached.map((backend) => way({ from, to: backend.peer, port: backend.port, protocol: call.protocol })),
+      reached.map((backend) =>
+        toEndpoint({ from, to: backend.peer, port: backend.port, protocol: call.protocol }, call, seenAs),
+      ),
       'endpoints',
     ),
   ]
@@ -74,16 +76,11 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
   if (!isSnat) return [...before, hop, ...toEach(reached)]
   // Some network plugins see the client, and others the node that forwards its connection.
   const node: Peer = { kind: 'address', ip: nodeIpOf(scene, call, reached), isMasquerade: true }
-  const masked = (flow: Flow): Plan => [
-    next('policy', { flow, call, directions: ['egress'] }),
-    next('policy', { flow: { ...flow, from: node }, call, directions: ['ingress'] }),
-    next('endpoint', { flow, call }),
-  ]
   return [
     ...before,
     hop,
     oneOf(
-      [toEach(reached), toEach(reached, masked)],
+      [toEach(reached), toEach(reached, node)],
       "the client's address is replaced by a node's, and network plugins differ in which one policies see",
       'set externalTrafficPolicy: Local, or try the connection',
     ),
