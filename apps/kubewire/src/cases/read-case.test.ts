@@ -106,7 +106,7 @@ it.each([
   ['requests: [{method: [GET, PUT], expect: {status: 404}}]', /expected a string, found a list/],
   ['requests: [{rawPath: maybe, expect: {status: 404}}]', /expected true or false/],
   ['requests: [{expect: {absentHeaders: {}}}]', /something to compare/],
-  ["requests: [{expect: {notSeen: ''}}]", /expected a list/],
+  ["requests: [{expect: {notSeen: ''}}]", /something to compare/],
 ])('guesses no meaning for %s', (text, wanted) => {
   expect(read(text)).toMatch(wanted)
 })

@@ -46,8 +46,8 @@ export function word<const Words extends readonly string[]>(words: Words): v.Gen
 /** A list of scalars. */
 export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
   const asList = (value: unknown): unknown => {
-    if (isMapping(value) && Object.keys(value).length === 0) return []
-    return isScalar(value) && value !== '' ? [value] : value
+    if (value === '' || (isMapping(value) && Object.keys(value).length === 0)) return []
+    return isScalar(value) ? [value] : value
   }
   return respelt(asList, sequenceOf(item))
 }
