@@ -52,6 +52,17 @@ describe.each(pages)('%s', (page) => {
     expect(checked.filter((path) => !exists(path))).toEqual([])
   })
 
+  it('puts new files into directories that exist, and imports what is there', () => {
+    const directories = [...text.matchAll(/((?:packages|apps)\/[\w/-]+)\/(?:<\w+>|[\w-]+)(?:\.test)?\.ts\b/g)]
+    expect(directories.map(([, path]) => path).filter((path) => !existsSync(join(root, path)))).toEqual([])
+    // A fragment that starts with its path is a new file.
+    const fragments = [...text.matchAll(/```ts fragment\n *\/\/ (packages\/\S+)\n([\s\S]*?)```/g)]
+    const imported = fragments.flatMap(([, path, code]) =>
+      [...code.matchAll(/from '(\.[^']+)'/g)].map(([, target]) => join(dirname(path), target)),
+    )
+    expect(imported.filter((path) => !existsSync(join(root, path)))).toEqual([])
+  })
+
   it('names only tests that exist', () => {
     const named = [...prose.matchAll(/`((?:[\w.-]+\/)*[\w-]+\.(?:test|kernel)\.ts)`/g)].map(([, path]) => path ?? '')
     // `foo` stands for any name.
