@@ -7,10 +7,10 @@ import { configsOf, type Instance } from './instance.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
 import type { HttpState } from './metrics/http-routes.ts'
 import { createHttpServers } from './metrics/http-servers.ts'
-import { recordInstance } from './metrics/record-instance.ts'
 import { sumExpositions } from './metrics/sum-expositions.ts'
 import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 import type { ProcessParts } from './process-parts.ts'
+import { recordInstance } from './record-instance.ts'
 import type { ServeOptions } from './serve-options.ts'
 
 /** How long shutdown waits for queries in flight (CoreDNS core/dnsserver, graceTimeout). */
