@@ -3,15 +3,19 @@
 import { join } from 'node:path'
 import { handOver } from './setup/hand-over.mjs'
 import { root, setUp } from './setup/set-up.mjs'
-import { imagePackages } from './setup/system-packages.mjs'
+import { imagePackages, systemPackages } from './setup/system-packages.mjs'
 
 const packages = new Map([
   ...imagePackages,
+  ...systemPackages,
+  ['docker-registry', 'the rehearsal of a release pushes to it'],
+  ['skopeo', 'the release script pushes images with it'],
+  ['prometheus', 'the referee for the alerts'],
   ['iproute2', 'the network of the nodes'],
   ['procps', 'sysctl settings in namespaces'],
   ['curl', 'requests from outside the cluster'],
   ['openssl', 'certificates'],
-  ['git', 'the previous release, for the upgrade scenario'],
+  ['git', 'earlier releases, for the upgrade scenarios'],
 ])
 
 const { ok } = setUp(console.error, packages)

@@ -90,9 +90,13 @@ export function readExposed(text: string): ExposedMetrics {
 /** Labels that a scrape gives every series. The charts scrape with `honorLabels`: ours of the same name win. */
 const targetLabels: ReadonlySet<string> = new Set(['instance', 'job'])
 
+/** Series that Prometheus makes itself. */
+const prometheusSeries: ReadonlySet<string> = new Set(['up', 'ALERTS'])
+
 /** What is wrong with a query, in words; nothing when all it names is exposed. */
 export function queryFaults(query: string, exposed: ExposedMetrics): readonly string[] {
   return listQueryNames(query).flatMap(({ metric, labels }) => {
+    if (prometheusSeries.has(metric)) return []
     const known = exposed.get(metric)
     if (known === undefined) return [`${metric} is not exposed`]
     return labels.flatMap((label) => {

@@ -1,6 +1,6 @@
 // The three daemons in one namespace, each with an API server of its own, so that every request is known to be one's.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
@@ -39,18 +39,20 @@ export interface RunningDaemons {
   close(): Promise<void>
 }
 
-const metricsPorts: Readonly<Record<RunningName, number>> = {
+export const metricsPorts: Readonly<Record<RunningName, number>> = {
   'coredns-ts': 9153,
   'kube-proxy-ts': 10_249,
   'ingress-ts': 10_254,
 }
 
 /** Starts them; settles when all are ready. */
-export async function startRunningDaemons(pair: {
-  readonly cert: string
-  readonly key: string
-}): Promise<RunningDaemons> {
+export async function startRunningDaemons(
+  pair: Place['pair'],
+  proxyMode: Place['proxyMode'] = 'iptables',
+): Promise<RunningDaemons> {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-running-'))
+  // nginx's workers are another user, and send the request metrics to a socket in there.
+  chmodSync(dir, 0o755)
   const netns = await createNetns('running')
   const closers: (() => Promise<void> | void)[] = [
     () => rmSync(dir, { recursive: true, force: true }),
@@ -65,7 +67,7 @@ export async function startRunningDaemons(pair: {
     closers.push(() => echo.close())
     const entries: (readonly [RunningName, WatchedDaemon])[] = []
     for (const [at, name] of daemonNames.entries()) {
-      const daemon = await startOne(name, 6443 + at, { dir, netns, pair, closers })
+      const daemon = await startOne(name, 6443 + at, { dir, netns, pair, proxyMode, closers })
       entries.push([name, daemon])
     }
     return { netns, dir, daemons: Object.fromEntries(entries) as RunningDaemons['daemons'], close }
@@ -79,10 +81,15 @@ interface Place {
   readonly dir: string
   readonly netns: Netns
   readonly pair: { readonly cert: string; readonly key: string }
+  readonly proxyMode: 'iptables' | 'nftables'
   readonly closers: (() => Promise<void> | void)[]
 }
 
-async function startOne(name: RunningName, port: number, { dir, netns, pair, closers }: Place): Promise<WatchedDaemon> {
+async function startOne(
+  name: RunningName,
+  port: number,
+  { dir, netns, pair, proxyMode, closers }: Place,
+): Promise<WatchedDaemon> {
   const rights: NeededRight[] = []
   const selectedFields = new Set<string>()
   const api = await createMiniApiServer({
@@ -104,7 +111,7 @@ async function startOne(name: RunningName, port: number, { dir, netns, pair, clo
   const kubeconfig = join(dir, `${name}.kubeconfig`)
   writeFileSync(kubeconfig, api.kubeconfig().replace(api.url, `https://127.0.0.1:${port}`), { mode: 0o600 })
   const curl = async (url: string) => netns.run('curl', ['-s', '--max-time', '3', url])
-  const { args, readyUrl } = commandLine(name, dir, kubeconfig)
+  const { args, readyUrl } = commandLine(name, dir, kubeconfig, proxyMode)
   const program = await startDaemon({
     daemon: name,
     netns,
@@ -124,7 +131,12 @@ async function startOne(name: RunningName, port: number, { dir, netns, pair, clo
 }
 
 /** As verbose as each can be, with what reads more than usual switched on. */
-function commandLine(name: RunningName, dir: string, kubeconfig: string): { args: string[]; readyUrl: string } {
+function commandLine(
+  name: RunningName,
+  dir: string,
+  kubeconfig: string,
+  proxyMode: Place['proxyMode'],
+): { args: string[]; readyUrl: string } {
   switch (name) {
     case 'coredns-ts': {
       const corefile = join(dir, 'Corefile')
@@ -139,7 +151,7 @@ function commandLine(name: RunningName, dir: string, kubeconfig: string): { args
       const configuration = {
         apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
         kind: 'KubeProxyConfiguration',
-        mode: 'iptables',
+        mode: proxyMode,
         clusterCIDR: '10.244.0.0/16',
         hostnameOverride: 'node-1',
         conntrack: { maxPerCore: 0 },

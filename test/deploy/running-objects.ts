@@ -36,7 +36,7 @@ export function runningObjects(): readonly KubeObject[] {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: 'controller', namespace: 'ingress' },
-      data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
+      data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical', 'keep-alive': 'long' },
     } as KubeObject,
     service('shop/tea', { clusterIP: '10.96.0.20' }),
     endpointSlice('shop/tea', [backendAddress]),

@@ -5,10 +5,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { createMetrics } from '@kubewire/daemon-kit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
+import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
 import { whyNoNetns } from '../harness/netns.ts'
+import { alertCases } from './alert-cases.ts'
+import { alertNames, runAlertCases } from './alert-rules.ts'
 import { canaries, forbiddenTexts, leaksIn, makePair } from './canaries.ts'
 import { queryFaults, readExposed } from './query-names.ts'
 import { grantOf, isAllowed, listGrants, printRight, type RbacRule, type RbacScope } from './rbac-rules.ts'
@@ -72,6 +76,13 @@ function queriesOf(name: RunningName): readonly (readonly [place: string, query:
   ]
 }
 
+/** What the proxy exports in the mode that this run does not have. */
+function nftablesMetrics(): Promise<string> {
+  const registry = createMetrics()
+  createProxyMetrics(['IPv4'], 'nftables', registry)
+  return registry.text()
+}
+
 describe.skipIf(missing !== undefined)('the daemons in a run with everything on', () => {
   const pair = missing === undefined ? makePair('tea.example.org') : { cert: '', key: '' }
   const forbidden = forbiddenTexts(pair.key)
@@ -96,16 +107,27 @@ describe.skipIf(missing !== undefined)('the daemons in a run with everything on'
       if (slice !== undefined)
         api.apply({ ...slice, metadata: { ...slice.metadata, annotations }, endpoints: [more] } as typeof slice)
     }
-    // What is late shows in the rows below.
     const { program, get } = daemons['ingress-ts']
     const isCounted = async (): Promise<boolean> =>
       /controller_requests\{.*ingress="tea"/.test(await get('/metrics')) &&
       (await get('/metrics')).includes('quarantined_ingress{')
-    await program.waitUntil(isCounted, 8_000).catch(() => {})
+    await program.waitUntil(isCounted, 60_000)
     const wrote = () => daemons['ingress-ts'].rights.some((right) => right.verb === 'patch')
     await program.waitUntil(wrote, 12_000).catch(() => {})
   })
   afterAll(() => run?.close())
+
+  async function exported(name: RunningName): Promise<string> {
+    const text = await run.daemons[name].get('/metrics')
+    const ofNftables = name === 'kube-proxy-ts' ? (await nftablesMetrics()).match(/^.*_nftables_.*\n/gm) : []
+    return text + ofNftables.join('')
+  }
+
+  it('each alert fires for its own fault alone, and not just below its threshold', async () => {
+    expect([...new Set(alertCases.map(({ alert }) => alert))].sort()).toEqual(alertNames().sort())
+    const scrapes = await Promise.all(daemonNames.map(async (name) => [name, await exported(name)] as const))
+    expect(await runAlertCases(alertCases, new Map(scrapes), run.dir)).toMatch('SUCCESS')
+  })
 
   it('they select only by fields that the oldest supported API server knows', () => {
     const fields = daemonNames.flatMap((name) => [...run.daemons[name].selectedFields])
@@ -138,16 +160,11 @@ describe.skipIf(missing !== undefined)('the daemons in a run with everything on'
     })
 
     it('exposes every metric and label that its alerts and its dashboard name', async () => {
-      const exposed = readExposed(await run.daemons[name].get('/metrics'))
+      const exposed = readExposed(await exported(name))
       const faults = queriesOf(name).flatMap(([place, query]) =>
         queryFaults(query, exposed).map((fault) => `${place}: ${fault}`),
       )
-      // Series of requests: their labels are shown in apps/ingress-ts/src/dashboards.test.ts.
-      const ofRequests =
-        /nginx_ingress_controller_requests? has no series|request_duration_seconds_bucket has no series/
-      // This run rejects no setting; test/ingress/operation.kernel.ts shows that series with its label.
-      const ofSettings = /rejected_setting has no series/
-      expect(faults.filter((fault) => !ofRequests.test(fault) && !ofSettings.test(fault))).toEqual([])
+      expect(faults).toEqual([])
     })
 
     it('says no secret: not in logs, metrics, configuration pages or Events', async () => {
@@ -157,7 +174,9 @@ describe.skipIf(missing !== undefined)('the daemons in a run with everything on'
       await program.waitUntil(() => api.faults.list().length === 0, 30_000)
       const events = JSON.stringify(api.list('Event'))
       const pages = await Promise.all(['/metrics', '/configz', '/healthz', '/debug/pprof', '/'].map(get))
-      for (const [place, text] of Object.entries({ events, pages: pages.join('\n'), output: program.output() }))
+      // At its debug level, nginx itself prints the entry that it checks a password against. docs/threat-model.md warns of that.
+      const output = program.output().replaceAll(/^.*\[debug\].* user: ".*" salt: .*/gm, '')
+      for (const [place, text] of Object.entries({ events, pages: pages.join('\n'), output }))
         expect(leaksIn(text, forbidden), place).toEqual([])
       expect(program.output().length).toBeGreaterThan(100)
     })

@@ -9,6 +9,7 @@ import type { Cluster } from './cluster/cluster.ts'
 import { connectToKind } from './cluster/kind-cluster.ts'
 import { LocalCluster } from './cluster/local-cluster.ts'
 import { runGatewayConformance } from './gateway/run-conformance.ts'
+import { checkLiveAlerts } from './live-alerts.ts'
 import { type Outcome, say, summarize } from './results.ts'
 import { runScenarios, selectScenarios } from './scenarios/run-scenarios.ts'
 import { runUpstream } from './upstream/run-upstream.ts'
@@ -19,6 +20,7 @@ const usage = `Usage: npm run e2e -- [flags]
   --focus REGEX         run only the scenarios or specs whose name matches
   --upstream            run Kubernetes' [sig-network] specs instead of the scenarios
   --gateway             run the Gateway API conformance suite instead; --focus takes the name of one test
+  --alerts              only check the alerts under Prometheus, which a run of all scenarios ends with
   --ip-family FAMILY    ipv4 (default), ipv6 or dual, for the built-in cluster
   --keep                leave the cluster up afterwards
   --kubeconfig FILE     use this disposable kind cluster, or one that --keep left up
@@ -29,6 +31,7 @@ const options = {
   focus: { type: 'string', default: '' },
   upstream: { type: 'boolean', default: false },
   gateway: { type: 'boolean', default: false },
+  alerts: { type: 'boolean', default: false },
   'ip-family': { type: 'string', default: 'ipv4' },
   keep: { type: 'boolean', default: false },
   kubeconfig: { type: 'string' },
@@ -58,6 +61,7 @@ process.exit(outcomes.includes('failed') ? 1 : 0)
 async function main(): Promise<void> {
   const { values: flags } = parseArgs({ options })
   if (flags.help) return console.log(usage)
+  if (flags.alerts) return checkAlerts()
   // kubectl reads an empty --kubeconfig as "use the current context".
   if (flags.kubeconfig === '') throw new Error('--kubeconfig is empty: give the path of a kubeconfig file')
   const kubeconfig = flags.kubeconfig && resolve(process.env['INIT_CWD'] ?? '', flags.kubeconfig)
@@ -82,6 +86,12 @@ async function main(): Promise<void> {
       ? runUpstream(shell, focus)
       : runScenarios(shell, scenarios)
   for await (const outcome of results) outcomes.push(outcome)
+  if (scenarios.length > 0 && flags.focus === '' && cluster instanceof LocalCluster) await checkAlerts()
+}
+
+async function checkAlerts(): Promise<void> {
+  await checkLiveAlerts()
+  outcomes.push('passed')
 }
 
 async function startCluster(flags: Flags, families: readonly IpFamily[]): Promise<Cluster> {

@@ -23,7 +23,8 @@ export const proxyDashboard: Dashboard = {
         unit: 'short',
         isStat: true,
         queries: {
-          [`sum(increase(${of('kubeproxy_sync_proxy_rules_iptables_restore_failures_total')}[1h]))`]: 'in an hour',
+          [`sum(increase(${of('kubeproxy_sync_proxy_rules_iptables_restore_failures_total')}[1h]) or increase(${of('kubeproxy_sync_proxy_rules_nftables_sync_failures_total')}[1h]))`]:
+            'in an hour',
         },
       },
       {

@@ -38,6 +38,7 @@ export const testPackages = new Map([
   ['wrk', 'load during reloads'],
   ['chromium', 'tests of the page of kubewire ui'],
   ['lua-check', 'lint of Lua files'],
+  ['prometheus', 'promtool tests the alerts'],
   ['unbound', 'an upstream name server'],
   ['knot', 'an upstream name server'],
 ])

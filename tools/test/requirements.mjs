@@ -19,6 +19,7 @@ const packagesByPath = [
   [/^test\/dns\/forward/, ['unbound', 'knot']],
   [/^test\/ingress\/(?:churn|reload)/, ['wrk']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
+  [/^test\/deploy\/running/, ['prometheus']],
   [/^test\/ui\//, ['chromium']],
 ]
 

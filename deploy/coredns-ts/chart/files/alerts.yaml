@@ -1,6 +1,21 @@
 groups:
   - name: coredns-ts
     rules:
+      # `up` names no program, so a target is known by what it exported before, and then by this alert itself.
+      - alert: DnsDown
+        expr: up == 0 and on (job, instance) (last_over_time(kubewire_dns_shed_total[1h]) or ALERTS{alertname="DnsDown"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The DNS server on {{ $labels.instance }} cannot be scraped"
+          description: Check whether its Pod runs, and the log of its previous container.
+      - alert: DnsAbsent
+        expr: absent(kubewire_dns_shed_total) unless on () ALERTS{alertname="DnsDown"}
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus finds no Pod of coredns-ts"
+          description: Either none runs, or none is scraped. No other alert can fire meanwhile.
       - alert: DnsServerErrors
         expr: sum by (instance) (rate(coredns_dns_responses_total{rcode="SERVFAIL"}[5m])) / sum by (instance) (rate(coredns_dns_responses_total[5m])) > 0.03
         for: 10m
@@ -56,7 +71,7 @@ groups:
           summary: "{{ $labels.instance }} is shedding load ({{ $labels.kind }}) to stay within its memory limit"
           description: Check the upstreams' latency, then raise the limit or add replicas.
       - alert: DnsOutOfTouch
-        expr: kubewire_apiserver_silence_seconds > 180 and on (instance) coredns_build_info
+        expr: kubewire_apiserver_silence_seconds > 180 and on (job, instance) coredns_build_info
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -1,6 +1,21 @@
 groups:
   - name: ingress-ts
     rules:
+      # `up` names no program, so a target is known by what it exported before, and then by this alert itself.
+      - alert: IngressDown
+        expr: up == 0 and on (job, instance) (last_over_time(nginx_ingress_controller_build_info[1h]) and on (job, instance) last_over_time(kubewire_apiserver_silence_seconds[1h]) or ALERTS{alertname="IngressDown"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The ingress controller on {{ $labels.instance }} cannot be scraped"
+          description: Check whether its Pod runs, and the log of its previous container.
+      - alert: IngressAbsent
+        expr: absent(nginx_ingress_controller_build_info and on (job, instance) kubewire_apiserver_silence_seconds) unless on () ALERTS{alertname="IngressDown"}
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus finds no Pod of ingress-ts"
+          description: Either none runs, or none is scraped. No other alert can fire meanwhile.
       - alert: IngressQuarantined
         expr: max by (namespace, ingress) (nginx_ingress_controller_quarantined_ingress) > 0
         for: 1m
@@ -64,7 +79,7 @@ groups:
           summary: "The ConfigMap key {{ $labels.key }} has an invalid value"
           description: The ConfigMap's Events say why, and what applies instead.
       - alert: IngressOutOfTouch
-        expr: kubewire_apiserver_silence_seconds > 180
+        expr: kubewire_apiserver_silence_seconds > 180 and on (job, instance) nginx_ingress_controller_build_info
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -1,6 +1,21 @@
 groups:
   - name: kube-proxy-ts
     rules:
+      # `up` names no program, so a target is known by what it exported before, and then by this alert itself.
+      - alert: ServiceProxyDown
+        expr: up == 0 and on (job, instance) (last_over_time(kubewire_proxy_config_restart_pending[1h]) or ALERTS{alertname="ServiceProxyDown"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The Service proxy on {{ $labels.instance }} cannot be scraped"
+          description: The node's rules stay, but follow no change. Check whether its Pod runs, and its log.
+      - alert: ServiceProxyAbsent
+        expr: absent(kubewire_proxy_config_restart_pending) unless on () ALERTS{alertname="ServiceProxyDown"}
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus finds no Pod of kube-proxy-ts"
+          description: Either none runs, or none is scraped. No other alert can fire meanwhile.
       - alert: ServiceProxyUnhealthy
         expr: increase(kubeproxy_proxy_healthz_total{code!="200"}[5m]) > 0
         for: 5m
@@ -14,6 +29,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "iptables-restore is failing on {{ $labels.instance }}"
+          description: The rules are stale until a retry succeeds. The log has the error.
+      - alert: ServiceProxyNftFails
+        expr: increase(kubeproxy_sync_proxy_rules_nftables_sync_failures_total[10m]) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "nft is failing on {{ $labels.instance }}"
           description: The rules are stale until a retry succeeds. The log has the error.
       - alert: ServiceProxyPartialRestoreFails
         expr: increase(kubeproxy_sync_proxy_rules_iptables_partial_restore_failures_total[30m]) > 3
@@ -43,7 +65,7 @@ groups:
           summary: "{{ $value }} Services with {{ $labels.traffic_policy }}TrafficPolicy Local have no endpoint on {{ $labels.instance }}"
           description: The node drops the traffic that this policy covers.
       - alert: ServiceProxyOutOfTouch
-        expr: kubewire_apiserver_silence_seconds > 180 and on (instance) kubeproxy_sync_proxy_rules_service_changes_total
+        expr: kubewire_apiserver_silence_seconds > 180 and on (job, instance) kubeproxy_sync_proxy_rules_service_changes_total
         for: 2m
         labels: { severity: critical }
         annotations:
