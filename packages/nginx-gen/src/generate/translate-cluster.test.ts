@@ -163,7 +163,15 @@ describe('canaries', () => {
     expect(value.servers.find(({ host }) => host === 't.example')?.locations).toHaveLength(1)
   })
 
-  it('that are older take their Service away from an ordinary Ingress, with a problem', () => {
+  it.each([0, 2])('share their Service with a preview host, in either order (%i)', (minute) => {
+    const preview = front('preview', 1, ['preview.example / Prefix milk'])
+    const { value, problems } = translate(main, preview, front('next', minute, ['t.example / Prefix milk'], weight))
+    const root = value.servers.find(({ host }) => host === 'preview.example')?.locations[0]
+    const { alternatives } = value.backends.find(({ name }) => name === 'shop-tea-80')
+    expect([root?.route.backend, alternatives, problems]).toEqual(['shop-milk-80', ['shop-milk-80'], []])
+  })
+
+  it('that are older, and have the Service of their main Ingress, take its path away, with a problem', () => {
     const { value, problems } = translate(
       front('next', 0, ['t.example / Prefix tea'], weight),
       front('main', 1, ['t.example / Prefix tea']),

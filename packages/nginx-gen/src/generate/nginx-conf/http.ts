@@ -3,7 +3,7 @@
 
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
 import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { errorLocationName, withoutErrorPages } from '../../read/annotations/error-pages.ts'
+import { globalErrorDirectives, withoutErrorPages } from '../../read/annotations/error-pages.ts'
 import {
   configuredDicts,
   luaHttpDirectives,
@@ -15,8 +15,7 @@ import { renderModsecurity, withoutModsecurity } from '../../read/annotations/mo
 import { declareTraceVariables } from '../../read/annotations/tracing.ts'
 import { renderCompression } from '../../read/config-map/compression.ts'
 import { renderGeoip2 } from '../../read/config-map/geoip2.ts'
-import { hasSafeThreads } from '../../read/flags/controller-options.ts'
-import { defaultBackendName } from '../../read/model/backend.ts'
+import { hasSafeThreads } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { NamePattern } from '../../read/model/server.ts'
 import { listenArgument } from './listeners.ts'
@@ -159,7 +158,7 @@ function renderResponse({ settings, global }: Model): ConfigNode[] {
     ...(codes.length > 0 && !settings['disable-proxy-intercept-errors']
       ? [directive('proxy_intercept_errors', 'on')]
       : []),
-    ...codes.map((code) => directive('error_page', code, '=', errorLocationName(defaultBackendName, code))),
+    ...globalErrorDirectives(settings),
     block('geo', ['$redirect_code'], [directive('default', settings['http-redirect-code'])]),
   ]
 }

@@ -12,7 +12,7 @@ import {
   word,
 } from '../../language/syntax/node.ts'
 import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { errorLocation, withoutErrorPages } from '../../read/annotations/error-pages.ts'
+import { errorLocation, globalErrorDirectives, withoutErrorPages } from '../../read/annotations/error-pages.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
 import { type ClientAuth, catchAllHost, type Server, type WwwRedirect } from '../../read/model/server.ts'
@@ -98,7 +98,7 @@ function renderCertificates(server: Server, render: RenderModel): ConfigNode[] {
   return nodes
 }
 
-function renderClientAuth(auth: ClientAuth | undefined, { filePath }: RenderModel): ConfigNode[] {
+function renderClientAuth(auth: ClientAuth | undefined, { filePath, model }: RenderModel): ConfigNode[] {
   if (auth?.kind !== 'verify') return []
   const nodes: ConfigNode[] = [
     directive('ssl_client_certificate', literal(filePath(auth.caFile))),
@@ -106,7 +106,10 @@ function renderClientAuth(auth: ClientAuth | undefined, { filePath }: RenderMode
     directive('ssl_verify_depth', auth.depth),
   ]
   if (auth.crlFile !== undefined) nodes.push(directive('ssl_crl', literal(filePath(auth.crlFile))))
-  if (auth.errorPage !== undefined) nodes.push(directive('error_page', 495, 496, '=', interpolated(auth.errorPage)))
+  if (auth.errorPage !== undefined) {
+    nodes.push(directive('error_page', 495, 496, '=', interpolated(auth.errorPage)))
+    nodes.push(...globalErrorDirectives(model.settings))
+  }
   if (auth.matchCn !== undefined) {
     const unauthorized = directive('return', 403, literal('client certificate unauthorized'))
     nodes.push(block('if', ['$ssl_client_s_dn', '!~', regex(auth.matchCn)], [unauthorized]))

@@ -5,6 +5,7 @@ import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../../language/syntax/node.ts'
+import { globalErrorDirectives } from '../../read/annotations/error-pages.ts'
 import { luaRoute } from '../../read/annotations/lua-directives.ts'
 import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import { hasHttp2Directive } from '../../read/flags/controller-options.ts'
@@ -164,7 +165,7 @@ function renderListen(
 function renderValidation(
   validation: GatewayPort['clientValidation'],
   head: readonly ConfigNode[],
-  { filePath }: RenderModel,
+  { filePath, model }: RenderModel,
 ): readonly ConfigNode[] {
   if (validation === undefined) return []
   // The named location skips the rewrite phase of the server, so it repeats those checks.
@@ -181,6 +182,7 @@ function renderValidation(
     directive('ssl_session_tickets', 'off'),
     // nginx would answer 400, even with optional_no_ca if the certificate has expired or has a wrong signature.
     directive('error_page', 495, 496, '=', '@unverified'),
+    ...globalErrorDirectives(model.settings),
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
   ]
 }

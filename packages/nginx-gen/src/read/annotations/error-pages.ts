@@ -13,6 +13,7 @@ import {
 } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
+import { defaultBackendName } from '../model/backend.ts'
 import { luaEndLoop } from './lua-directives.ts'
 import { withoutModsecurity } from './modsecurity.ts'
 
@@ -48,6 +49,13 @@ export function errorLocation(
         options.balancing === 'dynamic' ? 'http://upstream_balancer' : 'http://$proxy_upstream_name',
       ),
     ],
+  )
+}
+
+/** The `error_page` directives of the ConfigMap. A block with one of its own inherits none, so it must repeat them. */
+export function globalErrorDirectives(settings: Settings): readonly Directive[] {
+  return settings['custom-http-errors'].map((code) =>
+    directive('error_page', code, '=', errorLocationName(defaultBackendName, code)),
   )
 }
 

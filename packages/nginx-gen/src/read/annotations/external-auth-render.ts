@@ -19,6 +19,8 @@ import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, reque
 import { carriedStart, hashOfClassPart } from './as-data.ts'
 import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaQuestion } from './auth-keepalive.ts'
 import { cors, renderCors } from './cors.ts'
+import { errorHandling } from './default-backend.ts'
+import { globalErrorDirectives } from './error-pages.ts'
 import { withoutModsecurity } from './modsecurity.ts'
 import { proxy, renderBody, renderBuffers } from './proxy.ts'
 
@@ -216,9 +218,14 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
       textOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
     ),
   ]
+  const hasOwnPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
   const name = `@signin-${hashOfClassPart(children)}`
   return [
-    at('auth', directive('error_page', 401, '=', literal(name))),
+    at(
+      'auth',
+      directive('error_page', 401, '=', literal(name)),
+      ...(hasOwnPages ? [] : globalErrorDirectives(context.settings)),
+    ),
     inServer(block('location', [literal(name)], children)),
   ]
 }

@@ -39,13 +39,23 @@ export function collectBackends(
       }
       const claim = claims.get(name)
       const field = claim === undefined ? path : defaultBackendField
-      const draft = drafts.get(name) ?? newDraft(name, backend, claim ?? one, context, slicesOf, field, problems)
+      const draft =
+        drafts.get(name) ??
+        newDraft(name, backend, claim ?? findPreview(one, name, ingresses) ?? one, context, slicesOf, field, problems)
       drafts.set(name, draft)
       if (one.isCanary && (claim === undefined || claim === one)) draft.canary ??= featureOf(one.features, canary)
     }
   }
   addAuthBackends(ingresses, context, drafts)
   return drafts
+}
+
+/** An ordinary Ingress that serves the backend of an older canary on a host or path of its own. It counts as the older one. */
+function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
+  if (!one.isCanary) return undefined
+  const isElsewhere = ({ host, location }: ReadIngress['paths'][number]): boolean =>
+    location.backend === name && !one.paths.some((own) => own.host === host && own.location.path === location.path)
+  return ingresses.find((other) => !other.isCanary && other.paths.some(isElsewhere))
 }
 
 /**

@@ -52,8 +52,8 @@ export interface BackendDraft extends Backend {
   canary: CanaryPolicy | undefined
   alternatives: string[]
   /**
-   * Whether the first Ingress that mentions it is an ordinary one; if not, it is reached as an alternative only.
-   * COMPAT: so an older canary takes a Service away from a younger ordinary Ingress (controller.go, NoServer).
+   * Whether an ordinary Ingress has made it; if not, it is reached as an alternative only.
+   * COMPAT: so an older canary with the Service of its own main Ingress takes that path away (controller.go, NoServer).
    */
   isOrdinary: boolean
   /** The Ingress that decided its balancing, and whether by `spec.defaultBackend`. */

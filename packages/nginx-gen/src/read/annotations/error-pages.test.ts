@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+
+const configMap = { 'custom-http-errors': '404,503' }
+const signin = { 'auth-url': 'http://sso.example/check', 'auth-signin': 'https://sso.example/in' }
+const codesIn = (lines) => lines.flatMap((line) => /^error_page (\d+)/.exec(line)?.[1] ?? [])
+
+it("the ConfigMap's error pages apply beside auth-signin", () => {
+  expect(codesIn(locationLines(shop({ configMap, annotations: signin })))).toEqual(['401', '404', '503'])
+})
+
+it("the annotation's replace them there too", () => {
+  const annotations = { ...signin, 'custom-http-errors': '502' }
+  expect(codesIn(locationLines(shop({ configMap, annotations })))).toEqual(['401', '502'])
+})
+
+it('they apply beside auth-tls-error-page', () => {
+  const annotations = { 'auth-tls-secret': 'shop/ca', 'auth-tls-error-page': 'https://help.example/' }
+  const objects = [secret('shop/ca', { 'ca.crt': pem.certificate })]
+  expect(codesIn(serverLines(shop({ configMap, annotations, objects })))).toEqual(['495', '404', '503'])
+})
