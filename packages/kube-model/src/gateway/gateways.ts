@@ -6,7 +6,7 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
 import { type Condition, condition, type Fault, isFault, isTrue, notice } from './conditions.ts'
 import { resolveListeners, type SocketClaims } from './listeners.ts'
-import { allowsNamespace, parentKey, resolveCertificate, type Scope } from './references.ts'
+import { allowsNamespace, parentKey, renewalFault, resolveCertificate, type Scope } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
@@ -43,7 +43,7 @@ function resolveGatewayObjects(scope: Scope, classes: readonly Resolved<GatewayC
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )
-  const claims: SocketClaims = new Map()
+  const claims: SocketClaims = { sockets: new Map(), holders: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && (names.has('*') || names.has(gateway.spec?.gatewayClassName ?? '')))
     .map((gateway) =>
@@ -60,12 +60,21 @@ function resolveGateway(
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
-  const own = resolveListeners(scope, object, ref, spec?.listeners ?? [], rejection === undefined ? claims : new Map())
+  // The listeners of a rejected Gateway take no port from others, but they hold their hostnames.
+  const onlyHolding = (): SocketClaims => ({ sockets: new Map(), holders: claims.holders })
+  const own = resolveListeners(
+    scope,
+    object,
+    ref,
+    spec?.listeners ?? [],
+    rejection === undefined ? claims : onlyHolding(),
+  )
   const accepted =
     rejection === undefined
       ? acceptance(own, ({ conditions }) => isTrue(conditions, 'Accepted'))
       : condition('Accepted', rejection)
   const listeners = own.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
+  const waitingListeners: ResolvedListener[] = []
   const listenerSets = sets.map((set): Resolved<ListenerSet> => {
     const setRef = refOf(set, 'ListenerSet')
     const result = (one: Condition): Resolved<ListenerSet> => ({ ref: setRef, object: set, conditions: [one] })
@@ -76,13 +85,20 @@ function resolveGateway(
         'NotAllowed',
         `spec.allowedListeners of ${printRef(ref)} does not admit namespace ${setRef.namespace}`,
       )
-    if (accepted.status === 'False') return reject('ParentNotAccepted', `${printRef(ref)} is not accepted`)
+    if (accepted.status === 'False') {
+      const fault = { reason: 'ParentNotAccepted', message: `${printRef(ref)} is not accepted` }
+      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], onlyHolding())
+      waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
+      return reject(fault.reason, fault.message)
+    }
     const added = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], claims)
     listeners.push(...added)
     return result(acceptance(added, ({ fault }) => fault === undefined))
   })
   const reference = spec?.tls?.backend?.clientCertificateRef
-  const certificate = reference && resolveCertificate(scope, ref, reference, 'InvalidClientCertificateRef')
+  const reason = 'InvalidClientCertificateRef'
+  const certificate = reference && resolveCertificate(scope, ref, reference, reason)
+  const badCertificate = isFault(certificate) ? certificate : certificate && renewalFault(scope, certificate, reason)
   const unresolved = own.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
@@ -92,12 +108,13 @@ function resolveGateway(
     object,
     listeners,
     listenerSets,
+    ...(waitingListeners.length > 0 && { waitingListeners }),
     clientCertificate: isFault(certificate) ? undefined : certificate,
     conditions: [
       accepted,
       condition(
         'ResolvedRefs',
-        isFault(certificate) ? { ...certificate, path: 'spec.tls.backend.clientCertificateRef' } : unresolved,
+        badCertificate ? { ...badCertificate, path: 'spec.tls.backend.clientCertificateRef' } : unresolved,
       ),
       ...notice(
         'InsecureFrontendValidationMode',

@@ -3,8 +3,14 @@
 
 export { resolveParents } from './gateways.ts'
 export { ownSocket } from './listeners.ts'
-export { listenerId, listenersByParent, type ParentListener, withRoutes } from './parent-listeners.ts'
-export type { TakenListener } from './references.ts'
+export {
+  listenerId,
+  listenersByParent,
+  type ParentListener,
+  withRoutes,
+  withWaitingListeners,
+} from './parent-listeners.ts'
+export { grantFault, type TakenListener } from './references.ts'
 export { createResolverWithout, routeScope, withAncestors } from './resolve.ts'
 export { type AttachedRoute, type RouteScope, resolveRoute } from './route.ts'
 export { isStreamKind, isStreamListener, routeKinds } from './route-kinds.ts'

@@ -1,22 +1,32 @@
-// Listeners: protocols, route kinds, certificates and conflicts.
+// Listeners: protocols, route kinds and conflicts.
 
 import { type FrontendTls, type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
-import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
 import { condition, type Fault, ignoredOptions, isFault, isTrue, notice } from './conditions.ts'
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
+import { readCertificates } from './listener-certificates.ts'
 import { listenerId } from './parent-listeners.ts'
-import { noValidCa, resolveCaBundles, resolveCertificate, type Scope } from './references.ts'
+import { noValidCa, resolveCaBundles, type Scope } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
-/** The sockets that listeners of higher precedence use. */
-export type SocketClaims = Map<string, { readonly protocol: string; readonly hostnames: Map<string, ObjectRef> }>
+/** What listeners of higher precedence have. */
+export interface SocketClaims {
+  /** Those that are accepted, by socket. */
+  readonly sockets: Map<string, SocketClaim>
+  /** Who holds a hostname, accepted or not, by `SOCKET HOSTNAME`. */
+  readonly holders: Map<string, ObjectRef>
+}
+
+interface SocketClaim {
+  readonly protocol: string
+  readonly hostnames: Map<string, ObjectRef>
+}
 
 const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || protocol === 'HTTPS'
 
-/** Resolves the listeners of a Gateway or of one of its ListenerSets, and adds the accepted ones to `claims`. */
+/** Resolves the listeners of a Gateway or of one of its ListenerSets, and adds them to `claims`. */
 export function resolveListeners(
   scope: Scope,
   gateway: Gateway,
@@ -26,13 +36,14 @@ export function resolveListeners(
 ): readonly ResolvedListener[] {
   const resolved = listeners.map((listener, at): ResolvedListener => {
     const here = (fault: Fault | undefined): Fault | undefined => fault && { ...fault, path: `spec.listeners[${at}]` }
+    const hostname = listener.hostname ?? anyHostname
     const placed = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
     const socket = isFault(placed) ? '' : placed
-    const conflict = here(
-      conflictOf(scope, listener, listeners, claims.get(socket)) ?? takenHost(scope, owner, listener),
-    )
+    const reached = isFault(placed) ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener) : placed
+    const lostHost = takenHost(scope, owner, listener) ?? heldHost(claims, reached, owner, listener)
+    const conflict = here(conflictOf(scope, listener, listeners, claims.sockets.get(socket)) ?? lostHost)
     const kinds = kindsOf(scope, listener)
-    const certificates = certificatesOf(scope, owner, listener)
+    const certificates = readCertificates(scope, owner, listener)
     const validation = frontendValidation(gateway, listener)
     const cas =
       validation &&
@@ -43,20 +54,20 @@ export function resolveListeners(
         (isFault(placed) ? placed : undefined) ??
         (cas?.caBundles.length === 0 ? noValidCa(cas.fault) : undefined),
     )
-    const faults = certificates.filter(isFault)
-    const badCertificate = here(faults.find(({ isMissing }) => !(isMissing && scope.options.assumesCertificates)))
+    const isAnothers = lostHost !== undefined || claims.sockets.get(socket)?.hostnames.has(hostname) === true
     return {
       ref: owner,
       object: listener,
-      hostname: listener.hostname ?? anyHostname,
+      hostname,
       socket,
       supportedKinds: kinds.supported,
-      certificates: certificates.filter((one): one is Secret => !isFault(one)),
+      certificates: certificates.usable,
       clientValidation: cas && { caBundles: cas.caBundles, isOptional: validation?.mode === 'AllowInsecureFallback' },
-      fault: rejection ?? badCertificate,
+      fault: rejection ?? (certificates.canServe ? undefined : here(certificates.fault)),
+      heldSocket: isAnothers ? undefined : reached,
       conditions: [
         condition('Accepted', rejection),
-        condition('ResolvedRefs', badCertificate ?? here(cas?.fault ?? kinds.fault ?? faults[0])),
+        condition('ResolvedRefs', here(certificates.fault ?? cas?.fault ?? kinds.fault ?? certificates.assumed)),
         ...notice('Conflicted', conflict),
         ...notice('OverlappingTLSConfig', here(overlapOf(listener, listeners))),
         ...ignoredOptions(`spec.listeners[${at}].tls.options`, listener.tls?.options),
@@ -64,11 +75,12 @@ export function resolveListeners(
       routes: [],
     }
   })
-  for (const { socket, hostname, object, conditions } of resolved) {
+  for (const { socket, heldSocket, hostname, object, conditions } of resolved) {
+    if (heldSocket !== undefined && hostname !== anyHostname) claims.holders.set(`${heldSocket} ${hostname}`, owner)
     if (!isTrue(conditions, 'Accepted')) continue
-    const claim = claims.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
+    const claim = claims.sockets.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
     claim.hostnames.set(hostname, owner)
-    claims.set(socket, claim)
+    claims.sockets.set(socket, claim)
   }
   return resolved
 }
@@ -105,7 +117,7 @@ function conflictOf(
   { options }: Scope,
   listener: Listener,
   siblings: readonly Listener[],
-  claim: ReturnType<SocketClaims['get']>,
+  claim: SocketClaim | undefined,
 ): Fault | undefined {
   const { port, protocol, hostname = anyHostname } = listener
   const competes = (one: Listener): boolean =>
@@ -136,6 +148,21 @@ function takenHost({ taken }: Scope, ref: ObjectRef, object: Listener): Fault | 
   return message === undefined ? undefined : { reason: 'HostnameConflict', message }
 }
 
+/** A mistake in an earlier listener does not hand its hostname to another namespace. */
+function heldHost(
+  { holders }: SocketClaims,
+  socket: string | undefined,
+  { namespace }: ObjectRef,
+  { hostname, port }: Listener,
+): Fault | undefined {
+  const holder = holders.get(`${socket} ${hostname}`)
+  if (holder === undefined || holder.namespace === namespace) return undefined
+  return {
+    reason: 'HostnameConflict',
+    message: `${printRef(holder)} has the same hostname (${hostname}) on port ${port}`,
+  }
+}
+
 function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
   const other = siblings.find(
@@ -164,11 +191,4 @@ function kindsOf(
   return others.length === 0
     ? { supported }
     : { supported, fault: { reason: 'InvalidRouteKinds', message: `unsupported route kinds: ${others.join(', ')}` } }
-}
-
-function certificatesOf(scope: Scope, owner: ObjectRef, { protocol, tls }: Listener): readonly (Secret | Fault)[] {
-  const reason = 'InvalidCertificateRef'
-  if (protocol !== 'HTTPS') return []
-  if (!tls?.certificateRefs?.length) return [{ reason, message: 'an HTTPS listener needs tls.certificateRefs' }]
-  return tls.certificateRefs.map((reference) => resolveCertificate(scope, owner, reference, reason))
 }

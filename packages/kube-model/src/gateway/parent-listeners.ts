@@ -26,13 +26,21 @@ export function listenerId({ ref, object }: Pick<ResolvedListener, 'ref' | 'obje
   return `${printRef(ref)} ${object.name} ${object.port} ${object.hostname ?? ''}`
 }
 
+/** Every listener of a Gateway that may hold a hostname. */
+export function withWaitingListeners({
+  listeners,
+  waitingListeners = [],
+}: ResolvedGateway): readonly ResolvedListener[] {
+  return [...listeners, ...waitingListeners]
+}
+
 /** The listeners of each Gateway and ListenerSet, by `parentKey`. */
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
   const placed = gateways.flatMap((gateway, rank) => {
     const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
-    return gateway.listeners.map((listener) => {
+    return withWaitingListeners(gateway).map((listener) => {
       const { ref, object, hostname, supportedKinds } = listener
       const parent = {
         id: listenerId(listener),
@@ -43,20 +51,23 @@ export function listenersByParent(
         supportedKinds,
         rivals: [] as Rival[],
       }
-      return { rank, listener, parent, createdMs: creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE }
+      const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
+      return { rank, listener, parent, createdMs, isWaiting: gateway.waitingListeners?.includes(listener) === true }
     })
   })
-  const serving = placed.filter(({ listener }) => listener.fault === undefined)
-  const byName = new Map(serving.map((one) => [`${one.listener.socket} ${one.listener.hostname}`, one]))
-  for (const { rank, listener, parent, createdMs } of serving)
+  const holding = placed.filter(({ listener }) => listener.heldSocket !== undefined)
+  // Of two with the same hostname, the one that serves counts.
+  const servingLast = holding.toSorted((a, b) => Number(!a.listener.fault) - Number(!b.listener.fault))
+  const byName = new Map(servingLast.map((one) => [`${one.listener.heldSocket} ${one.listener.hostname}`, one]))
+  for (const { rank, listener, parent, createdMs } of holding)
     for (const name of new Set(coveringHostnames(listener.hostname))) {
-      const broader = byName.get(`${listener.socket} ${name}`)
+      const broader = byName.get(`${listener.heldSocket} ${name}`)
       const { id, gateway, hostname } = parent
       if (broader !== undefined && broader.parent.gateway.namespace !== gateway.namespace)
         broader.parent.rivals.push({ id, gateway, hostname, createdMs, isNewer: rank > broader.rank })
     }
   const byOwner = groupBy(
-    placed.map(({ parent }) => parent),
+    placed.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),
     ({ ref }) => ref,
   )
   return new Map(

@@ -3,7 +3,7 @@
 import { matchesSelector, selectorOf } from '../labels.ts'
 import type { ConfigMap } from '../objects/config-map.ts'
 import { type AllowedNamespaces, type GatewayReference, gatewayGroup, type ReferenceGrant } from '../objects/gateway.ts'
-import { type ObjectRef, printRef } from '../objects/meta.ts'
+import { type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { GatewaySnapshot } from '../snapshot.ts'
 import { type Fault, isFault } from './conditions.ts'
@@ -88,6 +88,14 @@ export function resolveCertificate(
   if (secret === undefined) return missing(reason, to)
   const why = scope.options.checkCertificate?.(secret)
   return why === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${why}` }
+}
+
+/** The fault of a Secret that is served in an earlier version. */
+export function renewalFault({ options }: Scope, secret: Secret, reason: string): Fault | undefined {
+  const why = options.checkRenewal?.(secret)
+  if (why === undefined) return undefined
+  const name = printRef(refOf(secret, 'Secret'))
+  return { reason, message: `${name} cannot be used: ${why}; a replica that has its last good version serves that` }
 }
 
 /** The usable ones among some CA ConfigMaps, and the first fault. */

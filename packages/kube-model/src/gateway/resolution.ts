@@ -27,7 +27,11 @@ export interface ResolveOptions {
   readonly watches?: (namespace: string) => boolean
   /** Listeners with the same socket must be distinct, also across Gateways. Default: a socket per Gateway and port. */
   readonly socketOf?: (gateway: Gateway, listener: Listener) => string | Fault
+  /** The socket that the clients of a listener reach although `socketOf` rejects it. Default: a socket per Gateway and port. */
+  readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
   readonly checkCertificate?: (secret: Secret) => string | undefined
+  /** What is wrong with the latest version of a Secret whose earlier version is still served. */
+  readonly checkRenewal?: (secret: Secret) => string | undefined
   readonly checkCaBundle?: (configMap: ConfigMap) => string | undefined
   readonly checkRegex?: (pattern: string) => string | undefined
   /** Checks the ExtensionRef filters of one backend of a rule. Default: none resolves. */
@@ -71,6 +75,8 @@ export interface ResolvedGateway extends Resolved<Gateway> {
   /** Its own listeners, then those of its ListenerSets. */
   readonly listeners: readonly ResolvedListener[]
   readonly listenerSets: readonly Resolved<ListenerSet>[]
+  /** While it is not accepted, the listeners of the ListenerSets that it admits. They only keep their hostnames. */
+  readonly waitingListeners?: readonly ResolvedListener[]
   /** Presented to backends that have a BackendTLSPolicy. */
   readonly clientCertificate: Secret | undefined
 }
@@ -84,6 +90,11 @@ export interface ResolvedListener extends Resolved<Listener> {
   readonly clientValidation: { readonly caBundles: readonly ConfigMap[]; readonly isOptional: boolean } | undefined
   /** Why it carries no traffic. */
   readonly fault: Fault | undefined
+  /**
+   * The socket on which no broader listener gets the requests of its hostname, also while it has a fault. Absent if the hostname
+   * is another's: that of an earlier listener, an older route, or the namespace that owns the host.
+   */
+  readonly heldSocket?: string | undefined
   readonly routes: readonly ResolvedRoute[]
 }
 

@@ -176,7 +176,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     gateways.put('', gateway)
     outputs.putResources(whole)
     report(gatewayFaults(whole))
-    for (const listener of closedListeners(resolution)) closedSockets.put(listenerId(listener), listener.socket)
+    for (const listener of closedListeners(gateway)) closedSockets.put(listenerId(listener), listener.socket)
     const byId = new Map([...listenersByParent(resolution.gateways).values()].flat().map((one) => [one.id, one]))
     for (const port of ports)
       for (const listener of port.listeners) {
@@ -224,8 +224,10 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     for (const { id, hostname } of listeners) {
       attached.put(id, route)
       const socket = closedSockets.get(id)
-      if (socket !== undefined && layout.get('')?.isWhole === false)
-        outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
+      const current = socket === undefined ? undefined : layout.get('')
+      if (socket === undefined || current?.isWhole !== false) continue
+      outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
+      outputs.putTableNames(namesOfRoute(route.hostnames, hostname), listingOf(current))
     }
     if (places.length === 0) return
     for (const [name, backend] of resources.backends) outputs.claims.put(name, { backend, hasEndpoints: false })

@@ -46,6 +46,17 @@ export function withLastGoodPairs(
   }
 }
 
+/** What is wrong with the latest version of a Secret, if `served` has its last good pair in place of that. */
+export function renewalFaultOf(
+  served: Secret,
+  latest: ObjectCollection<Secret>,
+  options: ControllerOptions,
+): string | undefined {
+  const secret = latest.get(served.metadata?.name ?? '', served.metadata?.namespace)
+  const fault = secret === undefined || secret === served ? undefined : readPair(secret, options)
+  return typeof fault === 'string' ? fault : undefined
+}
+
 function pairOf(data: Secret['data']): Secret['data'] {
   const { 'tls.crt': certificate, 'tls.key': key } = data ?? {}
   return certificate && key ? { 'tls.crt': certificate, 'tls.key': key } : undefined

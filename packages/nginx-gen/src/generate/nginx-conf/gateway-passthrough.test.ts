@@ -84,7 +84,7 @@ it.each([
     { parameters: { 'auth-url': 'http://sso.test/' } },
     'cannot be applied',
   ],
-  ['a wildcard on the shared address', shared, [https(), tls('*.test')], {}, 'without a wildcard'],
+  ['a wildcard on the shared address', shared, [https(), tls('*.db.test')], {}, 'without a wildcard'],
   [
     'no flag on the shared address',
     { ...shared, sslPassthrough: false },

@@ -19,6 +19,7 @@ import { defaultServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
+import { sharedListeners } from './listed-names.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -108,8 +109,8 @@ export function renderListingServer(
 
 /** Every name, so that a new hostname needs no reload, unless the default server must keep the unknown ones. */
 function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
-  const served = ports
-    .flatMap(({ listeners }) => listeners)
+  const served = sharedListeners(model.gateway)
+    .filter(({ socket }) => socket === ports[0]?.scheme)
     .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
   const rejectsUnknown = ports[0]?.scheme === 'https' && model.settings['ssl-reject-handshake']
   if (!hasCatchAllIngress(model) && (!rejectsUnknown || served.includes(anyHostname))) return ['~.']

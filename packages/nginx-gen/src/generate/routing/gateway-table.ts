@@ -8,6 +8,7 @@ import {
   type ResolvedRoute,
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
+import { withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
 import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
@@ -55,17 +56,38 @@ export function renderGatewayTable(
         listenerKey(String(own?.httpsPort ?? 'https'), name),
         JSON.stringify({ name, port, isPassthrough: true }),
       )
-  for (const listener of closedListeners(gateway.resolution))
+  for (const { listener, socket } of idleListeners(gateway)) {
+    // It has no rules, so it only keeps its requests from broader listeners.
+    const key = listenerKey(socket, listener.hostname)
+    const text = JSON.stringify({ name: listener.hostname, port: listener.object.port })
+    if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, text)
+  }
+  for (const listener of closedListeners(gateway))
     for (const route of listener.routes)
       for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
   return { entries, classes: [...classes.values()] }
 }
 
-/** The listeners on the shared address whose Gateway has a mistake in its parameters. */
-export function closedListeners({ gateways }: GatewayModel['resolution']): readonly ResolvedListener[] {
-  return gateways
+type Listening = Pick<GatewayModel, 'resolution' | 'ports'>
+
+/** The listeners that hold a hostname on a port of HTTP or HTTPS and serve no requests there: broken ones, and those of TLS. */
+function idleListeners({ resolution, ports }: Listening): readonly { listener: ResolvedListener; socket: string }[] {
+  const names = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
+  return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
+    const socket = names.get(listener.heldSocket)
+    const isIdle = listener.fault !== undefined || listener.object.protocol === 'TLS'
+    return isIdle && socket !== undefined ? { listener, socket } : []
+  })
+}
+
+/** The broken listeners on the shared address, each with the socket that its clients reach. */
+export function closedListeners({ resolution }: Listening): readonly ResolvedListener[] {
+  return resolution.gateways
     .flatMap(({ listeners }) => listeners)
-    .filter(({ fault, socket }) => fault?.reason === 'InvalidParameters' && (socket === 'http' || socket === 'https'))
+    .flatMap((listener) => {
+      const { fault, heldSocket: socket } = listener
+      return fault !== undefined && (socket === 'http' || socket === 'https') ? { ...listener, socket } : []
+    })
 }
 
 /** The hosts of a route on such a listener answer 503, so that no rule without a hostname gets their requests. */

@@ -2,7 +2,7 @@
 // pattern or as the default server, are listed in a server of the router.
 
 import { compareText } from '@kubewire/kube-model'
-import { coversHostname, servedHostnames } from '@kubewire/kube-model/gateway'
+import { coversHostname, type ResolvedListener, servedHostnames } from '@kubewire/kube-model/gateway'
 import {
   aliasPatterns,
   createOverlapTest,
@@ -10,8 +10,10 @@ import {
   hostPattern,
   type NamePattern,
 } from '../../read/claims/name-pattern.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model, TableName } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
+import { closedListeners } from './gateway-table.ts'
 
 /** The names of hosts and of their redirects. */
 export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRedirects']): readonly NamePattern[] {
@@ -26,9 +28,16 @@ export function namesOfRoute(hostnames: readonly string[], listener: string): re
   return servedHostnames(hostnames, listener).map((name) => ({ ...hostnamePattern(name), isRoute: true }))
 }
 
+/** The listeners on the shared address whose routes keep their hosts: those that serve, and those that are broken. */
+export function sharedListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
+  if (gateway === undefined) return []
+  const serving = gateway.ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
+  return [...serving, ...closedListeners(gateway)]
+}
+
 /** The names of the routes on the shared address, and the model's `tableNames`. */
 export function otherNames({ gateway, tableNames = [] }: Model): readonly TableName[] {
-  const shared = gateway?.ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : [])) ?? []
+  const shared = sharedListeners(gateway)
   return [
     ...tableNames,
     ...shared.flatMap(({ hostname, routes }) => routes.flatMap(({ hostnames }) => namesOfRoute(hostnames, hostname))),

@@ -9,7 +9,7 @@ import {
   type ResolvedRule,
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
-import { listenerId, type ParentListener } from '@kubewire/kube-model/internal/gateway'
+import { listenerId, type ParentListener, withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
 import { type Claimant, challengePath, claimantOf, type NameClaim } from './claims.ts'
 import { hostnamePattern } from './name-pattern.ts'
 
@@ -56,7 +56,7 @@ export function routeClaimant(
 /** A Gateway and its ListenerSets as claimants. The listeners that a platform provides for others claim nothing. */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
   const named = groupBy(
-    gateway.listeners.filter(({ hostname }) => hostname !== anyHostname),
+    withWaitingListeners(gateway).filter(({ hostname }) => hostname !== anyHostname),
     ({ ref }) => ref,
   )
   const isPlatform = servesOthers(gateway.object)

@@ -39,6 +39,8 @@ export interface GatewayPort {
   readonly scheme: 'http' | 'https'
   /** The port of nginx; `undefined` on the address of the Ingresses. */
   readonly localPort: number | undefined
+  /** What the resolver calls it. */
+  readonly socket?: string
   /** Those that carry traffic. */
   readonly listeners: readonly ResolvedListener[]
   /** Hostname → id of a certificate in `Model.tls`. */

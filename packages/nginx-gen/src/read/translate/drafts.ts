@@ -1,6 +1,6 @@
 // What the stages of a translation hand to each other, before it is a model.
 
-import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
+import type { ClusterSnapshot, Ingress, ObjectRef, Problem, Secret } from '@kubewire/kube-model'
 import type { Settings } from '../config-map/registry.ts'
 import type { Backend, CanaryPolicy, CookieAffinity } from '../model/backend.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
@@ -33,6 +33,8 @@ export interface ReadContext {
   readonly unapplied?: readonly string[]
   /** Takes the place of `GatewayOptions.rejected`. */
   readonly rejectionOf?: (key: string) => string | undefined
+  /** Why a Secret of the snapshot is not in its latest version. */
+  readonly renewalFaultOf?: (secret: Secret) => string | undefined
 }
 
 /** A server while the model is built. */

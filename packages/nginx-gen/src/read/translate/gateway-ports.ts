@@ -54,6 +54,18 @@ export function listenerSocket(
   return listener.protocol.toLowerCase()
 }
 
+/** The socket that the clients of a rejected listener reach. Its port decides, because its protocol may be the mistake. */
+export function reachedSocket(
+  { httpPort, httpsPort }: ControllerOptions,
+  gatewayOptions: GatewayOptions,
+  gateway: Gateway,
+  listener: Listener,
+): string | undefined {
+  if (!sharesAddress(gatewayOptions, gateway)) return ownSocket(gateway, listener)
+  if ([443, httpsPort].includes(listener.port)) return 'https'
+  return [80, httpPort].includes(listener.port) ? 'http' : undefined
+}
+
 /** The listeners of an accepted Gateway that need a port, by socket. One whose certificate is missing keeps its port. */
 export function listenersBySocket({
   conditions,
@@ -138,6 +150,7 @@ export function gatewayPorts(
         port: object.port,
         scheme: object.protocol === 'HTTPS' ? 'https' : 'http',
         localPort,
+        socket,
         listeners,
         certificates: certificatesByName(listeners, resources),
         clientValidation: clientValidation && {

@@ -5,6 +5,7 @@ import {
   coveringHostnames,
   type Fault,
   type Gateway,
+  isTrue,
   type Listener,
   type ResolvedGateway,
   type ResolvedListener,
@@ -58,7 +59,7 @@ export function gatewayStreams(
     const protocol = accepted[0].object.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
       streamBackend(service, port, protocol, slicesOf, context)
-    return { ...streamOf(placed, base, routesByName(accepted, routesOf), backendOf), localPort }
+    return { ...streamOf(placed, base, routesByName(placed, routesOf), backendOf), localPort }
   })
 }
 
@@ -92,16 +93,14 @@ export function gatewayPassthrough(
   return all.filter(isPassthrough).flatMap((placed) => {
     const { accepted, localPort } = placed
     if (localPort === undefined) {
-      const named = [...routesByName(accepted, routesOf)].filter(
-        ([name, route]) => route !== undefined && !isTaken(name),
-      )
+      const named = [...routesByName(placed, routesOf)].filter(([name, route]) => route !== undefined && !isTaken(name))
       return named.length === 0 ? [] : streamOf(placed, base, new Map(named), backendOf)
     }
     const https = all.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: https.localPort, httpsHostnames }
-    return { ...streamOf(placed, base, routesByName(accepted, routesOf, httpsHostnames), backendOf), own }
+    return { ...streamOf(placed, base, routesByName(placed, routesOf, httpsHostnames), backendOf), own }
   })
 }
 
@@ -136,14 +135,21 @@ function streamOf(
   }
 }
 
-/** A name belongs to its most specific listener, and there to the most specific hostname of the oldest route. */
+/** A name belongs to its most specific listener, even a broken one, and there to the most specific hostname of the oldest route. */
 function routesByName(
-  listeners: readonly ResolvedListener[],
+  { gateway, accepted: listeners }: PlacedSocket,
   routesOf: RoutesOf,
   httpsHostnames: readonly string[] = [],
 ): ReadonlyMap<string, ResolvedRoute | undefined> {
   const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
-  const own = new Set(listeners.map(hostnameOf))
+  const rejected = gateway.listeners.filter(
+    ({ conditions, heldSocket }) => heldSocket === listeners[0].socket && !isTrue(conditions, 'Accepted'),
+  )
+  const held = listeners[0].object.protocol === 'TLS' ? rejected.map(({ hostname }) => hostname) : []
+  const own = new Set([
+    ...listeners.map(hostnameOf),
+    ...held.filter((name) => name !== '*' && !httpsHostnames.includes(name)),
+  ])
   const found = new Map<string, ResolvedRoute | undefined>([...own].map((name) => [name, undefined]))
   const all = new Set([...own, ...httpsHostnames])
   const specificity = (name: string): number => (name.startsWith('*') ? name.length : 1000)

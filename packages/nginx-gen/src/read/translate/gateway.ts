@@ -49,7 +49,7 @@ import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
 import { readParameters } from './gateway-parameters.ts'
 import { acceptedPolicy, readPolicy } from './gateway-policy.ts'
-import { listenerSocket, type PortResources } from './gateway-ports.ts'
+import { listenerSocket, type PortResources, reachedSocket } from './gateway-ports.ts'
 import { streamListenerFault } from './gateway-streams.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
@@ -158,6 +158,8 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     socketOf: (gateway, listener) =>
       streamListenerFault({ context, reader }, gateway, listener) ??
       listenerSocket(context.options, gatewayOptions, gateway, listener),
+    reachedSocketOf: (gateway, listener) => reachedSocket(context.options, gatewayOptions, gateway, listener),
+    checkRenewal: (secret) => context.renewalFaultOf?.(secret),
     checkCertificate: (secret) => {
       const found = readSecret(context, secret)
       return typeof found === 'string' ? found : rejectionOf(context, versionKey(secret))

@@ -1,0 +1,168 @@
+// Whatever is wrong with a listener, its hostname does not fall to a broader one.
+
+import { describe, expect, it } from 'vitest'
+import { wholeData } from '../../control/sync/pending.ts'
+import { configMap, secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, backend, gateway, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { matchGateway } from './gateway-match.ts'
+
+const host = 'pay.own.example'
+const pair = (key, tlsKey = pem.key) => secret(key, { 'tls.crt': pem.certificate, 'tls.key': tlsKey })
+const common = [around[0], ...backend('shop/tea', '10.20.3.4'), ...backend('blog/tea', '10.20.3.5'), pair('shop/good'), pair('blog/good')]
+const https = (...names) => ({ protocol: 'HTTPS', port: 443, tls: { certificateRefs: names.map((name) => ({ name })) } })
+const tls = { protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }
+const withRefs = (...certificateRefs) => ({ ...https(), tls: { certificateRefs } })
+const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
+const withSpec = (one, spec) => ({ ...one, spec: { ...one.spec, ...spec } })
+
+/** The namespace `shop` has a route on the listener `l1`, and `blog` on the broader `l0`. Both are of either kind. */
+function routesOf(broader = 'shop/edge') {
+  const [namespace, name] = broader.split('/')
+  const onOwn = { parentRefs: [{ name: 'edge', sectionName: 'l1' }], hostnames: [host] }
+  const onBroader = { parentRefs: [{ namespace, name, sectionName: 'l0' }], hostnames: ['*.own.example'] }
+  return ['HTTPRoute', 'TLSRoute'].flatMap((kind) => [
+    { ...httpRoute('pay', onOwn), kind },
+    { ...httpRoute('blog/all', onBroader, 5), kind },
+  ])
+}
+
+/** The namespace that gets a connection for a host on port 443. */
+function receiverOf(objects, flags, name = host) {
+  const pipeline = new Cluster([...common, ...objects], flags).updated()
+  const { ports, streams = [], passthrough = [] } = pipeline.model().gateway
+  const passed = [...streams, ...passthrough].flatMap(({ hosts }) => hosts)
+  const exact = passed.find(({ hostname }) => hostname === name)
+  const terminates = passthrough[0]?.own?.httpsHostnames.includes(name)
+  const stream = exact ?? (terminates ? undefined : passed.find(({ hostname }) => hostname === '*.own.example'))
+  if (stream !== undefined) return stream.route?.namespace
+  const socket = String(ports.find(({ scheme }) => scheme === 'https')?.localPort ?? 'https')
+  const request = { host: name, uri: '/', args: '', method: 'GET', headers: new Map() }
+  return matchGateway(wholeData(pipeline.outputs).routes, socket, request)?.matches[0]?.source[1]
+}
+
+const faults = [
+  ['a missing Secret', https('absent')],
+  ['a wrong key', https('wrong'), [pair('shop/wrong', pem.otherKey)]],
+  ['a malformed Secret', https('junk'), [secret('shop/junk', { 'tls.crt': 'junk', 'tls.key': 'junk' })]],
+  ['a Secret without a grant', withRefs({ name: 'good', namespace: 'blog' })],
+  ['a reference to another kind', withRefs({ name: 'good', kind: 'ConfigMap' })],
+  ['no certificateRefs', withRefs()],
+  ['HTTPS in the mode Passthrough', { ...https('good'), tls: tls.tls }],
+  ['TLS in the mode Terminate', { ...https('good'), protocol: 'TLS' }],
+  ['an unknown protocol', { ...https('good'), protocol: 'example.org/QUIC' }],
+  ['filters', { ...https('good'), filters: {} }],
+  ['TLS with filters', { ...tls, filters: {} }],
+  ['no usable route kind', { ...https('good'), allowedRoutes: { kinds: [{ kind: 'TCPRoute' }] } }],
+  ['TLS with no usable route kind', { ...tls, allowedRoutes: { kinds: [{ kind: 'TCPRoute' }] } }],
+]
+
+describe.each([
+  ['HTTPS on its own address', https('good'), ownAddress],
+  ['TLS on its own address', tls, ownAddress],
+  ['HTTPS on the shared address', https('good'), {}],
+])('beside a wildcard for %s', (_, broader, flags) => {
+  const edgeWith = (...own) =>
+    gateway('shop/edge', [{ ...broader, hostname: '*.own.example' }, ...own.map((one) => ({ ...one, hostname: host }))])
+  const receivers = (objects) => [host, 'x.own.example'].map((name) => receiverOf([...objects, ...routesOf()], flags, name))
+
+  it.each([
+    ['HTTPS', https('good')],
+    ['TLS', tls],
+  ])('a sound %s listener gets its host', (_, own) => {
+    expect(receivers([edgeWith(own)])).toEqual(['shop', 'blog'])
+  })
+
+  it.each(faults)('a listener with %s refuses its host', (_, own, more = []) => {
+    expect(receivers([edgeWith(own), ...more])).toEqual([undefined, 'blog'])
+  })
+
+  it.each([
+    ['HTTPS', https('good')],
+    ['TLS', tls],
+  ])('two %s listeners with one hostname refuse it', (_, own) => {
+    expect(receivers([edgeWith(own, own)])).toEqual([undefined, 'blog'])
+  })
+
+  it('a listener with one usable certificate serves', () => {
+    expect(receivers([edgeWith(https('absent', 'good'))])).toEqual(['shop', 'blog'])
+  })
+})
+
+const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'absent' }] }
+const withoutCa = { tls: { frontend: { default: { validation } } } }
+const parameters = { infrastructure: { parametersRef: { group: '', kind: 'ConfigMap', name: 'rules' } } }
+
+it('a listener whose CA is missing keeps its host from a broader TLS listener', () => {
+  const edge = gateway('shop/edge', [{ ...tls, hostname: '*.own.example' }, { ...https('good'), hostname: host }])
+  expect(receiverOf([withSpec(edge, withoutCa), ...routesOf()], ownAddress)).toBeUndefined()
+})
+
+it("a TLS listener under its Gateway's authentication keeps its host from a broader HTTPS listener", () => {
+  const edge = gateway('shop/edge', [{ ...https('good'), hostname: '*.own.example' }, { ...tls, hostname: host }])
+  const rules = configMap('shop/rules', { 'auth-url': 'http://sso.example/check' })
+  expect(receiverOf([withSpec(edge, parameters), rules, ...routesOf()], ownAddress)).toBeUndefined()
+})
+
+describe("beside another namespace's Gateway on the shared address", () => {
+  const theirs = (hostname, minute = 5) => gateway('blog/edge', [{ ...https('good'), hostname }], minute)
+  const edge = (own = https('good'), minute = 0) => gateway('shop/edge', [{}, { ...own, hostname: host }], minute)
+  const set = gatewayObject('ListenerSet', 'set', {
+    parentRef: { name: 'edge' },
+    listeners: [{ name: 'pay', ...https('good'), hostname: host }],
+  })
+  const admitsSets = { allowedListeners: { namespaces: { from: 'Same' } } }
+  const broken = [
+    ['a missing Secret', [edge(https('absent'))]],
+    ['missing parameters', [withSpec(edge(), parameters)]],
+    ['an address that is not supported', [withSpec(edge(), { addresses: [{ type: 'NamedAddress', value: 'a' }] })]],
+    ['client validation', [withSpec(edge(), withoutCa)]],
+    ['a rejected parent', [withSpec(gateway('shop/edge'), { ...parameters, ...admitsSets }), set]],
+    ['TLS without --enable-ssl-passthrough', [edge(tls)], { sslPassthrough: false }],
+  ]
+
+  it.each(broken)('a listener with %s refuses its host', (_, objects, flags = {}) => {
+    for (const hostname of ['*.own.example', host])
+      expect(receiverOf([...objects, theirs(hostname), ...routesOf('blog/edge')], flags)).toBeUndefined()
+  })
+
+  it.each(broken)('a newer listener with %s takes no host from an older route', (_, objects, flags = {}) => {
+    const newer = objects.map((one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: '2026-02-01T00:00:00Z' } }))
+    for (const hostname of ['*.own.example', host])
+      expect(receiverOf([...newer, theirs(hostname), ...routesOf('blog/edge')], flags)).toBe('blog')
+  })
+
+  it('a broken wildcard keeps the hosts of its routes from a newer listener', () => {
+    const broader = gateway('shop/edge', [{}, { ...https('absent'), hostname: '*.own.example' }])
+    expect(receiverOf([broader, theirs(host), ...routesOf('blog/edge')], {})).toBeUndefined()
+  })
+
+  it('the host is not left to an Ingress without a host that has a server block', () => {
+    const catchAll = site('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
+    const pipeline = new Cluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
+    expect(pipeline.frame.textWith([])).toContain(`server_name ${host};`)
+    expect(wholeData(pipeline.outputs).routes).toHaveProperty([`Xhttps ${host}`])
+  })
+})
+
+describe('the status of a listener', () => {
+  const statusOf = (cluster) => {
+    const [{ listeners }] = cluster.updated().model().gateway.resolution.gateways
+    const { status, reason } = listeners[0].conditions.find(({ type }) => type === 'ResolvedRefs')
+    return [status, reason, listeners[0].fault === undefined]
+  }
+
+  it('names a bad certificate beside a good one, and it serves', () => {
+    const cluster = new Cluster([...common, gateway('shop/edge', [https('good', 'absent')])])
+    expect(statusOf(cluster)).toEqual(['False', 'InvalidCertificateRef', true])
+  })
+
+  it('shows a broken renewal while the last good pair is served', () => {
+    const cluster = new Cluster([...common, gateway('shop/edge', [https('good')])])
+    const sound = ['True', 'ResolvedRefs', true]
+    expect(statusOf(cluster)).toEqual(sound)
+    expect(statusOf(cluster.put(pair('shop/good', pem.otherKey)))).toEqual(['False', 'InvalidCertificateRef', true])
+    expect(statusOf(cluster.put(pair('shop/good')))).toEqual(sound)
+  })
+})
