@@ -31,6 +31,7 @@ export function controllerOptions(
   flags: IngressFlags,
   hasIngressClasses: boolean,
   zone: string | undefined,
+  sessionsDirectory?: string,
 ): ControllerOptions {
   return {
     ...defaultControllerOptions,
@@ -47,6 +48,7 @@ export function controllerOptions(
       ),
       webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
       hasResolver: true,
+      sessionsDirectory,
     },
     openFiles: openFilesOf(readText('/proc/self/limits')),
     modules: installedModules(flags['nginx-modules-directory'], maxmindEditions(flags)),

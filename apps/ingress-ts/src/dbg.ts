@@ -9,15 +9,21 @@ import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
 import { ingressFlags, inspectState } from '@kubewire/nginx-gen'
 
-const usage = 'Usage: dbg [--run-directory DIR] backends all|list|get NAME | certs get HOST | conf | general\n'
+const usage =
+  'Usage: dbg [--run-directory DIR] backends all|list|get NAME | certs get HOST | conf | general | end-sessions\n'
 
 const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
+/** What the commands work with. */
+export interface DbgParts {
+  /** `undefined` before nginx has started. */
+  readonly running: () => Parameters<typeof inspectState>[0] | undefined
+  /** Carries out `end-sessions`, and returns its output. */
+  readonly endSessions: () => string
+}
+
 /** Answers `dbg` commands about the running state. */
-export async function serveDbg(
-  runDir: string,
-  running: () => Parameters<typeof inspectState>[0] | undefined,
-): Promise<Server> {
+export async function serveDbg(runDir: string, { running, endSessions }: DbgParts): Promise<Server> {
   const path = socketIn(runDir)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   rmSync(path, { force: true })
@@ -25,8 +31,10 @@ export async function serveDbg(
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => socket.destroy())
     socket.once('data', (command) => {
+      const line = String(command).trim()
+      if (line === 'end-sessions') return void socket.end(`0${endSessions()}`)
       const state = running()
-      const output = state && inspectState(state, String(command).trim().split(' '))
+      const output = state && inspectState(state, line.split(' '))
       socket.end(output === undefined ? `1${state ? usage : 'nginx has not started yet\n'}` : `0${output}`)
     })
   })

@@ -1,43 +1,28 @@
-// Wires the daemon: informers feed the pipeline, the synchronizer applies its output to nginx, and reports follow.
+// Wires the daemon: it watches the cluster, generates nginx's configuration, applies it, and reports what has happened.
 
-import { existsSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { type Log, type Shutdown, systemClock } from '@kubewire/daemon-kit'
+import { resolve } from 'node:path'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import { luaFiles } from '@kubewire/nginx-gen'
-import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { Pipeline, shutdownLimitMs, wholeData } from '@kubewire/nginx-gen/internal'
-import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
+import { type Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
 import { type Base, createBase } from './base.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
-import { type ClusterState, createClusterState } from './cluster/cluster-state.ts'
-import { watchGatewayObjects } from './cluster/gateway-objects.ts'
-import { configPaths, controllerOptions, wantedTempDirectory } from './controller-options.ts'
+import { wantedTempDirectory } from './controller-options.ts'
 import { serveDbg } from './dbg.ts'
+import { createFeedback, type Feedback } from './feedback.ts'
 import { serveHealth } from './health.ts'
-import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
-import { createLookUp } from './names/look-up.ts'
-import { createNameResolver } from './names/name-resolver.ts'
-import { serveNames } from './names/serve-names.ts'
-import { createBusyPorts } from './nginx/busy-ports.ts'
-import { createDataPush } from './nginx/data-push.ts'
 import { geoip2Folder } from './nginx/installed-modules.ts'
-import { linkLua } from './nginx/link-lua.ts'
-import { createNginxFiles } from './nginx/nginx-files.ts'
-import { createNginxProcess, nginxVersionOf } from './nginx/nginx-process.ts'
-import { createOldWorkerCheck } from './nginx/old-workers.ts'
-import { restoreLinks } from './nginx/restore-links.ts'
+import { createNginxFiles, type NginxFiles } from './nginx/nginx-files.ts'
+import { nginxVersionOf } from './nginx/nginx-process.ts'
 import { endOf, findRunningNginx, killGroup, type RunningNginx } from './nginx/running-nginx.ts'
-import { createStaticPush } from './nginx/static-push.ts'
 import { streamDirectoryOf } from './nginx/stream-files.ts'
-import { trackPushFailures } from './report/push-failures.ts'
-import { checkCluster, checkPorts, ownPod, StartError, zoneOfPod } from './start-checks.ts'
+import { type Applying, startApplying, stopNginx } from './start-applying.ts'
+import { checkCluster, checkPorts, ownPod, StartError } from './start-checks.ts'
 import { firstExtension, useExtension } from './start-extension.ts'
+import { startPipeline } from './start-pipeline.ts'
 import { startReporting } from './start-reporting.ts'
-import { startStreams, streamNginxOptions } from './start-streams.ts'
-import { type Controller, createController } from './sync/controller.ts'
+import { type Sessions, startSessions } from './start-sessions.ts'
+import { startWatching, type Watched } from './start-watching.ts'
 
 /** Runs until a signal ends it. Resolves with the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
@@ -57,18 +42,62 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
   try {
     const { signal, done } = base.shutdown
     await Promise.race([checkCluster(base.cluster, flags, log, { signal }), done])
-    if (signal.aborted) {
-      await done
-      return 0
-    }
-    const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
-    return await run(base, { found, foundStreams, extension, fallbackCertificate })
+    if (signal.aborted) await done
+    else await run(base, { found, foundStreams, fallbackCertificate })
+    return 0
   } catch (error) {
     if (!(error instanceof StartError)) throw error
     log.error(error.message)
     await base.cluster.close()
     return 1
   }
+}
+
+/** What was found or begun before anything runs. */
+interface Beginning {
+  readonly found: RunningNginx | undefined
+  readonly foundStreams: RunningNginx | undefined
+  readonly fallbackCertificate: Promise<string>
+}
+
+async function run(base: Base, { found, foundStreams, fallbackCertificate }: Beginning): Promise<void> {
+  const { flags, log, shutdown } = base
+  const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
+  const nginxVersion = nginxVersionOf(flags['nginx-binary'])
+  const files = await prepareRunDirectory(base, found !== undefined)
+  const feedback = createFeedback()
+
+  // Watch
+  const watched = await startWatching(base, feedback)
+
+  // Generate
+  const pipeline = await startPipeline(base, watched, { files, nginxVersion, fallbackCertificate })
+
+  // Apply
+  const applying = startApplying(base, { ...watched, pipeline, files, feedback, found, foundStreams })
+  const { controller } = applying
+  const sessions = await startSessions(base, applying, { pipeline, files })
+
+  // Report
+  const reporting = await startReporting(base, { state: watched.state, pipeline, runDir: files.runDir })
+  applying.reports$.subscribe(reporting.report)
+  applying.streamPorts$.subscribe(reporting.onStreamPorts)
+  if (extension !== undefined) useExtension(base, extension, { pipeline, controller })
+  await serveInspection(base, { ...applying, pipeline, files, sessions, beforeScrape: reporting.refresh })
+
+  // These run in reverse order.
+  shutdown.defer('nginx', () => stopNginx(applying, pipeline))
+  shutdown.defer('sync loop', () => controller.close())
+  shutdown.defer('status', () => reporting.status?.close())
+  shutdown.defer('grace period', () => systemClock.sleep(flags['shutdown-grace-period'] * 1000))
+  // The kubelet sends its own SIGTERM after the preStop hook, during the wait below.
+  process.on('SIGTERM', () => {})
+
+  await followCluster(base, { ...watched, ...applying, pipeline, feedback })
+  await shutdown.done
+  const seconds = flags['post-shutdown-grace-period']
+  log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
+  await systemClock.sleep(seconds * 1000)
 }
 
 /** The nginx to take over. One that is quitting cannot serve again, and would remove the PID file of its successor. */
@@ -81,236 +110,91 @@ async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | und
   return undefined
 }
 
-/** What was found or begun before anything runs. */
-interface Beginning {
-  readonly found: RunningNginx | undefined
-  readonly foundStreams: RunningNginx | undefined
-  readonly extension: NamedExtension | undefined
-  readonly fallbackCertificate: Promise<string>
-}
-
-async function run(base: Base, { found, foundStreams, extension, fallbackCertificate }: Beginning): Promise<number> {
-  const { flags, log, shutdown, metrics, labels } = base
-  const nginxVersion = nginxVersionOf(flags['nginx-binary'])
-  const tempDir = wantedTempDirectory(flags, found !== undefined)
-  const files = await createNginxFiles(flags['run-directory'], flags['nginx-user'], tempDir)
+/** Makes the run directory, and tells what will not work. */
+async function prepareRunDirectory({ flags, log }: Base, isTakeover: boolean): Promise<NginxFiles> {
+  const tempDir = wantedTempDirectory(flags, isTakeover)
+  const user = flags['nginx-user']
+  const files = await createNginxFiles(flags['run-directory'], user, tempDir)
   if (tempDir !== undefined && files.tempDir !== resolve(tempDir))
     log.warn('the temporary directory is not writable, buffering bodies in the run directory', { directory: tempDir })
-  tellClosedFolder(files.closedFolder, base)
-  tellMissingDownloads(base)
-  const state = await watchCluster(base, () => {
-    log.info('IngressClasses are readable now, honouring spec.ingressClassName')
-    options.hasIngressClasses = true
-    pipeline.configure(options)
-    synchronizer.dispatch({ kind: 'changed' })
-  })
-  const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, base.pod, log) : undefined
-  const options = {
-    ...controllerOptions(flags, state.hasIngressClasses, zone),
-    nginxVersion: await nginxVersion,
-    gateway: toGatewayOptions(flags, base.pod.namespace),
-    // One namespace has nobody to keep its hosts from.
-    hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${base.pod.namespace}/${flags['election-id']}-host-owners`,
+  if (files.closedFolder !== undefined) {
+    const lost = 'passwords, large bodies, request metrics and the ending of refused sessions do not work'
+    const facts = { folder: files.closedFolder, user }
+    log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, facts)
   }
-  const onResult = trackPushFailures(base, () => synchronizer.dispatch({ kind: 'data-lost' }))
-  const push = flags.dynamic
-    ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
-    : createStaticPush(() => nginx.pid)
-  // The nginx that was found may exit before the synchronizer exists.
-  let onExit = (): void => {}
-  const nginx = createNginxProcess(
-    {
-      binary: flags['nginx-binary'],
-      runDir: files.runDir,
-      log,
-      onExit: (status) => {
-        log.error('nginx exited, restarting it', { status })
-        restoreLinks(files.runDir, luaFolder(), log)
-        onExit()
-      },
-    },
-    found?.pid,
-  )
-  const resolver = createNameResolver(createLookUp(), (key) => controller.note({ kind: 'names', key }))
-  shutdown.defer('name resolver', () => resolver.close())
-  const busyPorts = createBusyPorts(() => controller.note({ kind: 'busyPorts', key: '' }))
-  const pipeline = new Pipeline(
-    { ...state, resolve: resolver.resolve, isPortBusy: busyPorts.has },
-    {
-      options,
-      paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
-      routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
-      filesDir: files.filesDir,
-      fallbackCertificate,
-      streamNginx: streamNginxOptions(base, files),
-    },
-  )
-  await serveNames(resolver, options, log)
-  const { report, refresh, status, onStreamPorts } = await startReporting(base, {
-    state,
-    pipeline,
-    runDir: files.runDir,
-  })
-  const streams = startStreams(base, {
-    ...{ pipeline, files, push, busyPorts, found: foundStreams, onPorts: onStreamPorts },
-    beforeRestart: () => restoreLinks(files.runDir, luaFolder(), log),
-  })
-  registerNginxMetrics(metrics, labels, [
-    { status: push.status, masterPid: () => nginx.pid },
-    { status: streams.nginx.status, masterPid: () => streams.nginx.pid },
-  ])
-  const workerTimeout = (): string => pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0'
-  const checkOldWorkers = createOldWorkerCheck(base)
-  const limitOldWorkers = (): void =>
-    checkOldWorkers([nginx.pid ?? [], streams.nginx.pid ?? []].flat(), workerTimeout())
-  const oldWorkerTimer = setInterval(limitOldWorkers, 5000).unref()
-  const running = nginx.pid === undefined ? undefined : found
-  const controller = createController({
-    pipeline,
-    state,
-    resolver,
-    found: running,
-    files,
-    nginx,
-    push,
-    flags,
-    log,
-    report: (news) => {
-      report(news)
-      if (news.kind === 'reloaded') limitOldWorkers()
-    },
-    streams,
-  })
+  if (flags['maxmind-license-key'] !== '' || flags['maxmind-mirror'] !== '')
+    log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', { folder: geoip2Folder })
+  return files
+}
+
+interface Inspected extends Applying {
+  readonly pipeline: Pipeline
+  readonly files: NginxFiles
+  readonly sessions: Sessions
+  readonly beforeScrape: () => void
+}
+
+/** `/dbg`, and the health port with its metrics. */
+async function serveInspection({ flags, log, metrics, shutdown }: Base, parts: Inspected): Promise<void> {
+  const { pipeline, controller } = parts
   const { synchronizer } = controller
-  onExit = () => synchronizer.dispatch({ kind: 'exited' })
-  await serveDbg(files.runDir, () =>
-    synchronizer.state.hasStarted
-      ? { model: pipeline.model(), data: wholeData(pipeline.outputs), text: synchronizer.text }
-      : undefined,
-  )
-  if (extension !== undefined) useExtension(base, extension, { pipeline, controller })
-  let isShuttingDown = false
+  await serveDbg(parts.files.runDir, {
+    endSessions: parts.sessions.endStuck,
+    running: () =>
+      synchronizer.state.hasStarted
+        ? { model: pipeline.model(), data: wholeData(pipeline.outputs), text: synchronizer.text }
+        : undefined,
+  })
   const endpoints = await serveHealth({
+    ...parts,
     address: flags['healthz-host'],
     port: flags['healthz-port'],
     healthPath: flags['health-check-path'],
-    ...{ metrics, nginx, push, streams, log },
-    isShuttingDown: () => isShuttingDown,
+    metrics,
+    log,
+    isShuttingDown: () => shutdown.signal.aborted,
     progress: controller.progress,
-    beforeScrape: refresh,
   })
   shutdown.defer('health endpoint', () => endpoints.close())
-  // Whoever has taken over goes on with it.
-  shutdown.defer('nginx', async () => {
-    clearInterval(oldWorkerTimer)
-    const isOwner = await push.isOwner().catch(() => true)
-    await Promise.all(
-      [nginx, streams.nginx].map((one) => (isOwner ? one.quit(shutdownLimitMs(workerTimeout())) : one.leave())),
-    )
-  })
-  shutdown.defer('sync loop', () => controller.close())
-  if (status !== undefined) shutdown.defer('status', () => status.close())
-  shutdown.defer('grace period', async () => {
-    isShuttingDown = true
-    await systemClock.sleep(flags['shutdown-grace-period'] * 1000)
-  })
-  // The kubelet sends its own SIGTERM after the preStop hook, during the wait below.
-  process.on('SIGTERM', () => {})
-  await followCluster(base, { state, controller, pipeline, options })
-  await shutdown.done
-  const seconds = flags['post-shutdown-grace-period']
-  log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
-  await systemClock.sleep(seconds * 1000)
-  return 0
 }
 
-function tellClosedFolder(folder: string | undefined, { log, flags }: Base): void {
-  if (folder === undefined) return
-  const lost = 'passwords, large bodies and request metrics do not work'
-  const user = flags['nginx-user']
-  log.error(`nginx workers lack execute permission on a parent of --run-directory: ${lost}`, { folder, user })
-}
+type Following = Watched & Applying & { readonly pipeline: Pipeline; readonly feedback: Feedback }
 
-function tellMissingDownloads({ log, flags }: Base): void {
-  if (flags['maxmind-license-key'] === '' && flags['maxmind-mirror'] === '') return
-  log.warn('MaxMind databases are not downloaded; mount them to use use-geoip2', {
-    folder: geoip2Folder,
-  })
-}
-
-type AdmissionOptions = Parameters<typeof serveAdmission>[0]['options']
-
-/** Waits for the first state, then lets every change of the cluster reach the controller. */
-async function followCluster(
-  base: Base,
-  parts: {
-    readonly state: ClusterState
-    readonly controller: Controller
-    readonly pipeline: Pipeline
-    readonly options: AdmissionOptions
-  },
-): Promise<void> {
+/** Waits for the first state, then lets every change reach the controller. */
+async function followCluster(base: Base, { state, controller, pipeline, feedback }: Following): Promise<void> {
   const { flags, log, shutdown } = base
-  const { state, controller } = parts
   log.info('waiting for informer caches to sync')
-  // A signal closes the informers, which then can never be in sync.
-  await Promise.race([state.synced().catch((error) => unlessEnding(error, shutdown)), shutdown.done])
+  try {
+    await Promise.race([state.synced(), shutdown.done])
+  } catch (error) {
+    // A signal closes the informers, which then can never be in sync.
+    if (!shutdown.signal.aborted) throw error
+  }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
   const changes = state.changes$.subscribe((change) => change.previous === undefined && controller.note(change))
   shutdown.defer('changes', () => changes.unsubscribe())
-  controller.note({ kind: 'kinds', key: '' })
-  if (flags['validating-webhook'] !== '') {
-    const webhook = await startAdmission(base, parts)
-    shutdown.defer('admission webhook', () => webhook.close())
-  }
-}
-
-function unlessEnding(error: unknown, { signal }: Shutdown): void {
-  if (!signal.aborted) throw error
-}
-
-async function watchCluster(
-  { flags, cluster, log, shutdown }: Base,
-  onIngressClasses: () => void,
-): Promise<ClusterState> {
-  const state = await createClusterState({
-    onIngressClasses,
-    cluster,
-    namespace: flags['watch-namespace'] || undefined,
-    gateways: flags['enable-gateway-api']
-      ? watchGatewayObjects(cluster, flags['watch-namespace'] || undefined, log)
-      : undefined,
-    watchesNamespaces: flags['watch-namespace-selector'] !== '',
-    resyncPeriodMs: flags['sync-period'],
-    onError: (error) => log.warn('API request failed, retrying', { error: error.message }),
+  feedback.changes$.subscribe(controller.note)
+  feedback.losses$.subscribe((kind) => controller.synchronizer.dispatch({ kind }))
+  feedback.ingressClasses$.subscribe(() => {
+    log.info('IngressClasses are readable now, honouring spec.ingressClassName')
+    pipeline.configure({ hasIngressClasses: true })
+    controller.synchronizer.dispatch({ kind: 'changed' })
   })
-  shutdown.defer('informers', () => state.close())
-  return state
-}
-
-function startAdmission(
-  base: Base,
-  { state, pipeline, options }: Parameters<typeof followCluster>[1],
-): ReturnType<typeof serveAdmission> {
-  const { flags, log, controllerMetrics } = base
-  return serveAdmission({
+  controller.note({ kind: 'kinds', key: '' })
+  if (flags['validating-webhook'] === '') return
+  const webhook = await serveAdmission({
     listen: flags['validating-webhook'],
     certificateFile: flags['validating-webhook-certificate'],
     keyFile: flags['validating-webhook-key'],
     snapshot: (ingress) => pipeline.snapshotAround(ingress),
     whyForeign: (claimant) => pipeline.whyNotAdmitted(claimant),
     settle: state.settle,
-    options,
-    onAnswer: controllerMetrics.admission,
+    // They change when IngressClasses become readable.
+    get options() {
+      return pipeline.options.options
+    },
+    onAnswer: base.controllerMetrics.admission,
     log,
   })
-}
-
-// Beside the bundle, or where the sources are.
-function luaFolder(): string {
-  const here = dirname(fileURLToPath(import.meta.url))
-  const places = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../packages/nginx-gen/src/lua')]
-  const found = places.find((place) => existsSync(join(place, luaFiles[0] ?? '')))
-  if (found === undefined) throw new Error(`expected the Lua files in one of ${places.join(', ')}`)
-  return found
+  shutdown.defer('admission webhook', () => webhook.close())
 }

@@ -7,6 +7,14 @@ export type { Change, ClusterView } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
 export type { WantedStreams } from './control/pipeline/stream-stage.ts'
 export type { Quarantined } from './control/quarantine/quarantine.ts'
+export {
+  answerWorker,
+  decodeQuestion,
+  type WorkerOrders,
+  whyRefused,
+} from './control/sessions/answer-worker.ts'
+export { graceMs } from './control/sessions/grace.ts'
+export type { SessionRules } from './control/sessions/session-rules.ts'
 export { isLastReplica, replicaSelector } from './control/status/replicas.ts'
 export { type HandoverStep, handoverSteps } from './control/sync/handover-steps.ts'
 export {
@@ -32,6 +40,7 @@ export { decideOwnership } from './read/claims/ownership.ts'
 export { whyForbidden } from './read/destinations/policy.ts'
 export { type DestinationQuery, parseDestinationName } from './read/destinations/query-name.ts'
 export { parseSearchList, type SearchList, searchNames } from './read/destinations/search-list.ts'
+export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { compareIngresses } from './read/translate/select.ts'
 export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
 export { isPassedThrough } from './simulate/gateway.ts'

@@ -9,6 +9,7 @@ import { manyRouteScenarios } from './many-routes.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
+import { prepareSessions, sessionScenarios } from './sessions.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
@@ -28,6 +29,8 @@ export const scenarios = {
   ...routeDataScenarios,
   ...withoutReloadScenarios,
   ...oldWorkerScenarios,
+  ...sessionScenarios,
+  prepareSessions,
   prepareDeployments,
   makeEdits,
   addApplications,

@@ -4,6 +4,7 @@
 import { readdirSync } from 'node:fs'
 import type { Metrics } from '@kubewire/daemon-kit'
 import { readText } from '../read-text.ts'
+import type { LeakCorrection } from './leaked-connections.ts'
 import type { ControllerLabels } from './metrics.ts'
 
 /** Where the values of one nginx come from. */
@@ -11,6 +12,7 @@ export interface NginxSources {
   /** Text of the status page; rejects while nginx is not there. */
   readonly status: () => Promise<string>
   readonly masterPid: () => number | undefined
+  readonly leak?: LeakCorrection
 }
 
 type Gauge = ReturnType<Metrics['gauge']>
@@ -18,16 +20,18 @@ type Counter = ReturnType<Metrics['counter']>
 
 const prefix = 'nginx_ingress_controller_nginx_process_'
 
-/** Registers the metrics. */
+/** Registers the metrics. `beforeReading` is called before the status pages are read. */
 export function registerNginxMetrics(
   metrics: Metrics,
   labels: ControllerLabels,
   sources: readonly NginxSources[],
+  beforeReading: () => void = () => {},
 ): void {
   const labelNames = Object.keys(labels)
   const sumStatuses = createStatusSum()
   const collect = atOnce(async () => {
-    const status = sumStatuses(await Promise.all(sources.map((one) => one.status().then(readStatus, () => undefined))))
+    beforeReading()
+    const status = sumStatuses(await Promise.all(sources.map(askStatus)))
     if (status === undefined) return
     for (const state of ['active', 'reading', 'writing', 'waiting'] as const) {
       connections.set({ ...labels, state }, status[state])
@@ -57,6 +61,11 @@ export function registerNginxMetrics(
     collect,
   })
   registerProcessMetrics(metrics, labels, sources)
+}
+
+async function askStatus({ status, masterPid, leak }: NginxSources): Promise<Status | undefined> {
+  const read = await status().then(readStatus, () => undefined)
+  return read && { ...read, ...leak?.apply(read, masterPid()) }
 }
 
 function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {

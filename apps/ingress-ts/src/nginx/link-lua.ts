@@ -2,8 +2,9 @@
 // controller has left behind counts as changed: it is reloaded before it gets data that its code does not know.
 
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { luaFiles } from '@kubewire/nginx-gen'
 
 const linkName = /^lua-[0-9a-f]{12}$/
@@ -23,4 +24,13 @@ export function linkLua(runDir: string, folder: string, keepsOthers = false): st
     if (keepsOthers ? name === basename(link) : linkName.test(name)) rmSync(join(runDir, name), { force: true })
   symlinkSync(resolve(folder), link)
   return link
+}
+
+/** Where the Lua files are: beside the bundle, or among the sources. */
+export function luaFolder(): string {
+  const here = dirname(fileURLToPath(import.meta.url))
+  const places = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]
+  const found = places.find((place) => existsSync(join(place, luaFiles[0] ?? '')))
+  if (found === undefined) throw new Error(`expected the Lua files in one of ${places.join(', ')}`)
+  return found
 }

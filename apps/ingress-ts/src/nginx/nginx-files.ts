@@ -2,6 +2,7 @@
 //
 //   nginx.conf  nginx.pid  metrics.sock   lua-HASH → the Lua files beside our bundle (link-lua.ts)
 //   control/ (0700: the control socket and its token)   files/ (password files, CAs)   temp/ (bodies)
+//   sessions.sock  sessions/ (a file for each worker: sessions/worker-files.ts)
 //   streams/ (the nginx for streams: stream-files.ts)
 
 import { randomBytes } from 'node:crypto'
@@ -41,6 +42,8 @@ export interface NginxFiles {
   readonly tempDir: string
   /** Sockets of SSL passthrough, which the workers connect to. */
   readonly streamDir: string
+  /** Where the workers of both nginx note their sessions. */
+  readonly sessionsDir: string
   /** Data for shared dictionaries that a reload creates (lua/kubewire/control.lua). */
   readonly seedFile: string
   /** The routing table of the configuration that nginx is about to read (lua/kubewire/route_tables.lua). */
@@ -97,6 +100,7 @@ export async function createNginxFiles(
     runDir,
     tempDir,
     streamDir,
+    sessionsDir: folder('sessions', 0o700, worker),
     seedFile,
     routesFile,
     configFile,

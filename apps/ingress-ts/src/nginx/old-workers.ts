@@ -11,19 +11,36 @@ interface Reporting {
   readonly controllerMetrics: { oldWorkers(running: number, stopped: number): void }
 }
 
-/** Creates the check, which is to run after each reload and every few seconds. `timeout` is `worker-shutdown-timeout`. */
-export function createOldWorkerCheck({
-  log,
-  controllerMetrics,
-}: Reporting): (masters: readonly number[], timeout: string) => void {
+/** The check of old workers. */
+export interface OldWorkerCheck {
+  /** To run after each reload and every few seconds. `timeout` is `worker-shutdown-timeout`. Returns the workers that stay. */
+  check(masters: readonly number[], timeout: string): readonly OldWorker[]
+  /** Whether a worker is to end all its sessions. */
+  isStopping(pid: number): boolean
+}
+
+/** A worker hears of it within a second, and closes its clients and then its backends in two more. */
+const stopLimitMs = 4500
+
+/**
+ * Creates the check. A worker for which `isWatching` holds ends its sessions itself, so that nginx logs them and releases what
+ * they hold in shared memory. SIGTERM does neither, and is for the others and for one that does not obey.
+ */
+export function createOldWorkerCheck(
+  { log, controllerMetrics }: Reporting,
+  isWatching: (pid: number) => boolean,
+): OldWorkerCheck {
   let replacedMs = new Map<number, number>()
-  let stopping: readonly number[] = []
-  return (masters, timeout) => {
+  /** When each was told to stop. */
+  const stopping = new Map<number, number>()
+  const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
-    // A worker that was told to stop may take a moment.
-    stopping = stopping.filter((pid) => bytesOf(pid) > 0)
+    for (const [pid, toldMs] of stopping) {
+      if (bytesOf(pid) === 0) stopping.delete(pid)
+      else if (nowMs - toldMs > stopLimitMs) terminate(pid)
+    }
     const groups = masters.map((master) => {
-      const workers = workersOf(master).filter(({ pid }) => !stopping.includes(pid))
+      const workers = workersOf(master).filter(({ pid }) => !stopping.has(pid))
       const pidsOf = (isOld: boolean): readonly number[] =>
         workers.filter(({ isExiting }) => isExiting === isOld).map(({ pid }) => pid)
       return { master, old: pidsOf(true), current: pidsOf(false) }
@@ -40,7 +57,10 @@ export function createOldWorkerCheck({
         }),
       ),
     )
-    if (workers.length === 0) return controllerMetrics.oldWorkers(0, 0)
+    if (workers.length === 0) {
+      controllerMetrics.oldWorkers(0, 0)
+      return []
+    }
     const memory = memoryUse(groups.flatMap(({ master, current }) => [master, ...current]))
     const stopped = workersToStop(workers, memory, timeout)
     for (const { pid, bytes, ageMs } of stopped) {
@@ -52,11 +72,13 @@ export function createOldWorkerCheck({
         timeout,
       }
       log.warn('an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions', facts)
-      stop(pid)
+      stopping.set(pid, nowMs)
+      if (!isWatching(pid)) terminate(pid)
     }
-    stopping = [...stopping, ...stopped.map(({ pid }) => pid)]
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
+    return workers.filter(({ pid }) => !stopping.has(pid))
   }
+  return { check, isStopping: (pid) => stopping.has(pid) }
 }
 
 function memoryUse(nginxPids: readonly number[]): MemoryUse {
@@ -77,7 +99,7 @@ function bytesOf(pid: number): number {
   return 1024 * (kibIn('smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm) || kibIn('status', /^RssAnon:\s+(\d+)/gm))
 }
 
-function stop(pid: number): void {
+function terminate(pid: number): void {
   try {
     process.kill(pid, 'SIGTERM')
   } catch {

@@ -87,7 +87,7 @@ it('no other process is taken over', async () => {
 it('old workers stay until the memory limit has no room for them, and then go with a log line and a metric', async () => {
   const { pid, workers } = await start(old, old, current)
   const [warn, oldWorkers] = [vi.fn(), vi.fn()]
-  const check = createOldWorkerCheck({ log: { warn }, controllerMetrics: { oldWorkers } })
+  const { check } = createOldWorkerCheck({ log: { warn }, controllerMetrics: { oldWorkers } }, () => false)
   const limit = vi.spyOn(process, 'constrainedMemory')
   onTestFinished(() => limit.mockRestore())
   for (const bytes of [0, 2 ** 64, 2 ** 20]) {
@@ -104,6 +104,22 @@ it('old workers stay until the memory limit has no room for them, and then go wi
     [1, 1],
     [0, 0],
   ])
+})
+
+it('an old worker that watches its sessions is asked to end them, and gets SIGTERM only if it stays', async () => {
+  const { pid, workers } = await start(old, old, current)
+  const reporting = { log: { warn: vi.fn() }, controllerMetrics: { oldWorkers: vi.fn() } }
+  const { check, isStopping } = createOldWorkerCheck(reporting, () => true)
+  const spies = [vi.spyOn(process, 'constrainedMemory'), vi.spyOn(performance, 'now'), vi.spyOn(process, 'kill')]
+  onTestFinished(() => void spies.map((spy) => spy.mockRestore()))
+  const [limit, now, kill] = spies
+  limit.mockReturnValue(2 ** 20)
+  now.mockReturnValue(0)
+  expect(check([pid], '0').map((one) => one.pid)).toEqual([workers[1]])
+  expect([workers.map(isStopping), kill.mock.calls]).toEqual([[true, false, false], []])
+  now.mockReturnValue(5000)
+  check([pid], '0')
+  expect(kill.mock.calls).toEqual([[workers[0], 'SIGTERM']])
 })
 
 it('reloads and quits by the signals that let requests finish, and reports a crash after the next start', async () => {

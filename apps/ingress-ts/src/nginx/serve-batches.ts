@@ -1,8 +1,8 @@
 // Receives what lua/kubewire/batches.lua sends: a line of JSON with rows, and a line with the number of dropped rows.
 
-import { chmodSync, chownSync, rmSync, statSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
+import { listenForWorkers } from './listen-for-workers.ts'
 
 /** Takes the batches of one socket. */
 export interface BatchReader<Row> {
@@ -33,14 +33,5 @@ export function serveBatches<Row>(path: string, reader: BatchReader<Row>, log: L
       socket.end()
     })
   })
-  rmSync(path, { force: true })
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(path, () => {
-      // The folder `files/` beside it belongs to the group of the workers.
-      if (process.getuid?.() === 0) chownSync(path, 0, statSync(path.replace(/[^/]*$/, 'files')).gid)
-      chmodSync(path, 0o660)
-      resolve(server)
-    })
-  })
+  return listenForWorkers(server, path)
 }

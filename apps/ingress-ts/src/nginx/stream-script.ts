@@ -66,13 +66,43 @@ function hostnamesOf(serverName) {
   return labels.map((_, at) => (at === 0 ? name : '*.' + labels.slice(at).join('.'))).concat('*');
 }
 
-function backendOf(hostnames, count, row) {
+function rowOf(hostnames, count, row) {
   const draw = String(Math.floor(Math.random() * 1e9)).padStart(9, '0');
   for (let at = 0; at < hostnames.length; at++) {
     const key = hash(hostnames[at]);
     const fields = firstFrom(key + ' ' + draw, count, row);
-    if (fields[0] === key) return fields[2];
+    if (fields[0] === key) return fields;
   }
+  return [];
+}
+
+// Appends the session to the worker's file, for lua/kubewire/streams.lua. read/model/session.ts of nginx-gen has the fields.
+function note(session, endpoint, readOrigin) {
+  const variables = session.variables;
+  if (!variables.stream_sessions) return;
+  try {
+    const name = (variables.ssl_preread_server_name || '').replace(/[^A-Za-z0-9.-]/g, '_');
+    const facts = [variables.protocol, variables.server_port, variables.remote_addr, name, readOrigin()];
+    const file = fs.openSync(variables.stream_sessions + '/' + variables.pid, 'a');
+    // UDP clients share a socket. The one that nginx opens next for the backend gets the lowest free descriptor: this one.
+    const socket =
+      variables.protocol === 'UDP'
+        ? [endpoint.replace(/^\\[?([^\\]]*)\\]?:/, '$1 '), file]
+        : [variables.realip_remote_addr, variables.realip_remote_port, variables.server_addr, variables.server_port];
+    try {
+      fs.writeSync(file, socket.join(' ') + '\\t' + facts.join('\\t') + '\\n');
+    } finally {
+      fs.closeSync(file);
+    }
+  } catch (error) {
+    session.error('failed to note a session, so it cannot be ended alone: ' + error.message);
+  }
+}
+
+// For the first hop of SSL passthrough, which adds this to its target.
+function notePassthrough(session) {
+  note(session, '', () => session.variables.stream_origin);
+  return '';
 }
 
 function target(session) {
@@ -81,10 +111,13 @@ function target(session) {
   const hostnames = hostnamesOf(variables.ssl_preread_server_name);
   const port = portOf(variables);
   try {
-    const backend =
-      variables.stream_backend || withTable(directory + port, (count, row) => backendOf(hostnames, count, row));
+    // A later hop of SSL passthrough names its backend, and the first hop has noted the session.
+    const isHop = Boolean(variables.stream_backend);
+    const fields = isHop ? [] : withTable(directory + port, (count, row) => rowOf(hostnames, count, row));
+    const backend = variables.stream_backend || fields[2];
     const pick = (count, row) => count && row(Math.floor(Math.random() * count));
     const endpoint = backend && withTable(directory + backend, pick);
+    if (endpoint && !isHop) note(session, endpoint, () => (fields[3] ? fs.readFileSync(directory + fields[3], 'utf8') : ''));
     if (endpoint) return endpoint;
   } catch (error) {
     session.error('failed to read the endpoints of ' + port + ': ' + error.message);
@@ -112,5 +145,5 @@ function readQuery(session) {
   });
 }
 
-export default { access, target, readQuery };
+export default { access, target, notePassthrough, readQuery };
 `

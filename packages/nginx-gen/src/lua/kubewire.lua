@@ -6,6 +6,7 @@ local balancer = require("kubewire.balancer")
 local canary = require("kubewire.canary")
 local certificates = require("kubewire.certificates")
 local clienthello = require("ngx.ssl.clienthello")
+local connection_limit = require("kubewire.connection_limit")
 local control = require("kubewire.control")
 local control_auth = require("kubewire.control_auth")
 local drain = require("kubewire.drain")
@@ -16,6 +17,7 @@ local late_http2 = require("kubewire.late_http2")
 local metrics = require("kubewire.metrics")
 local redirect = require("kubewire.redirect")
 local request_headers = require("kubewire.request_headers")
+local requests = require("kubewire.requests")
 local route = require("kubewire.route")
 local route_data = require("kubewire.route_data")
 local route_tables = require("kubewire.route_tables")
@@ -48,6 +50,9 @@ function _M.init_worker(max_batch_size)
   if ngx.worker.id() == 0 then
     route_tables.drop_old_later()
     control.note_start()
+    -- This worker may replace one that has crashed.
+    connection_limit.forget_ended()
+    ngx.timer.every(1, connection_limit.forget_ended)
   end
   ngx.timer.every(2, forget_deleted)
   if max_batch_size > 0 then
@@ -72,6 +77,7 @@ function _M.rewrite()
   local ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
   route_data.apply(ctx)
+  connection_limit.apply()
 end
 
 -- rewrite of an error page; it also picks the page's backend.
@@ -125,6 +131,9 @@ end
 
 -- balancer: picks the endpoint for one try.
 function _M.balance()
+  if not ngx.is_subrequest then
+    requests.begin()
+  end
   return balancer.balance()
 end
 
@@ -138,8 +147,11 @@ function _M.balance_question()
   return balancer.balance_question()
 end
 
--- log: lets the picker learn from the response, notes the request for the metrics.
+-- log: forgets the request, lets the picker learn from the response, notes the request for the metrics.
 function _M.log()
+  local id = requests.id()
+  requests.finish(id)
+  connection_limit.release(id)
   local ctx = ngx.ctx
   local backend, peer = ctx.kubewire_backend, ctx.kubewire_last_peer
   if peer and backend.picker.after then

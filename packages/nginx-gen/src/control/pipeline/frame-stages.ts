@@ -3,6 +3,7 @@
 import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
+import { notesPassthrough } from '../../generate/nginx-conf/sessions.ts'
 import { type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
 import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderFrame, withClasses } from '../../generate/routing/frame.ts'
@@ -103,7 +104,7 @@ export function addFrameStages(
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
-    if (script === undefined || headlessBackends(model).length === 0) return {}
+    if (script === undefined || (headlessBackends(model).length === 0 && !notesPassthrough(model))) return {}
     const name = scriptName(script)
     outputs.files.put(name, { name, content: script, isSecret: false })
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }

@@ -14,6 +14,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import {
   type AttachedRoute,
+  grantFault,
   listenerId,
   listenersByParent,
   type ParentListener,
@@ -87,6 +88,10 @@ export interface GatewayStages {
   readonly routes: Table<ResolvedRoute>
   /** The hostnames of listeners and routes. */
   readonly hostnames: Table<true>
+  /** The values of the ExtensionRef filters with an `extensionKey`, if a served route has them. */
+  featuresOf(key: string): FeatureValues | undefined
+  /** Whether a route may refer to a Service. */
+  permits(route: ObjectRef, service: ObjectRef): boolean
   /** `gateway` with the routes of its listeners, and with `routes` in its resolution. A status only counts the former, and needs no order. */
   complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
 }
@@ -309,6 +314,8 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     policies,
     routes,
     hostnames,
+    featuresOf: (key) => (key === '' ? gateways.peek('')[0]?.features[''] : features.peek(key)[0]),
+    permits: (route, service) => scopes.peek('').some((scope) => grantFault(scope, route, service) === undefined),
     complete,
   }
 }

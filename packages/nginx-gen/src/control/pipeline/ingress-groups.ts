@@ -41,6 +41,15 @@ export class IngressGroups {
     return (this.#members.get(group) ?? []).map((key) => this.#readings.get(key) as ReadIngress)
   }
 
+  groupOf(ingress: string): string | undefined {
+    return this.#groupOf.get(ingress)
+  }
+
+  /** One of the Ingresses that name a host. All of them are in one group. */
+  firstOnHost(host: string): string | undefined {
+    return this.#hosts.get(host)?.[0]
+  }
+
   /** The Ingresses in the groups of these hosts. */
   onHosts(hosts: readonly string[]): readonly string[] {
     const groups = new Set(

@@ -47,6 +47,8 @@ export interface IngressStages {
   readonly layout: Table<Layout>
   /** Joins all groups, or those that are part of the frame. */
   hosts(which: 'all' | 'frame'): Hosts
+  /** The group of an Ingress. */
+  hostsAround(ingress: string): Hosts | undefined
 }
 
 /** Groups do not depend on the real default backend, which has a cell of its own. */
@@ -121,7 +123,8 @@ export function addIngressStages(parts: StageParts): IngressStages {
       redirects: all.flatMap((group) => group.redirects).sort((a, b) => compareText(a.redirect.to, b.redirect.to)),
     }
   }
-  return { layoutStage, groups, layout, hosts }
+  const hostsAround = (ingress: string): Hosts | undefined => translated.peek(groups.groupOf(ingress) ?? '')[0]
+  return { layoutStage, groups, layout, hosts, hostsAround }
 }
 
 function byAge(a: ReadIngress, b: ReadIngress): number {

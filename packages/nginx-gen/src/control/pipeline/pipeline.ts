@@ -26,10 +26,12 @@ import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quaranti
 import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
+import type { SessionRules } from '../sessions/session-rules.ts'
 import { addFrameStages, type FrameStages, type WantedFrame } from './frame-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
 import { Outputs } from './outputs.ts'
+import { createSessionRules } from './session-rules.ts'
 import type { Settings } from './stage-parts.ts'
 import type { WantedStreams } from './stream-stage.ts'
 import { addVersionStages, type VersionStages } from './version-stages.ts'
@@ -60,6 +62,7 @@ export class Pipeline {
   #signature: unknown
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
+  #sessionRules: SessionRules | undefined
 
   constructor(view: ClusterView, options: PipelineOptions) {
     const graph = this.#graph
@@ -114,6 +117,7 @@ export class Pipeline {
   /** Recomputes what is marked. It throws only what an extension throws. */
   update(): void {
     this.#model = undefined
+    this.#sessionRules = undefined
     this.#graph.run()
     const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
     if (!deepEqual(sizes, this.#sharedDicts)) {
@@ -179,6 +183,14 @@ export class Pipeline {
     return this.#model
   }
 
+  /** What open sessions are checked against. It exists after the first `update`. */
+  sessionRules(): SessionRules {
+    const { model } = this.frame
+    const stages = { ingress: this.#ingress, gateway: this.gateway }
+    this.#sessionRules ??= createSessionRules(this, stages, { frame: model, streams: this.streams?.model ?? model })
+    return this.#sessionRules
+  }
+
   /** The snapshot with only the Ingresses that decide whether this one may be admitted, and without endpoints. */
   snapshotAround(ingress: Ingress): GatewaySnapshot {
     const snapshot = this.view.snapshot()
@@ -221,7 +233,12 @@ export class Pipeline {
 
   #readSettings(): void {
     const { quarantine, extension } = this
-    const options = { ...defaultExtendedOptions, ...this.options.options, extraFamilies: extension?.families ?? [] }
+    const options = {
+      ...defaultExtendedOptions,
+      ...this.options.options,
+      extraFamilies: extension?.families ?? [],
+      ...(extension && { hasExtension: true }),
+    }
     const recorded = recordedInputs(this.view, this.#graph)
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
     const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)

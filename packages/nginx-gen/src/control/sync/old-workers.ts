@@ -1,5 +1,7 @@
 // Which of the workers that reloads have replaced must go. The others keep their sessions.
 
+import { msOf, usualTimeoutMs } from '../sessions/grace.ts'
+
 /** A worker that only finishes its connections. */
 export interface OldWorker {
   readonly pid: number
@@ -19,9 +21,6 @@ export interface MemoryUse {
   readonly nginxBytes: number
 }
 
-/** `worker-shutdown-timeout` in ingress-nginx, which the chart's grace period of 300 s allows for. */
-const usualTimeoutMs = 240_000
-
 /** nginx has room for 1,024 processes (NGX_MAX_PROCESSES). */
 const mostWorkers = 512
 
@@ -34,7 +33,7 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 /**
  * The workers to stop, oldest first.
  *
- * @param timeout - `worker-shutdown-timeout`. nginx enforces it itself, except in workers from before it was set.
+ * @param timeout - `worker-shutdown-timeout`. The workers enforce it themselves, except those from before it was set that have no Lua.
  */
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
@@ -52,13 +51,4 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
 /** How long nginx may finish its sessions when the Pod stops. */
 export function shutdownLimitMs(timeout: string): number {
   return msOf(timeout) === 0 ? usualTimeoutMs : 290_000
-}
-
-const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, m: 60, h: 3600, d: 86_400, w: 604_800 }
-
-function msOf(time: string): number {
-  return [...time.matchAll(/(\d+)([a-z]*)/g)].reduce(
-    (ms, [, count, unit = '']) => ms + 1000 * Number(count) * (unitSeconds[unit] ?? 1),
-    0,
-  )
 }

@@ -11,6 +11,7 @@ import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
 import { gatewaySource, renderHopSource } from './real-ip.ts'
+import { renderNotedTarget } from './sessions.ts'
 import { renderHeadlessPass, tableName } from './stream-script.ts'
 import { type Hop, renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
@@ -28,14 +29,19 @@ function idOf({ gateway, port }: GatewayPassthrough): string {
 }
 
 /** The maps and servers, for the `stream` block. Some are repeated. On the shared address, the first hop is that of passthrough.ts. */
-export function renderGatewayPassthrough(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+export function renderGatewayPassthrough(model: Model, paths: ConfigPaths, isNoted: boolean): readonly ConfigNode[] {
   return (model.gateway?.passthrough ?? []).flatMap((one) => [
-    ...renderFirstHop(one, model, paths.streamDir),
+    ...renderFirstHop(one, model, paths.streamDir, isNoted),
     ...renderSecondHop(one, model, paths),
   ])
 }
 
-function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string): readonly ConfigNode[] {
+function renderFirstHop(
+  one: GatewayPassthrough,
+  model: Model,
+  streamDir: string,
+  isNoted: boolean,
+): readonly ConfigNode[] {
   const { own, hosts, parameters } = one
   if (own === undefined) return []
   const { settings, options } = model
@@ -50,6 +56,7 @@ function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string
   const listen = [...(isProxied ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
   const source = renderHopSource(clients, own.localPort, { variable, terminating: terminate.text })
+  const noted = renderNotedTarget(variable, terminate.text, isNoted)
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, own.localPort), ...listen)),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
@@ -60,9 +67,9 @@ function renderFirstHop(one: GatewayPassthrough, model: Model, streamDir: string
     directive('proxy_half_close', 'on'),
     // The second hop and the HTTPS server have the timeouts.
     directive('proxy_timeout', '7d'),
-    directive('proxy_pass', variable),
+    noted.pass,
   ]
-  return [renderNameMap(variable, targets), ...source.stream, block('server', [], server)]
+  return [renderNameMap(variable, targets), ...source.stream, ...noted.stream, block('server', [], server)]
 }
 
 function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {

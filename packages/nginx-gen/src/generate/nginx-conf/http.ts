@@ -25,6 +25,7 @@ import { type RenderedServer, type RenderModel, renderOwnBodyLimit } from './ren
 import { renderResolver } from './resolver.ts'
 import { renderServer, renderWwwRedirect, unique } from './server.ts'
 import { orderServers } from './server-order.ts'
+import { renderSessionVariables } from './sessions.ts'
 import { renderSettingsOf } from './settings.ts'
 import { renderStaticChoices } from './static-balancing.ts'
 import { renderUpstreams } from './upstreams.ts'
@@ -64,6 +65,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderHttpLogs(model, paths),
       renderErrorLog(model, paths),
       ...renderVariables(model),
+      ...renderSessionVariables(model),
       ...renderRealIp(model),
       ...renderResponse(model),
       ...renderUpstreams(model),
@@ -91,7 +93,8 @@ function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
   if (model.options.balancing !== 'dynamic') return []
   const sharedDicts = { ...configuredDicts(model.settings), ...paths.sharedDicts }
   const maxBatchSize = model.options.metrics ? paths.maxMetricsBatch : 0
-  return [...luaHttpDirectives({ luaDir: paths.luaDir, sharedDicts, maxBatchSize }), luaLog()]
+  const lua = { luaDir: paths.luaDir, sharedDicts, maxBatchSize }
+  return [...luaHttpDirectives(lua, model.options), luaLog()]
 }
 
 function renderTransport({ paths, model }: RenderModel): ConfigNode[] {

@@ -2,7 +2,8 @@
 
 import { familyOf } from '@kubewire/kube-model'
 import { type ConfigNode, directive, list, literal, type TextArgument, word } from '../../language/syntax/node.ts'
-import { type ControllerOptions, hasHttp2Directive } from '../../read/flags/controller-options.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'

@@ -19,6 +19,7 @@ import { luaRewrite } from '../../read/annotations/lua-directives.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
+import { watchesSessions } from '../../read/flags/controller-options.ts'
 import {
   type Family,
   featureOf,
@@ -35,6 +36,7 @@ import { withoutInherited } from './inherit.ts'
 import { type RenderedSettings, type RenderModel, renderOwnBodyLimit, type SettingsKey } from './render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
 import { type RouteVariable, withRoute } from './route-directives.ts'
+import { renderLogins } from './sessions.ts'
 import { overridesHsts, renderReadVariables, withSnippetContext } from './snippet-context.ts'
 import { renderStaticRewrite, upstreamArgument } from './static-balancing.ts'
 import { withTlsPool } from './tls-pools.ts'
@@ -97,7 +99,7 @@ function deniedSettings(location: Location, server: Server, render: RenderModel)
 
 function renderSettingsPart(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const context = renderContext(location, server, render)
-  const placed = placedBy(location.features, context, render.model.options.extraFamilies)
+  const placed = [...renderLogins(context), ...placedBy(location.features, context, render.model.options.extraFamilies)]
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(placed, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
   const data = builtInFamilies.flatMap(
@@ -174,6 +176,8 @@ function renderContext(
     filePath,
     tempDir: paths.tempDir,
     hasRouteData,
+    // An extension may build on the directives of nginx.
+    mayCountConnections: watchesSessions(model.options) && model.options.hasExtension !== true,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
   }
 }

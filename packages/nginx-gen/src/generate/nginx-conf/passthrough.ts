@@ -10,6 +10,7 @@ import { connectTimeout } from './gateway-streams.ts'
 import { backlogOf, listenAddresses, listenArgument } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderHopSource, sharedSource } from './real-ip.ts'
+import { renderNotedTarget } from './sessions.ts'
 import { renderHeadlessPass } from './stream-script.ts'
 import { renderChoice, renderNamedTarget } from './stream-target.ts'
 import { mapKey, wildcardPattern } from './variables.ts'
@@ -23,8 +24,12 @@ interface PassedHost {
   readonly nodes: readonly ConfigNode[]
 }
 
-/** The map and the servers, for the `stream` block. */
-export function renderPassthrough(model: Model, { streamDir, streamScript }: ConfigPaths): readonly ConfigNode[] {
+/** The map and the servers, for the `stream` block. With `isNoted`, the njs script notes each session that is passed through. */
+export function renderPassthrough(
+  model: Model,
+  { streamDir, streamScript }: ConfigPaths,
+  isNoted: boolean,
+): readonly ConfigNode[] {
   const { options, settings, servers } = model
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
   // Named by target: workers of the previous configuration must keep reaching the same backend.
@@ -63,8 +68,10 @@ export function renderPassthrough(model: Model, { streamDir, streamScript }: Con
     variable: '$passthrough_target',
     terminating: terminate.text,
   })
+  const noted = renderNotedTarget('$passthrough_target', terminate.text, isNoted)
   return [
     ...source.stream,
+    ...noted.stream,
     ...hosts.flatMap(({ nodes }) => nodes),
     block(
       'map',
@@ -99,7 +106,7 @@ export function renderPassthrough(model: Model, { streamDir, streamScript }: Con
         ...source.server,
         halfClose,
         timeout,
-        directive('proxy_pass', '$passthrough_target'),
+        noted.pass,
       ],
     ),
     ...[...new Map(hosts.map(({ target, pass }) => [target, pass]))]

@@ -16,7 +16,7 @@ export interface ConfigPaths {
   readonly tempDir: string
   /** Folder of the sockets between stream servers (SSL passthrough). */
   readonly streamDir: string
-  /** The daemon's njs script and the directory of its tables, while passthrough has a headless Service. */
+  /** The daemon's njs script and the directory of its tables, while passthrough needs it. */
   readonly streamScript?: { readonly file: string; readonly tables: string }
   /** Logs, where the settings do not say otherwise. */
   readonly accessLog: string | undefined

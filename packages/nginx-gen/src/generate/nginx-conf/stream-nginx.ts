@@ -4,6 +4,8 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
+import { luaStreamWatch } from '../../read/annotations/lua-directives.ts'
+import { watchesSessions } from '../../read/flags/controller-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderProcess } from './render.ts'
@@ -36,7 +38,10 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   const tables = `${directory}/tables`
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
-  const modules = ['ngx_stream_module', ...(hasNjs ? ['ngx_stream_js_module'] : [])]
+  const isWatched = hasNjs && watchesSessions(options)
+  const modules = ['ngx_stream_module']
+  if (hasNjs) modules.push('ngx_stream_js_module')
+  if (isWatched) modules.push('ndk_http_module', 'ngx_http_lua_module')
   const moreModules = statementsOf(model.settings['main-snippet']).filter(
     ({ name, text }) =>
       name === 'load_module' && text.includes('ngx_stream_') && !modules.some((one) => text.includes(one)),
@@ -52,14 +57,16 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
     ...moreModules.map(({ text }) => raw(text)),
     ...renderProcess({ ...model, options }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
-    renderStatus(directory),
+    renderStatus(directory, isWatched ? luaStreamWatch(paths.luaDir) : []),
     block(
       'stream',
       [],
       [
         ...renderStreamSettings(model, paths),
         ...(model.stream.some(({ acceptsProxyProtocol }) => acceptsProxyProtocol) ? renderStreamRealIp(model) : []),
-        ...(hasNjs ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort) : []),
+        ...(hasNjs
+          ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort, options)
+          : []),
         ...(hasNjs || names === 0 ? [] : renderMapSizes(names)),
         ...renderStreamServers(model, paths, { isAlone: true, isScripted: hasNjs }),
         ...defaults.map(({ text }) => raw(text)),
@@ -68,13 +75,14 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   ]
 }
 
-/** The connection counters, for the controller's metrics. */
-function renderStatus(directory: string): ConfigNode {
+/** The connection counters, for the controller's metrics. The timers of `lua` run in the same workers as the streams. */
+function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode {
   const server = [directive('listen', literal(`unix:${directory}/control/status.sock`)), directive('stub_status')]
   return block(
     'http',
     [],
     [
+      ...lua,
       directive('access_log', 'off'),
       // nginx creates these directories even if nothing uses them.
       ...['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) =>

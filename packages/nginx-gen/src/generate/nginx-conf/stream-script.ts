@@ -3,7 +3,7 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
-import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { type ControllerOptions, watchesSessions } from '../../read/flags/controller-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { StreamBackend } from '../../read/model/stream.ts'
 import type { ConfigPaths } from './paths.ts'
@@ -27,10 +27,13 @@ export function headlessBackends({ servers, gateway }: Model): readonly StreamBa
 export function renderScript(
   { file, tables }: NonNullable<ConfigPaths['streamScript']>,
   dnsPort: number,
+  options: ControllerOptions,
 ): readonly ConfigNode[] {
+  const sessions = watchesSessions(options) ? options.host?.sessionsDirectory : undefined
   return [
     directive('js_import', 'streams', 'from', literal(file)),
     directive('js_var', '$stream_tables', literal(tables)),
+    directive('js_var', '$stream_sessions', literal(sessions ?? '')),
     directive('js_var', '$stream_backend'),
     directive('js_set', '$stream_endpoint', 'streams.target'),
     directive('js_var', '$stream_dns_response'),

@@ -1,17 +1,20 @@
 // The files from which the njs script picks the target of a session. A change to them needs no reload, which would end
 // the UDP sessions of every port. All rows of a file are equally long, so that the script can read any one of them.
 //
-//   tcp-5432   HOSTNAME-HASH LAST-DRAW BACKEND   sorted; a session draws a number below 10⁹ and takes the first row at or after it
+//   tcp-5432   HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN   sorted; a session draws a number below 10⁹ and takes the first row at or after it
 //   BACKEND    TARGET                            one row for each endpoint
+//   ORIGIN     the route and its Service, which the script notes with each session; a stream ConfigMap's port has none
 //   tcp-5432.ranges   allow4-LAST allow4-FIRST   also allow6, deny4 and deny6; sorted, disjoint and in hexadecimal
 
-import { compareText, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { whyForbidden } from '../../read/destinations/policy.ts'
+import { watchesSessions } from '../../read/flags/controller-options.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
-import type { StreamBackend } from '../../read/model/stream.ts'
+import { printOrigin } from '../../read/model/session.ts'
+import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
 import { rangesOf, servedHosts } from './gateway-streams.ts'
 import { tableName } from './stream-script.ts'
 
@@ -21,6 +24,7 @@ export type StreamTables = ReadonlyMap<string, string>
 interface Share {
   readonly weight: number
   readonly backend: string
+  readonly origin?: string
 }
 
 const draws = 1e9
@@ -58,11 +62,18 @@ export function renderStreamTables(
   const nameOf = oncePerObject((one: StreamBackend) =>
     addBackend(tableName(one), one.protocol === 'UDP', one.endpoints),
   )
+  const shareOf = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): Share => {
+    const name = backend ? nameOf(backend) : ''
+    if (name === '' || route === undefined || !watchesSessions(model.options)) return { weight, backend: name }
+    const text = printOrigin({ object: route, service: backend?.service })
+    tables.set(hashText(text), text)
+    return { weight, backend: name, origin: hashText(text) }
+  }
   for (const stream of model.gateway?.streams ?? []) {
-    const rows = servedHosts(stream, model).flatMap(({ hostname, targets }) =>
+    const rows = servedHosts(stream, model).flatMap(({ hostname, route, targets }) =>
       rowsOf(
         hostname,
-        targets.map(({ weight, backend }) => ({ weight, backend: backend ? nameOf(backend) : '' })),
+        targets.map((target) => shareOf(route, target)),
       ),
     )
     const port = `${stream.protocol === 'UDP' ? 'udp' : 'tcp'}-${stream.localPort}`
@@ -104,10 +115,12 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
   if (total === 0) return [`${key} ${draws - 1}`]
   let sum = 0
-  return shares.flatMap(({ weight, backend }) => {
+  return shares.flatMap(({ weight, backend, origin }) => {
     sum += weight
     const last = Math.ceil((sum / total) * draws) - 1
-    return weight === 0 ? [] : `${key} ${String(last).padStart(9, '0')} ${backend}`
+    const row = `${key} ${String(last).padStart(9, '0')} ${backend}`
+    if (weight === 0) return []
+    return origin === undefined ? row : `${row} ${origin}`
   })
 }
 

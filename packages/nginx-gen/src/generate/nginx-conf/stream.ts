@@ -15,6 +15,7 @@ import type { ConfigPaths } from './paths.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
 import { unique } from './server.ts'
+import { notesPassthrough, renderPassthroughNotes } from './sessions.ts'
 import { renderScript, renderScriptedPass } from './stream-script.ts'
 import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
 
@@ -29,6 +30,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const hasMaps = options.sslPassthrough || named.some(({ protocol }) => protocol === 'TLS')
   const hasPorts = model.stream.length + named.length > 0 || options.sslPassthrough
   if (!hasPorts && snippets.length === 0 && !hasLogToTest(model)) return []
+  const isNoted = paths.streamScript !== undefined && notesPassthrough(model)
   return [
     block(
       'stream',
@@ -39,9 +41,12 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         ...(hasMaps ? renderMapSizes(names) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isAlone: false, isScripted: false }),
-          ...(paths.streamScript === undefined ? [] : renderScript(paths.streamScript, options.defaultServerPort)),
-          ...renderGatewayPassthrough(model, paths),
-          ...(options.sslPassthrough ? renderPassthrough(model, paths) : []),
+          ...(paths.streamScript === undefined
+            ? []
+            : renderScript(paths.streamScript, options.defaultServerPort, options)),
+          ...(isNoted ? renderPassthroughNotes(model) : []),
+          ...renderGatewayPassthrough(model, paths, isNoted),
+          ...(options.sslPassthrough ? renderPassthrough(model, paths, isNoted) : []),
         ]),
         ...snippets.map((text) => raw(text)),
       ],

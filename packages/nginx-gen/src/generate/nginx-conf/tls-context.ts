@@ -4,6 +4,7 @@
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificate, luaClientHello } from '../../read/annotations/lua-directives.ts'
+import { choosesServerByHello } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
@@ -62,6 +63,8 @@ const namesTls = /\bssl_/
 function needsEveryContext(model: Model): boolean {
   const { settings, options } = model
   if (hasTenantDefaultContext(model)) return true
+  // Lua then looks for the hello's handler in the server of the name, and only a server with a context can have one.
+  if (choosesServerByHello(options) && options.balancing === 'dynamic') return true
   // The hello is too early to staple, and what runs after it is looked up in the server of the name.
   if (settings['enable-ocsp'] && options.balancing === 'dynamic') return true
   return namesTls.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])

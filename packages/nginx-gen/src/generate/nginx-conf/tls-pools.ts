@@ -7,9 +7,10 @@ import { plainTree } from '../../language/syntax/plain.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { luaUpstream } from '../../read/annotations/lua-directives.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { RenderContext } from '../../read/model/annotation.ts'
 import type { RenderModel } from './render-model.ts'
-import { renderBackend, renderKeepalive } from './upstreams.ts'
+import { renderBackend, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
 
 /** A location's directives, and the upstreams they name. */
 export interface PooledLocation {
@@ -41,6 +42,10 @@ export function withTlsPool(
     ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
     ...defaults.filter((node) => !identity.some(({ name }) => name === node.name)),
   ]
+  const text = JSON.stringify([scheme, identity])
+  // With a variable in it, the identity can differ from one request to the next.
+  const isVariable = text.includes('$')
+  const withoutReuse = renderWithoutReuse(model.options, isVariable)
   if (model.options.balancing === 'static') {
     const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
     return {
@@ -50,15 +55,19 @@ export function withTlsPool(
       ]),
       http: names
         .flatMap((name) => backends.get(name) ?? [])
-        .map((backend) => renderBackend({ ...backend, name: `tls~${backend.name}` }, [])),
+        .map((backend) => renderBackend({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
     }
   }
-  const text = JSON.stringify([scheme, identity])
-  // With a variable in it, the identity can differ from one request to the next.
-  const keepalive = text.includes('$') ? [] : renderKeepalive(model)
+  const keepalive = isVariable ? withoutReuse : renderKeepalive(model)
   const name = `upstream_balancer_${hashText(text + JSON.stringify(keepalive))}`
   return {
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
     http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
   }
+}
+
+/** Where the version of nginx is not known, no `keepalive` directive suits all. But each accepts one request for a connection. */
+function renderWithoutReuse(options: ControllerOptions, isVariable: boolean): readonly ConfigNode[] {
+  if (isVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]
+  return renderNoKeepalive(options)
 }

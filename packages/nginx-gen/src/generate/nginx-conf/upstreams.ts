@@ -4,6 +4,8 @@
 import { joinHostPort } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { luaUpstream } from '../../read/annotations/lua-directives.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { keepsAliveByDefault } from '../../read/flags/nginx-version.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { staticEndpoints } from './static-balancing.ts'
@@ -29,13 +31,18 @@ export function renderBackend(backend: Backend, keepalive: readonly ConfigNode[]
 }
 
 /** The keepalive directives of an upstream. */
-export function renderKeepalive({ settings }: Model): ConfigNode[] {
+export function renderKeepalive({ settings, options }: Model): readonly ConfigNode[] {
   const connections = settings['upstream-keepalive-connections']
-  if (connections <= 0) return []
+  if (connections <= 0) return renderNoKeepalive(options)
   return [
     directive('keepalive', connections),
     directive('keepalive_time', literal(settings['upstream-keepalive-time'])),
     directive('keepalive_timeout', `${settings['upstream-keepalive-timeout']}s`),
     directive('keepalive_requests', settings['upstream-keepalive-requests']),
   ]
+}
+
+/** The directives of an upstream that keeps no connections. */
+export function renderNoKeepalive(options: ControllerOptions): readonly ConfigNode[] {
+  return keepsAliveByDefault(options) ? [directive('keepalive', 0)] : []
 }

@@ -21,6 +21,7 @@ import type { FeatureValues, Location, Route } from '../../read/model/location.t
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { locationSettings } from '../nginx-conf/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
+import { renderFilterLogin } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
@@ -162,6 +163,7 @@ function withTransport(
             .filter((one) => !hasClientAddress(one))
             .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
         : []),
+      ...(transport.auth === undefined ? [] : renderFilterLogin(render.model)),
       ...mirrors.body,
       ...common.body.filter((node) => !('name' in node && replaced.has(node.name))),
       ...replacements,

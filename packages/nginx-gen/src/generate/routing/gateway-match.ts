@@ -32,6 +32,8 @@ export interface GatewayMatch {
   readonly hostnames: readonly string[]
   /** Every match that fits; the first one wins. */
   readonly matches: readonly MatchEntry[]
+  /** Every match of these hostnames, whether it fits or not. */
+  readonly all: () => readonly MatchEntry[]
   /** Whether a regex of these hostnames cannot be evaluated here. */
   readonly isUncertain: boolean
 }
@@ -74,7 +76,13 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
   const isForeign =
     isHostless && socket.startsWith('http') && names.some((name) => foreignKey(first.source[1], name) in table)
-  return { listener, hostnames: entries.map(({ name }) => name), matches: isForeign ? [] : matches, isUncertain }
+  return {
+    listener,
+    hostnames: entries.map(({ name }) => name),
+    matches: isForeign ? [] : matches,
+    all: () => entries.flatMap(({ routes }) => routes),
+    isUncertain,
+  }
 }
 
 function cannotEvaluate(pattern: string, text: string): boolean {

@@ -8,7 +8,7 @@ import { block, type ConfigNode, directive, interpolated, literal, lua, regex } 
 import { globalErrorDirectives } from '../../read/annotations/error-pages.ts'
 import { luaRoute } from '../../read/annotations/lua-directives.ts'
 import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
-import { hasHttp2Directive } from '../../read/flags/controller-options.ts'
+import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import { behindPassthrough, type GatewayModel, type GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'

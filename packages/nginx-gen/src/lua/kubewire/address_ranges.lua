@@ -17,6 +17,8 @@ local function parse(text)
   return ffi.C.inet_pton(AF_INET6, text, buffer) == 1 and ffi.string(buffer, 16) or nil
 end
 
+_M.parse = parse
+
 local function range_of(cidr)
   local text, bits = cidr:match("^([^/]*)/?(%d*)$")
   local address = assert(parse(text), "failed to parse a source range")

@@ -3,6 +3,7 @@
 
 local auth = require("kubewire.gateway_auth")
 local backends = require("kubewire.backends")
+local connection_limit = require("kubewire.connection_limit")
 local cors = require("kubewire.gateway_cors")
 local hops = require("kubewire.hops")
 local response = require("ngx.resp")
@@ -126,6 +127,7 @@ function _M.begin()
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   route_data.apply(ngx.ctx)
+  connection_limit.apply()
   if action.auth then
     prepare_auth(var, action)
   end

@@ -8,16 +8,21 @@ import { featureOf, perRoute, type RenderContext } from '../model/annotation.ts'
 import { snippets } from './snippets.ts'
 
 /** Whether Lua may replace directives: no snippet has one of the `related` ones, which nginx would combine with them. */
-export function mayBeData({ hasRouteData, location, settings }: RenderContext, related: RegExp): boolean {
-  if (!hasRouteData) return false
+export function mayBeData(context: RenderContext, related: RegExp): boolean {
+  return context.hasRouteData === true && !isInSnippets(context, related)
+}
+
+/** Whether a snippet that applies to the location has a directive with such a name. */
+export function isInSnippets({ location, server, settings }: RenderContext, names: RegExp): boolean {
   const texts = [
     settings['http-snippet'],
     settings['server-snippet'],
     settings['location-snippet'],
+    server.snippet,
     featureOf(location.features, snippets).location,
   ]
   const inherited = texts.flatMap(snippetDirectives).filter(({ name }) => name !== 'server' && name !== 'location')
-  return !nestedDirectives(inherited).some(({ name }) => related.test(name))
+  return nestedDirectives(inherited).some(({ name }) => names.test(name))
 }
 
 /** A text whose start travels with the route. From its first variable on it stays in the class, and is read at the same time as ever. */

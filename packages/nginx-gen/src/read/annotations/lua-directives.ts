@@ -3,6 +3,8 @@
 
 import { block, type ConfigNode, directive, list, literal, lua } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
+import { type ControllerOptions, defaultControllerOptions, watchesSessions } from '../flags/controller-options.ts'
+import { sendsLateGoaway } from '../flags/nginx-version.ts'
 
 /** What the Lua part needs to know when nginx starts. */
 export interface LuaOptions {
@@ -28,8 +30,41 @@ export const defaultSharedDicts: { readonly [name: string]: string } = {
 }
 
 /** For the `http` block: where Lua finds its files, the dictionaries, the start of each worker. */
-export function luaHttpDirectives({ luaDir, sharedDicts, maxBatchSize }: LuaOptions): readonly ConfigNode[] {
-  const dicts = Object.entries({ ...defaultSharedDicts, ...sharedDicts }).sort(([a], [b]) => (a < b ? -1 : 1))
+export function luaHttpDirectives(
+  { luaDir, sharedDicts, maxBatchSize }: LuaOptions,
+  options: ControllerOptions = defaultControllerOptions,
+): readonly ConfigNode[] {
+  const sizes = { ...defaultSharedDicts, ...sharedDicts }
+  const ofMaster = ['require("resty.core")', 'kubewire = require("kubewire")', 'kubewire.init()']
+  const ofWorker = [`kubewire.init_worker(${Math.trunc(maxBatchSize)})`]
+  if (sendsLateGoaway(options)) ofMaster.push('require("kubewire.late_http2").leave_to_nginx()')
+  if (watchesSessions(options)) {
+    // About 150,000 pairs of a client and an Ingress.
+    sizes['connection_counts'] ??= '20m'
+    ofMaster.push(loadSessionWatch)
+    ofWorker.push('session_watch.start("")')
+  }
+  const dicts = Object.entries(sizes).sort(([a], [b]) => (a < b ? -1 : 1))
+  return [
+    ...luaPaths(luaDir),
+    ...dicts.map(([name, size]) => directive('lua_shared_dict', name, size)),
+    lua('init_by_lua_block', [...ofMaster, 'collectgarbage()'].join('\n')),
+    lua('init_worker_by_lua_block', ofWorker.join('\n')),
+  ]
+}
+
+/** For the `http` block of the nginx for streams, whose prefix is a directory of the run directory. */
+export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
+  return [
+    ...luaPaths(luaDir),
+    lua('init_by_lua_block', loadSessionWatch),
+    lua('init_worker_by_lua_block', 'session_watch.start("../")'),
+  ]
+}
+
+const loadSessionWatch = 'session_watch = require("kubewire.session_watch")'
+
+function luaPaths(luaDir: string): readonly ConfigNode[] {
   return [
     directive('lua_package_path', literal(`${luaDir}/?.lua;/usr/share/lua/5.1/?.lua;;`)),
     // Debian's multi-arch folders; what is not there is passed over.
@@ -37,12 +72,6 @@ export function luaHttpDirectives({ luaDir, sharedDicts, maxBatchSize }: LuaOpti
       'lua_package_cpath',
       literal('/usr/lib/x86_64-linux-gnu/lua/5.1/?.so;/usr/lib/aarch64-linux-gnu/lua/5.1/?.so;;'),
     ),
-    ...dicts.map(([name, size]) => directive('lua_shared_dict', name, size)),
-    lua(
-      'init_by_lua_block',
-      'require("resty.core")\nkubewire = require("kubewire")\nkubewire.init()\ncollectgarbage()',
-    ),
-    lua('init_worker_by_lua_block', `kubewire.init_worker(${Math.trunc(maxBatchSize)})`),
   ]
 }
 

@@ -5,8 +5,10 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
 import { cidrList, integer } from '../../language/values/values.ts'
-import { at, defineAnnotation, inHttp, perRoute } from '../model/annotation.ts'
+import type { Settings } from '../config-map/registry.ts'
+import { at, defineAnnotation, inHttp, type Placed, perRoute, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { isInSnippets } from './as-data.ts'
 
 /** Limits of an Ingress; 0 is no limit, rates of bytes in KiB. */
 export interface RateLimit {
@@ -122,18 +124,46 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     rate: read(limitRate) ?? (isBuiltIn ? 0 : settings['limit-rate']),
     rateAfter: read(limitRateAfter) ?? (isBuiltIn ? 0 : settings['limit-rate-after']),
   }),
-  render: (value, { settings, hasRouteData = false }) => {
+  render: (value, context) => {
+    const { settings, hasRouteData = false } = context
     const key = settings['limit-conn-zone-variable']
     // While a limit changes, nginx holds the old and the new settings class, so their zones need different names.
-    const named = {
-      ...value,
-      id: hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16),
-    }
-    const zones = renderZones(named, key, hasRouteData)
-    if (zones.length === 0) return [at('limits', ...renderLimits(named))]
+    const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
+    const isCounted = value.connections > 0 && mayCountInLua(context)
+    const placed = isCounted ? renderCount(value, id, settings) : []
+    const ofNginx = { ...value, id, connections: isCounted ? 0 : value.connections }
+    const zones = renderZones(ofNginx, key, hasRouteData)
+    if (zones.length === 0) return [...placed, at('limits', ...renderLimits(ofNginx))]
     const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
-    return [at('limits', ...owner, ...renderLimits(named)), inHttp(...zones)]
+    return [...placed, at('limits', ...owner, ...renderLimits(ofNginx)), inHttp(...zones)]
   },
+}
+
+/** Lua counts by the client's address, before nginx has worked out one that needs both the PROXY protocol and a header. */
+function mayCountInLua(context: RenderContext): boolean {
+  const { settings, mayCountConnections = false } = context
+  const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
+  const isByAddress = settings['limit-conn-zone-variable'] === '$binary_remote_addr' && !isAddressLate
+  return mayCountConnections && isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
+}
+
+/** What lua/kubewire/connection_limit.lua reads. It comes first, since a snippet's `break` would skip it. */
+function renderCount(value: RateLimit, classId: string, settings: Settings): readonly Placed[] {
+  const owner = perRoute('route_limit', literal(value.id))
+  const text = list(
+    ' ',
+    value.connections,
+    settings['limit-conn-status-code'],
+    `$unlimited_${classId}`,
+    owner,
+    '$remote_addr',
+  )
+  return [at('variables', directive('set', '$kubewire_limit', text)), inHttp(renderUnlimited(classId, value.unlimited))]
+}
+
+function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
+  const entries = ranges.map((range) => directive(range, '1'))
+  return block('geo', ['$remote_addr', `$unlimited_${id}`], [directive('default', '0'), ...entries])
 }
 
 /** The largest number that limit_conn takes. */
@@ -165,11 +195,7 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
     directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)
   return [
-    block(
-      'geo',
-      ['$remote_addr', `$unlimited_${id}`],
-      [directive('default', '0'), ...unlimited.map((range) => directive(range, '1'))],
-    ),
+    renderUnlimited(id, unlimited),
     block(
       'map',
       [`$unlimited_${id}`, key],

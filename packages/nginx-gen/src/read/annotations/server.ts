@@ -7,7 +7,7 @@ import { nativePattern } from '../../language/values/native-pattern.ts'
 import { flag, listOf, serverName, textOf } from '../../language/values/values.ts'
 import { textOrExpression } from '../config-map/values.ts'
 import { budgets } from '../flags/budgets.ts'
-import { hasHttp2Directive } from '../flags/controller-options.ts'
+import { hasHttp2Directive } from '../flags/nginx-version.ts'
 import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 

@@ -38,6 +38,7 @@ export interface WorkerSettings {
   readonly 'worker-processes': string
   readonly 'worker-cpu-affinity': string
   readonly 'worker-shutdown-timeout': string
+  readonly 'end-refused-sessions': boolean
   readonly 'enable-serial-reloads': boolean
   readonly 'max-worker-connections': number
   readonly 'max-worker-open-files': number
@@ -125,9 +126,12 @@ export const workerSettings: SettingTable<WorkerSettings> = {
       'worker_shutdown_timeout',
       nginxTime,
       '240s',
-      'how long old workers may finish; unless it or enable-serial-reloads is set, the controller keeps them while they have sessions',
+      'how long old workers and refused sessions may go on; unless it or enable-serial-reloads is set, the controller keeps old workers while they have sessions',
       'main',
     ),
+  ),
+  'end-refused-sessions': notSimulated(
+    plain(flag, true, 'ends an open session that would now be refused, after worker-shutdown-timeout or else 240 s'),
   ),
   'enable-serial-reloads': harmless(plain(flag, false, 'waits for old workers before the next reload')),
   'max-worker-connections': {

@@ -81,6 +81,8 @@ export interface ControllerOptions {
         readonly webhookPort: number | undefined
         /** Whether the controller answers nginx's DNS queries for the names that tenants choose. */
         readonly hasResolver: boolean
+        /** Where the workers note their sessions, if the controller answers their questions about them. It needs Lua. */
+        readonly sessionsDirectory?: string | undefined
       }
     | undefined
   /** Turns Gateway API on. Only `renderRouted` renders it. */
@@ -127,17 +129,7 @@ export const defaultControllerOptions: ControllerOptions = {
   balancing: 'dynamic',
 }
 
-/** Whether nginx is 1.25.1 or newer, where the `http2` directive replaces `listen … http2` and server push is gone. */
-export function hasHttp2Directive(options: ControllerOptions): boolean {
-  return versionNumber(options) >= 1_025_001
-}
-
-/** Whether nginx is 1.25.4 or newer. At a reload, an older one drops requests that wait for a thread's file I/O. */
-export function hasSafeThreads(options: ControllerOptions): boolean {
-  return versionNumber(options) >= 1_025_004
-}
-
-function versionNumber({ nginxVersion = '1.22.0' }: ControllerOptions): number {
-  const [major = 0, minor = 0, patch = 0] = nginxVersion.split('.').map(Number)
-  return major * 1_000_000 + minor * 1000 + patch
+/** Whether the workers end the sessions that would now be refused, and count `limit-connections` themselves. */
+export function watchesSessions({ host, balancing }: ControllerOptions): boolean {
+  return host?.sessionsDirectory !== undefined && balancing === 'dynamic'
 }

@@ -105,6 +105,8 @@ export interface RenderContext {
   readonly setHeader: 'grpc_set_header' | 'proxy_set_header'
   /** Set for a settings class, whose routes can carry what differs between applications. */
   readonly hasRouteData?: boolean
+  /** Whether Lua may count `limit-connections`, in place of nginx. */
+  readonly mayCountConnections?: boolean
 }
 
 /**

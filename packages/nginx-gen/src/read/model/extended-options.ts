@@ -7,6 +7,8 @@ import type { Family } from './annotation.ts'
 export interface ExtendedOptions extends ControllerOptions {
   /** Annotation families of an extension, after ours. */
   readonly extraFamilies: readonly Family<unknown>[]
+  /** Whether the daemon has an extension, with families or without. */
+  readonly hasExtension?: boolean
 }
 
 /** The original's defaults, without an extension. */

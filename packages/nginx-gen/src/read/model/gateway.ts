@@ -128,6 +128,12 @@ export function gatewayBackendName({ service: { metadata }, port }: ServiceBacke
   return `${metadata?.namespace}_${metadata?.name}_${port.port}`
 }
 
+/** The Service of such a name; `undefined` for the backend of an Ingress. */
+export function parseGatewayBackendName(backend: string): ObjectRef | undefined {
+  const [namespace = '', name, port] = backend.split('_')
+  return name === undefined || port === undefined ? undefined : { kind: 'Service', namespace, name }
+}
+
 /** The file with these CA certificates. */
 export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = oncePerObject(
   (bundles: readonly ConfigMap[]) => {

@@ -1,0 +1,67 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { parseSettings } from '@kubewire/nginx-gen'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { serveSessions } from './serve-sessions.ts'
+import { isWatching, takeCrashedWorkers } from './worker-files.ts'
+
+function createDirectory() {
+  const directory = mkdtempSync(join(tmpdir(), 'sessions-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  return directory
+}
+
+/** A cluster without any stream. */
+const empty = { frame: { settings: parseSettings({}).value }, streams: { stream: [] } }
+const session = { text: 'socket\tTCP\t9000\t192.0.2.1\t\t' }
+
+async function start(rules) {
+  const path = join(createDirectory(), 'sessions.sock')
+  mkdirSync(join(path, '../files'))
+  const parts = {
+    rules,
+    ordersFor: (pid) => ({ stop: pid === 7, endsShared: false }),
+    onStuck: vi.fn(),
+    log: { error: vi.fn() },
+  }
+  const server = await serveSessions(path, parts)
+  onTestFinished(() => server.close())
+  const ask = (line) => {
+    const socket = connect(path)
+    socket.write(`${typeof line === 'string' ? line : JSON.stringify(line)}\n`)
+    return text(socket).catch(() => '')
+  }
+  return { ...parts, path, ask }
+}
+
+it('answers a worker, and reports its stuck sessions', async () => {
+  const { ask, onStuck } = await start(() => empty)
+  const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
+  const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
+  expect([answer.refusals, answer.stop, onStuck.mock.calls]).toEqual([[reason], true, [[reason]]])
+})
+
+it('refuses nothing before the first sync', async () => {
+  const { ask } = await start(() => undefined)
+  expect(await ask({ pid: 1, sessions: [session] })).toBe('')
+})
+
+it('answers the others beside a worker that is silent or sends nonsense', async () => {
+  const { ask, path, log } = await start(() => empty)
+  const silent = connect(path)
+  onTestFinished(() => void silent.destroy())
+  expect([await ask('{'), await ask([])]).toEqual(['', ''])
+  expect([JSON.parse(await ask({ pid: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
+})
+
+it('finds a worker that has left its file behind, once', () => {
+  const directory = createDirectory()
+  const ended = 2 ** 22 + 1
+  for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
+  expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[ended], []])
+  expect(readdirSync(directory)).toEqual([String(process.pid)])
+  expect([isWatching(directory, process.pid), isWatching(directory, 1)]).toEqual([true, false])
+})

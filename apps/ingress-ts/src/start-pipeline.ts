@@ -1,0 +1,49 @@
+// Generate: the pipeline of nginx-gen, with the flags and what is known about this machine.
+
+import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
+import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
+import type { Base } from './base.ts'
+import { configPaths, controllerOptions } from './controller-options.ts'
+import { serveNames } from './names/serve-names.ts'
+import { linkLua, luaFolder } from './nginx/link-lua.ts'
+import type { NginxFiles } from './nginx/nginx-files.ts'
+import { zoneOfPod } from './start-checks.ts'
+import { streamNginxOptions } from './start-streams.ts'
+import type { Watched } from './start-watching.ts'
+
+/** What was begun before the cluster was reached, because it takes a while. */
+export interface Prepared {
+  readonly files: NginxFiles
+  readonly nginxVersion: Promise<string | undefined>
+  readonly fallbackCertificate: Promise<string>
+}
+
+/** Creates the pipeline. It computes nothing before its first `update`. */
+export async function startPipeline(base: Base, watched: Watched, prepared: Prepared): Promise<Pipeline> {
+  const { flags, log, pod } = base
+  const { files, fallbackCertificate } = prepared
+  const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(base.cluster, pod, log) : undefined
+  // Workers that cannot enter the run directory cannot reach the controller.
+  const sessionsDirectory = files.closedFolder === undefined ? files.sessionsDir : undefined
+  const options = {
+    ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),
+    nginxVersion: await prepared.nginxVersion,
+    gateway: toGatewayOptions(flags, pod.namespace),
+    // One namespace has nobody to keep its hosts from.
+    hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
+  }
+  if (isUntestedNginx(options))
+    log.warn('this nginx is newer than any that was tested; check TLS and access rules before relying on it', {
+      version: options.nginxVersion,
+      newestTested: newestTestedNginx,
+    })
+  await serveNames(watched.resolver, options, log)
+  return new Pipeline(watched.view, {
+    options,
+    paths: configPaths(flags, files, linkLua(files.runDir, luaFolder())),
+    routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
+    filesDir: files.filesDir,
+    fallbackCertificate,
+    streamNginx: streamNginxOptions(base, files),
+  })
+}

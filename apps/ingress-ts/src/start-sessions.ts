@@ -1,0 +1,92 @@
+// Wires what looks after the workers and their sessions: the budget of old workers, the ending of refused sessions, and what a
+// crash leaves in nginx's gauges.
+
+import { join } from 'node:path'
+import { graceMs, type Pipeline, type WorkerOrders } from '@kubewire/nginx-gen/internal'
+import type { Base } from './base.ts'
+import { createLeakCorrection } from './metrics/leaked-connections.ts'
+import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
+import type { NginxFiles } from './nginx/nginx-files.ts'
+import { createOldWorkerCheck } from './nginx/old-workers.ts'
+import { serveSessions } from './sessions/serve-sessions.ts'
+import { isWatching, takeCrashedWorkers } from './sessions/worker-files.ts'
+import type { Applying } from './start-applying.ts'
+
+/** The running parts. */
+export interface Sessions {
+  /** Ends the refused streams that are stuck, each with its HTTP/2 connection. Returns what to tell the user. */
+  endStuck(): string
+}
+
+const checkIntervalMs = 5000
+/** A worker with a stuck session asks every second. */
+const endStuckForMs = 5000
+
+/** Starts them. */
+export async function startSessions(
+  base: Base,
+  { nginx, push, streams, reports$ }: Applying,
+  { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
+): Promise<Sessions> {
+  const { log, pod, events, shutdown } = base
+  const warn = (text: string, command: string): void => {
+    const message = `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`
+    const object = { apiVersion: 'v1', kind: 'Pod', metadata: pod }
+    events.tell({ object, type: 'Warning', reason: 'SessionsNotEnded', message })
+  }
+  const sources = [
+    { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
+    {
+      status: streams.nginx.status,
+      masterPid: () => streams.nginx.pid,
+      leak: createLeakCorrection(streams.nginx.files.configFile),
+    },
+  ]
+  const noteCrashes = (): void => {
+    const pids = takeCrashedWorkers(files.sessionsDir)
+    if (pids.length === 0) return
+    log.warn('nginx workers have ended with open connections, taking those off the gauges', { pids: pids.join() })
+    for (const { leak } of sources) leak.measureAgain()
+  }
+  registerNginxMetrics(base.metrics, base.labels, sources, noteCrashes)
+
+  const oldWorkers = createOldWorkerCheck(base, (pid) => isWatching(files.sessionsDir, pid))
+  const checkWorkers = (): void => {
+    noteCrashes()
+    const settings = pipeline.settings?.model.settings
+    const masters = [nginx.pid ?? [], streams.nginx.pid ?? []].flat()
+    for (const { pid, ageMs } of oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')) {
+      if (!settings?.['end-refused-sessions'] || ageMs < graceMs(settings) || isWatching(files.sessionsDir, pid))
+        continue
+      const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
+      warn(text, `sh -c 'kill ${pid}'`)
+    }
+  }
+  const timer = setInterval(checkWorkers, checkIntervalMs).unref()
+  shutdown.signal.addEventListener('abort', () => clearInterval(timer))
+
+  let hasSynced = false
+  reports$.subscribe(({ kind }) => {
+    hasSynced ||= kind === 'accepted'
+    if (kind === 'reloaded') checkWorkers()
+  })
+  let endsSharedUntilMs = 0
+  await serveSessions(join(files.runDir, 'sessions.sock'), {
+    log,
+    rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
+    ordersFor: (pid): WorkerOrders => ({
+      stop: oldWorkers.isStopping(pid),
+      endsShared: performance.now() < endsSharedUntilMs,
+    }),
+    onStuck: (reason) => {
+      const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
+      warn(text, '/dbg end-sessions')
+    },
+  })
+  return {
+    endStuck: () => {
+      endsSharedUntilMs = performance.now() + endStuckForMs
+      return 'closing the HTTP/2 connections that carry a refused stream whose time is up\n'
+    },
+  }
+}

@@ -1,0 +1,68 @@
+import { describe, expect, it } from 'vitest'
+import { secret } from '../../testing/objects.ts'
+import { pem } from '../../testing/pem.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+
+const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
+const secrets = [secret('shop/users', { auth: 'ann:hash' }), secret('shop/ca', { 'ca.crt': pem.certificate })]
+
+function textOf(annotations, data = {}, { flags = { host }, extension = undefined } = {}) {
+  const objects = [...tea, ...secrets, site('web', annotations), settings({ ...withSnippets, ...data })]
+  const cluster = new Cluster(objects, flags, { routes: 'static' })
+  cluster.pipeline.configure({}, { extension })
+  return cluster.updated().frame.textWith([])
+}
+
+describe('the logins that a request has passed', () => {
+  const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
+  const loginsIn = (text) => /set \$kubewire_logins "?([^";]*)/.exec(text)?.[1]
+
+  it.each([
+    [{}, undefined],
+    [basic, 'basic'],
+    [{ ...basic, 'auth-url': 'http://sso.example/' }, 'basic external'],
+    [{ 'auth-tls-secret': 'shop/ca' }, 'certificate'],
+  ])('with %j are %s', (annotations, logins) => {
+    expect(loginsIn(textOf(annotations))).toBe(logins)
+  })
+
+  it('are none for an address that satisfy: any admits, unless it is denied too', () => {
+    const ranges = {
+      'allowlist-source-range': '10.0.0.0/8, 192.0.2.7',
+      'denylist-source-range': '10.1.0.0/16, 192.0.2.0/24',
+    }
+    const text = textOf({ ...basic, ...ranges, satisfy: 'any' })
+    const entries = text.split(`geo $remote_addr ${loginsIn(text)} {`)[1].split('}')[0]
+    expect(entries.trim().split(/\s*\n\s*/)).toEqual([
+      'default basic;',
+      '10.0.0.0/8 "";',
+      '10.1.0.0/16 basic;',
+      '192.0.2.0/24 basic;',
+    ])
+  })
+
+  it('are noted only for a controller that asks', () => {
+    expect(textOf(basic, {}, { flags: {} })).not.toMatch(/kubewire_(?:logins|session)|session_watch/)
+  })
+})
+
+describe('limit-connections', () => {
+  const limit = { 'limit-connections': '3' }
+  const counterIn = (text) => [/set \$kubewire_limit "3 503 /.test(text), /limit_conn conn_/.test(text)]
+
+  it('is counted by Lua', () => {
+    expect(counterIn(textOf({ ...limit, 'limit-rps': '5' }))).toEqual([true, false])
+  })
+
+  it.each([
+    ['another key', {}, { 'limit-conn-zone-variable': '$host' }],
+    ['an address that nginx works out late', {}, { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' }],
+    ['a snippet about it', { 'configuration-snippet': 'limit_conn_dry_run on;' }, {}],
+    ['a server snippet about the address', { 'server-snippet': 'real_ip_header X-Client;' }, {}],
+    ['an extension', {}, {}, { extension: { file: 'more.mjs', families: [] } }],
+    ['a controller without Lua', {}, {}, { flags: { host, balancing: 'static' } }],
+  ])('is counted by nginx with %s', (_, annotations, data, more?) => {
+    expect(counterIn(textOf({ ...limit, ...annotations }, data, more))).toEqual([false, true])
+  })
+})

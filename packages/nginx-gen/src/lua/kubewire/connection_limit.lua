@@ -1,0 +1,119 @@
+-- `limit-connections`. nginx's limit_conn has one count for all workers, in which a worker that crashes leaves its
+-- share for good. Here each worker has counts of its own, and a client's connections are the sum over the workers that
+-- run.
+--
+--   slots          the highest slot that was ever taken
+--   slot N         the process ID of a worker that has counted
+--   PID KEY        the open requests of one client to one Ingress in that worker
+
+local ffi = require("ffi")
+local requests = require("kubewire.requests")
+
+ffi.cdef("int kill(int pid, int signal);")
+
+local ESRCH = 3
+
+local counts = ngx.shared.connection_counts
+
+-- The key that each request is counted under, by its id.
+local counted = {}
+local own_slot
+
+local _M = {}
+
+local function take_slot(pid)
+  if own_slot and counts:get(own_slot) == pid then
+    return true
+  end
+  for number = 1, math.huge do
+    local ok, err = counts:safe_add("slot " .. number, pid)
+    if ok then
+      own_slot = "slot " .. number
+      -- Another worker may raise it at the same time, which leaves it too high and does no harm.
+      local missing = number - (counts:get("slots") or 0)
+      return missing <= 0 or counts:incr("slots", missing, 0)
+    elseif err ~= "exists" then
+      return false
+    end
+  end
+end
+
+local function sum_of(key)
+  local sum = 0
+  for number = 1, counts:get("slots") or 0 do
+    local pid = counts:get("slot " .. number)
+    sum = sum + (pid and counts:get(pid .. " " .. key) or 0)
+  end
+  return sum
+end
+
+-- Only its own worker writes a count, so it can be read first. `incr` would evict other counts from a full dictionary.
+local function add(own_key, change)
+  local count = (counts:get(own_key) or 0) + change
+  if count <= 0 then
+    return counts:delete(own_key)
+  end
+  return counts:safe_set(own_key, count)
+end
+
+-- Counts a request, unless that exceeds the limit or the dictionary is full.
+function _M.count(id, pid, key, limit)
+  local own_key = pid .. " " .. key
+  if not (take_slot(pid) and add(own_key, 1)) then
+    return false
+  elseif sum_of(key) > limit then
+    add(own_key, -1)
+    return false
+  end
+  counted[id] = own_key
+  return true
+end
+
+-- rewrite, last. Like nginx, it counts a request once, however often it is redirected.
+function _M.apply()
+  local text = ngx.var.kubewire_limit
+  if not text or text == "" then
+    return
+  end
+  local limit, status, is_unlimited, key = text:match("^(%d+) (%d+) (%d) (.+)$")
+  local id = requests.id()
+  if is_unlimited == "0" and not counted[id] and not _M.count(id, ngx.worker.pid(), key, tonumber(limit)) then
+    ngx.log(ngx.ERR, "limiting connections by limit-connections: ", limit)
+    return ngx.exit(tonumber(status))
+  end
+end
+
+-- log
+function _M.release(id)
+  local own_key = counted[id]
+  if own_key then
+    counted[id] = nil
+    add(own_key, -1)
+  end
+end
+
+local function has_ended(pid)
+  return ffi.C.kill(pid, 0) ~= 0 and ffi.errno() == ESRCH
+end
+
+local function forget(pid)
+  local prefix = pid .. " "
+  for _, key in ipairs(counts:get_keys(0)) do
+    if key:sub(1, #prefix) == prefix then
+      counts:delete(key)
+    end
+  end
+end
+
+-- Removes the counts and slots of the workers that have ended.
+function _M.forget_ended()
+  for number = 1, counts and counts:get("slots") or 0 do
+    local pid = counts:get("slot " .. number)
+    if pid and has_ended(pid) then
+      forget(pid)
+      counts:delete("slot " .. number)
+    end
+  end
+end
+
+return _M

@@ -1,0 +1,107 @@
+-- The sockets of this worker, through the C library alone. No API of nginx ends a request from outside. But once its
+-- socket is shut down, nginx ends it as if the client had left: it writes the log and releases what the request held.
+
+local address_ranges = require("kubewire.address_ranges")
+local ffi = require("ffi")
+
+ffi.cdef([[
+  int connect(int fd, const void *address, unsigned length);
+  int getpeername(int fd, void *address, unsigned *length);
+  int getsockname(int fd, void *address, unsigned *length);
+  int getsockopt(int fd, int level, int name, void *value, unsigned *length);
+  int shutdown(int fd, int how);
+]])
+
+-- The values of Linux on amd64 and arm64.
+local AF_UNSPEC, AF_INET, AF_INET6 = 0, 2, 10
+local SOL_SOCKET, SO_TYPE, SO_ACCEPTCONN = 1, 3, 30
+local SOCK_STREAM, SHUT_RDWR = 1, 2
+
+local buffer, length, value = ffi.new("unsigned char[128]"), ffi.new("unsigned[1]"), ffi.new("int[1]")
+local family = ffi.cast("unsigned short *", buffer)
+
+local descriptor_count = 1024
+local listening_ports = {}
+
+local _M = {}
+
+-- The bytes of the address, and the port, of one end of an IP socket.
+local function read_end(call, fd)
+  length[0] = ffi.sizeof(buffer)
+  if call(fd, buffer, length) ~= 0 then
+    return nil
+  end
+  local port = buffer[2] * 256 + buffer[3]
+  if family[0] == AF_INET then
+    return ffi.string(buffer + 4, 4), port
+  elseif family[0] == AF_INET6 then
+    return ffi.string(buffer + 8, 16), port
+  end
+end
+
+local function read_option(fd, name)
+  length[0] = ffi.sizeof(value)
+  return ffi.C.getsockopt(fd, SOL_SOCKET, name, value, length) == 0 and value[0]
+end
+
+-- The table of descriptors never shrinks, so the last size holds for a worker that can open no further file.
+local function last_descriptor()
+  local file = io.open("/proc/self/status")
+  if file then
+    descriptor_count = tonumber(file:read("*a"):match("FDSize:%s*(%d+)")) or descriptor_count
+    file:close()
+  end
+  return descriptor_count - 1
+end
+
+-- init_worker: an exiting worker has closed its listeners, and still needs to tell clients from backends.
+function _M.note_listeners()
+  for fd = 0, last_descriptor() do
+    if read_option(fd, SO_ACCEPTCONN) == 1 then
+      local _, port = read_end(ffi.C.getsockname, fd)
+      listening_ports[port or 0] = true
+    end
+  end
+end
+
+-- The key of the socket that a session names. That is "ADDRESS PORT LOCAL-ADDRESS LOCAL-PORT" for the connection of a
+-- TCP client. UDP clients share a socket, so there it is "ADDRESS PORT DESCRIPTOR" for the socket to the backend.
+function _M.key_of(name)
+  local peer, peer_port, own, own_port = name:match("^(%S+) (%d+) (%S+) ?(%d*)$")
+  local peer_bytes = peer and address_ranges.parse(peer)
+  if not peer_bytes then
+    return nil
+  elseif own_port == "" then
+    return peer_bytes .. peer_port .. " " .. own
+  end
+  return peer_bytes .. peer_port .. " " .. (address_ranges.parse(own) or "") .. own_port
+end
+
+-- Iterates over the connected IP sockets: the descriptor, the key, and whether it is the connection of a TCP client.
+function _M.connected()
+  local fd, last = -1, last_descriptor()
+  return function()
+    while fd < last do
+      fd = fd + 1
+      local peer, peer_port = read_end(ffi.C.getpeername, fd)
+      if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
+        return fd, peer .. peer_port .. " " .. fd, false
+      elseif peer then
+        local own, own_port = read_end(ffi.C.getsockname, fd)
+        return fd, peer .. peer_port .. " " .. own .. own_port, listening_ports[own_port] == true
+      end
+    end
+  end
+end
+
+-- nginx still owns the descriptor, and closes it.
+function _M.shut_down(fd)
+  ffi.C.shutdown(fd, SHUT_RDWR)
+  -- A UDP socket would go on receiving, until it gives up its port.
+  if read_option(fd, SO_TYPE) ~= SOCK_STREAM then
+    family[0] = AF_UNSPEC
+    ffi.C.connect(fd, buffer, ffi.sizeof(buffer))
+  end
+end
+
+return _M

@@ -1,0 +1,17 @@
+// Taking access away from open sessions. The scenarios are in lab/sessions.ts, and build on each other.
+
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import { whyNoNetns } from '../harness/netns.ts'
+import { openLab } from './lab/open-lab.ts'
+import { sessionScenarios } from './lab/sessions.ts'
+
+describe.skipIf(whyNoNetns() !== undefined)('open sessions', () => {
+  let lab: Awaited<ReturnType<typeof openLab>>
+  beforeAll(async () => {
+    lab = await openLab('sessions', ['--enable-ssl-passthrough'])
+    await lab.run('prepareSessions')
+  })
+  afterAll(() => lab?.close())
+
+  it.each(Object.keys(sessionScenarios))('%s', (name) => lab.run(name))
+})
