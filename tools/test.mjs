@@ -2,6 +2,7 @@
 // `N passed, N failed, N skipped`. Plain Node without dependencies.
 
 import { parseArgs } from 'node:util'
+import { hasNewerNginx, provideNewerNginx } from './setup/newer-nginx.mjs'
 import { missingNodes, provideNodes } from './setup/newer-nodes.mjs'
 import { setUp } from './setup/set-up.mjs'
 import { installMissingPackages } from './setup/system-packages.mjs'
@@ -12,8 +13,8 @@ import { listTestFiles, runChecks, runStages } from './test/run-stages.mjs'
 
 const usage = `usage: npm test -- [--all] [--require-programs] [PATH…]
   (nothing)           lint, types, the unit tests, and each daemon's main job on real parts
-  --all               every check and test, with long tables whole
-  --require-programs  download or compile the upstream programs and newer Nodes; a skipped test is a failure
+  --all               every check and test, with long tables whole, and those of the ingress on the newer nginx too
+  --require-programs  download or compile the upstream programs, newer Nodes and a newer nginx; a skipped test is a failure
   PATH…               only the test files whose path contains one of these, and no checks`
 
 const { values: flags, positionals: filters } = readArguments()
@@ -57,7 +58,7 @@ async function main() {
   if (filters.length === 0)
     jobs.push({ name: 'checks', run: async () => add(await runChecks(isQuickRun ? quickChecks : [])) })
   const env = { KUBEWIRE_PACKAGES: [...packages.keys()].join(' '), ...(flags.all ? { KUBEWIRE_THOROUGH: '1' } : {}) }
-  const results = await runStages(files, jobs, env)
+  const results = await runStages(files, jobs, env, { hasNewerNginxStage: flags.all })
   results.forEach(add)
 
   console.log()
@@ -70,7 +71,9 @@ async function main() {
 
 async function awaitPrograms(upstream, missingPackages) {
   await upstream
+  if (requiresPrograms) provideNewerNginx()
   const lacking = [...missingPackages, ...missingUpstreamPrograms(), ...missingNodes().map((major) => `Node ${major}`)]
+  if (!hasNewerNginx()) lacking.push('the nginx of Debian testing')
   if (requiresPrograms && lacking.length > 0) fail(`set-up: programs are missing: ${lacking.join(', ')}`)
 }
 

@@ -24,12 +24,10 @@ export async function runLua(code: string): Promise<string> {
       access_log off;
       lua_package_path "${lua}/?.lua;;";
       lua_shared_dict route_table 1m;
-      init_by_lua_block {
-        ${code}
-        os.exit(0)
-      }
+      init_by_lua_file test.lua;
     }`
   mkdirSync(join(dir, 'control'))
+  writeFileSync(join(dir, 'test.lua'), `${code}\nos.exit(0)`)
   writeFileSync(join(dir, 'nginx.conf'), config)
   const args = ['-p', dir, '-c', 'nginx.conf', '-e', 'stderr', '-g', 'daemon off; pid nginx.pid;']
   // Debian installs nginx outside the PATH of ordinary users.

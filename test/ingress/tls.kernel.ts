@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { nginxVersionOf } from '../../apps/ingress-ts/src/nginx/nginx-process.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { startWorld, type World } from './world.ts'
 
@@ -54,6 +55,7 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
         endpointSlice('shop/tea', ['10.20.3.4']),
         ...site('tea', 'tea.example.org'),
         ...site('milk', 'milk.example.org'),
+        ...site('alias', 'alias.example.org', { 'server-alias': '~^pattern' }),
         ...site('wild', '*.wild.example.org'),
         ...site('strict', 'strict.example.org', { 'auth-tls-secret': 'shop/strict' }),
         ...site('strong', 'strong.example.org', { 'ssl-ciphers': 'ECDHE-ECDSA-AES256-GCM-SHA384' }),
@@ -98,6 +100,7 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
     ['a name in TLS 1.2', ['-servername', 'milk.example.org', '-tls1_2'], 'milk'],
     ['a host with a context of its own', ['-servername', 'strict.example.org'], 'strict'],
     ['a host with ciphers of its own', ['-servername', 'strong.example.org'], 'strong'],
+    ['a server block without TLS settings', ['-servername', 'alias.example.org'], 'alias'],
     ['an unknown name', ['-servername', 'unknown.example.org'], 'Kubernetes Ingress Controller Fake Certificate'],
     ['no name', ['-noservername'], 'Kubernetes Ingress Controller Fake Certificate'],
   ])('%s gets its certificate', async (_, words, name) => {
@@ -124,9 +127,11 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
     expect(await subject(...weak, 'tea.example.org')).toBe('tea')
   })
 
-  it('only the default server and those two have a certificate in the file', () => {
+  it('only the default server and those two have a certificate in the file, unless nginx needs one in each', async () => {
     const text = readFileSync(join(world.dir, 'run/nginx.conf'), 'utf8')
-    expect(text.match(/^ *ssl_certificate /gm)).toHaveLength(3)
+    const needsEach = (await nginxVersionOf('nginx')).localeCompare('1.29.2', 'en', { numeric: true }) >= 0
+    const servers = routes === 'static' ? 7 : 5
+    expect(text.match(/^ *ssl_certificate /gm)).toHaveLength(needsEach ? servers : 3)
   })
 })
 

@@ -37,6 +37,7 @@ export const testPackages = new Map([
   ['libcap2-bin', "setcap, for the test of the images' launcher"],
   ['wrk', 'load during reloads'],
   ['chromium', 'tests of the page of kubewire ui'],
+  ['patchelf', 'the nginx of Debian testing runs with its own libraries'],
   ['lua-check', 'lint of Lua files'],
   ['prometheus', 'promtool tests the alerts'],
   ['unbound', 'an upstream name server'],

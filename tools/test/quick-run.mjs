@@ -6,13 +6,16 @@ export const quickChecks = ['types', 'lint', 'lua', 'imports']
 /** Each daemon's main job, on real sockets, the kernel and nginx. */
 export const mainJobs = ['test/dns/daemon.kernel.ts', 'test/proxy/daemon.kernel.ts', 'test/ingress/daemon.kernel.ts']
 
+/** The unit tests of Lua code, which need nginx to run it. */
+const luaTables = ['test/ingress/lua-access.kernel.ts', 'test/ingress/lua-and-simulator.kernel.ts']
+
 /**
  * The unit tests are beside their code, so they are all that is outside test/.
  *
  * @param {string} file
  */
 export function isQuick(file) {
-  return !file.startsWith('test/') || mainJobs.includes(file)
+  return !file.startsWith('test/') || mainJobs.includes(file) || luaTables.includes(file)
 }
 
 /** @param {readonly string[]} files - the test files that did not run */

@@ -18,6 +18,7 @@ const packagesByPath = [
   [/^test\/(?!dns\/).*\.kernel\.ts$/, [...systemPackages.keys()]],
   [/^test\/dns\/forward/, ['unbound', 'knot']],
   [/^test\/ingress\/(?:churn|reload)/, ['wrk']],
+  [/^test\/ingress\/sessions/, ['patchelf']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
   [/^test\/deploy\/running/, ['prometheus']],
   [/^test\/ui\//, ['chromium']],

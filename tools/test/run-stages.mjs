@@ -4,11 +4,12 @@ import { execFileSync, spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
+import { hasNewerNginx, withNewerNginx } from '../setup/newer-nginx.mjs'
 import { quietEnv, root, withoutExtraAuthorities } from '../setup/set-up.mjs'
 import { canHaveOwnNetwork } from './network-namespace.mjs'
 import { filesToRepeat } from './repeatable.mjs'
 import { runInOrder } from './run-in-order.mjs'
-import { planStages } from './stages.mjs'
+import { onNewerNginx, planStages } from './stages.mjs'
 
 // Not node_modules/.bin/vitest: packing runs `pnpm install`, which rewrites that file.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
@@ -24,14 +25,19 @@ const logs = 'node_modules/.cache/test-logs'
  * @param {readonly string[]} files
  * @param {readonly { name: string, run: () => Promise<unknown> }[]} otherJobs - run beside the stages, which may wait for them
  * @param {Readonly<Record<string, string>>} env - for the tests
+ * @param {{ hasNewerNginxStage?: boolean }} [options]
  * @returns {Promise<{ file: string, passed: number, failed: number, skipped: number, isRepeated?: boolean }[]>}
  */
-export async function runStages(files, otherJobs, env) {
+export async function runStages(files, otherJobs, env, { hasNewerNginxStage = false } = {}) {
   const read = (file) => readFileSync(join(root, file), 'utf8')
   const unit = files.filter((file) => file.endsWith('.test.ts'))
   const kernel = files.filter((file) => !unit.includes(file))
   const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork() }
-  const stages = planStages({ unit, kernel }, read, machine).map((stage) => ({ ...stage, env }))
+  const planned = planStages({ unit, kernel }, read, machine)
+  const stages = (hasNewerNginxStage ? withNewerNginxStage(planned, machine) : planned).map((stage) => ({
+    ...stage,
+    env,
+  }))
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
   removeBundles()
@@ -47,6 +53,18 @@ export async function runStages(files, otherJobs, env) {
     counts.push(...again.map((one) => ({ ...one, isRepeated: true })))
   }
   return counts
+}
+
+/** Adds a stage that repeats some kernel tests, after those and before the timed ones. */
+function withNewerNginxStage(stages, { ownNetwork }) {
+  const name = 'newer-nginx'
+  const kernel = stages.find((stage) => stage.name === 'kernel')
+  const include = onNewerNginx.filter((file) => kernel.include.includes(file))
+  const canRun = () => ownNetwork && hasNewerNginx()
+  return [
+    ...stages.map((stage) => (stage.name === 'timed' ? { ...stage, after: [...stage.after, name] } : stage)),
+    { ...kernel, name, include, after: ['kernel'], canRun, wrap: withNewerNginx },
+  ]
 }
 
 /**
@@ -72,8 +90,12 @@ export async function runChecks(names) {
   return report ?? { passed: 0, failed: 1, skipped: 0 }
 }
 
-async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry, env }) {
+async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry, env, canRun, wrap }) {
   if (include.length === 0) return []
+  if (canRun?.() === false) {
+    console.log(`== ${name}: skipped; it needs root, and \`--require-programs\` once`)
+    return include.map((file) => ({ file, passed: 0, failed: 0, skipped: 1 }))
+  }
   const stageEnv = {
     ...env,
     ...(usesRegistry ? {} : withoutExtraAuthorities),
@@ -84,7 +106,13 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
   mkdirSync(join(root, logs), { recursive: true })
   const logPath = join(logs, `${name}.log`)
   const log = openSync(join(root, logPath), 'w')
-  const { status, report } = await runCounted(name, [vitest, 'run', '--project', project], stageEnv, [log, log, 'pipe'])
+  const { status, report } = await runCounted(
+    name,
+    [vitest, 'run', '--project', project],
+    stageEnv,
+    [log, log, 'pipe'],
+    wrap,
+  )
   closeSync(log)
   if (report === undefined) console.log(readFileSync(join(root, logPath), 'utf8').slice(-5000))
   if (status !== 0) console.log(`   the whole output is in ${logPath}`)
@@ -95,12 +123,13 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
 }
 
 /** Runs a Node program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
-async function runCounted(name, args, env, outputs) {
+async function runCounted(name, args, env, outputs, wrap = (command) => command) {
   const directory = mkdtempSync(join(tmpdir(), 'counts-'))
   const file = join(directory, 'counts.json')
   console.log(`== ${name}`)
   const startMs = Date.now()
-  const child = spawn(process.execPath, args, {
+  const [program, ...words] = wrap([process.execPath, ...args])
+  const child = spawn(program, words, {
     cwd: root,
     env: { ...quietEnv, ...env, KUBEWIRE_BUNDLES: bundles, KUBEWIRE_COUNTS: file },
     stdio: ['ignore', ...outputs],

@@ -25,6 +25,17 @@ const longest = [
   'test/',
 ]
 
+/** The tests of routing, TLS and access, which `--all` runs again on the nginx of Debian testing. */
+export const onNewerNginx = [
+  'sessions',
+  'routes',
+  'gateway-policy',
+  'client-address',
+  'tls',
+  'daemon',
+  'lua-access',
+].map((name) => `test/ingress/${name}.kernel.ts`)
+
 /** A unit test with one of these changes the state of its process. */
 const processState =
   /\bvi\.(?!fn\b|wait)|\bprocess\.(?:chdir|on|exit|std)|\bprocess\.env\S* =\s|\bglobalThis\b|\bexpect\.extend\b|\/vitest(?:\.ts)?'/
