@@ -232,8 +232,11 @@ async function takeAccessAway(lab: Lab, inOldWorkers: boolean) {
   await until(() => namesOf(ending, true), '', 90_000)
   await afterMoreChecks()
   assert.equal(await namesOf(staying, false), '')
-  // An earlier scenario has killed a worker.
-  assert.equal(lab.controller.output().match(/.*(?:\[alert\](?!.*signal 9)|failed to (?:check|note)).*/g), null)
+  // An earlier scenario has killed a worker, and nginx finds the socket of an ended UDP session without a peer.
+  assert.equal(
+    lab.controller.output().match(/.*(?:\[alert\](?!.*(?:signal 9|sendmsg.*udp client))|failed to (?:check|note)).*/g),
+    null,
+  )
 }
 
 const masterOf = (lab: Lab) => Number(readFileSync(join(lab.runDir, 'nginx.pid'), 'utf8'))

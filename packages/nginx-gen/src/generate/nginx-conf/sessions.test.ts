@@ -47,6 +47,12 @@ describe('the logins that a request has passed', () => {
   })
 })
 
+it('the variables of a session exist although no server has a location', () => {
+  const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
+  const text = new Cluster([...tea, denying], { host }).updated().frame.textWith([])
+  expect(['namespace', 'ingress_name', 'location_path'].filter((name) => !text.includes(`set $${name} `))).toEqual([])
+})
+
 describe('limit-connections', () => {
   const limit = { 'limit-connections': '3' }
   const counterIn = (text) => [/set \$kubewire_limit "3 503 /.test(text), /limit_conn conn_/.test(text)]

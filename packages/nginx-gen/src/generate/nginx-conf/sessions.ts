@@ -24,6 +24,12 @@ export function renderSessionVariables({ options }: Model): readonly ConfigNode[
   ]
 }
 
+/** For a server without clients. nginx rejects a variable that nothing sets, and a default server that denies has no location. */
+export function renderRouteDeclarations({ options }: Model): readonly ConfigNode[] {
+  const names = watchesSessions(options) ? [requestFields.namespace, requestFields.name, requestFields.rulePath] : []
+  return names.map((name) => directive('set', name, literal('')))
+}
+
 function renderVariable(name: string, text: string): ConfigNode {
   return block('map', [literal(''), name], [directive('default', interpolated(text))])
 }

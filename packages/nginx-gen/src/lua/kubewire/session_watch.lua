@@ -17,7 +17,7 @@ local exit_time
 -- What the controller said last.
 local orders = {}
 local stuck = {}
-local has_closed_clients, is_failing = false, false
+local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
 
@@ -125,19 +125,36 @@ local function sleep_while_needed()
   return true
 end
 
-local function tick()
-  exit_time = exit_time or ngx.worker.exiting() and ngx.now() or nil
-  if exit_time and not sleep_while_needed() then
-    return os.remove(own_file)
+local function check_once()
+  if is_checking then
+    return
   end
+  is_checking = true
   local ok, err = pcall(check)
+  is_checking = false
   if not ok then
     ngx.log(ngx.ERR, "failed to check the sessions, retrying: ", err)
   end
-  ok, err = ngx.timer.at((exit_time or ngx.worker.exiting()) and 0 or 1, tick)
-  if not ok then
-    ngx.log(ngx.ERR, "this worker stops checking its sessions: ", err)
+end
+
+local function check_while_exiting()
+  exit_time = exit_time or ngx.now()
+  if not sleep_while_needed() then
+    return os.remove(own_file)
   end
+  check_once()
+  -- A new timer each time, because nginx frees the memory of one only at its end.
+  local ok, err = ngx.timer.at(0, check_while_exiting)
+  if not ok then
+    ngx.log(ngx.ERR, "this old worker stops checking its sessions: ", err)
+  end
+end
+
+local function tick(is_exiting)
+  if is_exiting then
+    return check_while_exiting()
+  end
+  return check_once()
 end
 
 -- init_worker. `way_up` leads from nginx's prefix to the run directory of the controller.
@@ -151,7 +168,8 @@ function _M.start(way_up)
     ngx.log(ngx.ERR, "failed to create the file of this worker's sessions: ", err)
   end
   sockets.note_listeners()
-  ngx.timer.at(1, tick)
+  -- Unlike a timer that sets the next one, this goes on after a second in which the worker had no free connection.
+  ngx.timer.every(1, tick)
 end
 
 return _M
