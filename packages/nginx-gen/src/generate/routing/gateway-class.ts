@@ -1,21 +1,12 @@
 // The settings classes of Gateway API routes: what the annotation families render, with the directives that actions,
 // mirrors, retries and backend TLS need. Whatever can be data is not here.
 
-import { hashText } from '../../language/encoding/hash.ts'
-import {
-  block,
-  type ConfigNode,
-  type Directive,
-  directive,
-  type LuaBlock,
-  lua,
-  word,
-} from '../../language/syntax/node.ts'
+import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
 import { upstreaming } from '../../read/annotations/backend-protocol.ts'
-import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import { proxy } from '../../read/annotations/proxy.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
 import { type CompressionSettings, renderOwnCompression } from '../../read/config-map/compression.ts'
+import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues, Location, Route } from '../../read/model/location.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
@@ -23,6 +14,7 @@ import { locationSettings } from '../nginx-conf/location.ts'
 import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
 import { renderFilterLogin } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
+import { renderMirrors } from './gateway-mirrors.ts'
 import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
@@ -49,19 +41,17 @@ export function mirrorSlots(count: number): number {
 }
 
 /** nginx always has these, so that adding a route or a filter needs no reload. */
-export const commonTransports: readonly Transport[] = [false, true].flatMap((isHttp2) => [
-  { isHttp2, hasAction: false, mirrorSlots: 0 },
-  ...[0, mirrorSlots(1)].flatMap((slots) =>
-    [undefined, []].map((retryCodes) => ({ isHttp2, hasAction: true, mirrorSlots: slots, retryCodes })),
-  ),
-  ...(isHttp2 ? [] : [undefined, []]).map((retryCodes) => ({
-    isHttp2,
-    hasAction: true,
-    mirrorSlots: 0,
-    retryCodes,
-    auth: { headers: [], tls: undefined },
-  })),
-])
+export const commonTransports: readonly Transport[] = [false, true].flatMap(listCommonTransports)
+
+function listCommonTransports(isHttp2: boolean): readonly Transport[] {
+  const plain: Transport = { isHttp2, hasAction: false, mirrorSlots: 0 }
+  const withAction: Transport = { ...plain, hasAction: true }
+  const withFilters: Transport[] = [withAction, { ...withAction, mirrorSlots: mirrorSlots(1) }]
+  if (!isHttp2) withFilters.push({ ...withAction, auth: { headers: [], tls: undefined } })
+  // A rule with a timeout or `retry` has Lua count its tries.
+  const withRetries = withFilters.map((transport) => ({ ...transport, retryCodes: [] }))
+  return [plain, ...withFilters, ...withRetries]
+}
 
 /** The class and the table entry of a route. */
 export type SplitTarget = (route: Route, features: FeatureValues, transport: Transport) => SplitLocation
@@ -69,10 +59,11 @@ export type SplitTarget = (route: Route, features: FeatureValues, transport: Tra
 /** Creates a splitter that renders equal settings once. */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
+  // A target with an action sends the usual headers through variables, so that a filter can change them.
   const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
   const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
-  const variantsOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  const knownTransports = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
   const buffered = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
   return (route, given, transport) => {
     const features = buffered(given)
@@ -85,9 +76,10 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
     }
     const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
     const key = JSON.stringify(transport)
-    const settings = variantsOf(common).get(key) ?? withTransport(common, transport, given, base)
-    if (variantsOf(common).size >= 256) variantsOf(common).clear()
-    variantsOf(common).set(key, settings)
+    const known = knownTransports(common)
+    const settings = known.get(key) ?? withTransport(common, transport, given, base)
+    if (known.size >= 256) known.clear()
+    known.set(key, settings)
     return splitLocation(location, settings, defaultServer, plain, splitOnce)
   }
 }
@@ -112,65 +104,77 @@ const overHttp2 = oncePerObject(
 
 const nothing: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
 
+/** Adds what a transport needs to the settings of the annotation families. A directive of ours replaces theirs of that name. */
 function withTransport(
   common: RenderedSettings,
   transport: Transport,
   features: FeatureValues,
   render: RenderModel,
 ): RenderedSettings {
-  const { isHttp2, hasAction, retryCodes, tls, compression } = transport
-  const { settings } = render.model
-  const module = isHttp2 ? 'grpc' : 'proxy'
-  const pool = renderPool(module, tls, render)
-  const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
-  const mirrors = renderMirrors(transport.mirrorSlots, common.body, render)
+  const { hasAction, compression } = transport
+  const { settings, options } = render.model
+  const mirrors = transport.mirrorSlots === 0 ? nothing : renderMirrors(transport.mirrorSlots, common.body, render)
   const { bufferSize } = featureOf(withHeaderBuffer(features, render), proxy)
   const auth = transport.auth === undefined ? nothing : renderAuth(transport.auth, bufferSize, render)
-  const replacements = [
-    ...auth.body,
-    ...(compression === undefined ? [] : renderOwnCompression(compression, render.model.options.modules)),
-    ...(hasAction
-      ? renderHooks(featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
-      : []),
-    ...(retryCodes === undefined
-      ? [directive(`${module}_next_upstream_tries`, featureOf(features, proxy).nextUpstreamTries)]
-      : [
-          directive(`${module}_next_upstream`, 'error', 'timeout', ...retryCodes.map((code) => `http_${code}`)),
-          directive(`${module}_next_upstream_tries`, 0),
-        ]),
-    ...(hasAction ? [directive('lua_transform_underscores_in_response_headers', 'off')] : []),
-    ...(isHttp2 && hasDefaultBuffers(features, render) ? [directive('grpc_buffer_size', headerBuffer)] : []),
-    // The request of a bidirectional stream may be quiet for as long as its response.
-    ...(isHttp2 && !settings['location-snippet'].includes('client_body_timeout')
-      ? [
-          directive(
-            'client_body_timeout',
-            retryCodes === undefined ? `${featureOf(features, proxy).readTimeout}s` : '1d',
-          ),
-        ]
-      : []),
-    ...(tls === undefined ? [] : renderBackendTls(module, tls, render)),
-    directive(`${module}_pass`, `${scheme}://${pool.name}${hasAction && !isHttp2 ? '$gateway_target' : ''}`),
-  ]
-  const replaced = new Set(replacements.flatMap((node) => ('name' in node ? node.name : [])))
-  const leftToSnippet = snippetSettings(settings)
+  const pass = renderPass(transport, features, render)
+
+  const own: ConfigNode[] = [...auth.body]
+  if (compression !== undefined) own.push(...renderOwnCompression(compression, options.modules))
+  if (hasAction) own.push(...renderHooks(features, settings))
+  own.push(...pass.body)
+  const ownNames = own.flatMap((node) => ('name' in node ? node.name : []))
+
+  const body: ConfigNode[] = []
+  if (hasAction) body.push(...renderHeaderVariables(render))
+  if (transport.auth !== undefined) body.push(...renderFilterLogin(render.model))
+  body.push(...mirrors.body, ...withoutDirectives(common.body, ownNames), ...own)
   return {
     redirects: [],
     data: common.data,
-    body: [
-      ...(hasAction
-        ? render.headers
-            .filter((one) => !hasClientAddress(one))
-            .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
-        : []),
-      ...(transport.auth === undefined ? [] : renderFilterLogin(render.model)),
-      ...mirrors.body,
-      ...common.body.filter((node) => !('name' in node && replaced.has(node.name))),
-      ...replacements,
-    ].filter((node) => !('name' in node && leftToSnippet.includes(node.name))),
+    body: withoutDirectives(body, snippetSettings(settings)),
     server: [...common.server, ...mirrors.server, ...auth.server],
-    http: [...common.http, ...mirrors.http, ...auth.http, pool.node],
+    http: [...common.http, ...mirrors.http, ...auth.http, ...pass.http],
   }
+}
+
+function withoutDirectives(nodes: readonly ConfigNode[], names: readonly string[]): readonly ConfigNode[] {
+  return nodes.filter((node) => !('name' in node && names.includes(node.name)))
+}
+
+/** A filter can change a header that nginx sets, because the directive takes its value from one of these variables. */
+function renderHeaderVariables({ headers }: RenderModel): readonly ConfigNode[] {
+  return headers
+    .filter((header) => !hasClientAddress(header))
+    .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
+}
+
+/** The directives that send a request to the backend, and the upstream that they name. */
+function renderPass(
+  { isHttp2, hasAction, retryCodes, tls }: Transport,
+  features: FeatureValues,
+  render: RenderModel,
+): Pick<RenderedSettings, 'body' | 'http'> {
+  const module = isHttp2 ? 'grpc' : 'proxy'
+  const { nextUpstreamTries, readTimeout } = featureOf(features, proxy)
+  const body: ConfigNode[] = []
+  if (retryCodes === undefined) body.push(directive(`${module}_next_upstream_tries`, nextUpstreamTries))
+  else {
+    body.push(directive(`${module}_next_upstream`, 'error', 'timeout', ...retryCodes.map((code) => `http_${code}`)))
+    body.push(directive(`${module}_next_upstream_tries`, 0))
+  }
+  if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
+  if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', headerBuffer))
+  // The request of a bidirectional stream may be quiet for as long as its response.
+  if (isHttp2 && !render.model.settings['location-snippet'].includes('client_body_timeout'))
+    body.push(directive('client_body_timeout', retryCodes === undefined ? `${readTimeout}s` : '1d'))
+  if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))
+
+  const pool = renderPool(module, tls, render)
+  const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
+  // `grpc_pass` takes no URI.
+  const uri = hasAction && !isHttp2 ? '$gateway_target' : ''
+  body.push(directive(`${module}_pass`, `${scheme}://${pool.name}${uri}`))
+  return { body, http: [pool.node] }
 }
 
 /** The buffer limits the headers of a response, and its default of 4k is too small for large cookies and tokens. */
@@ -195,50 +199,17 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
 }
 
 /** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */
-function renderHooks(leavesAccessPhase: boolean): readonly (Directive | LuaBlock)[] {
-  return [
-    ...(leavesAccessPhase
-      ? [lua('rewrite_by_lua_block', 'kubewire.gateway.begin()\nkubewire.gateway.change_request()')]
-      : [
-          lua('rewrite_by_lua_block', 'kubewire.gateway.begin()'),
-          directive('satisfy', 'all'),
-          lua('access_by_lua_block', 'kubewire.gateway.change_request()'),
-        ]),
+function renderHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
+  const ofResponse = [
     lua('header_filter_by_lua_block', 'kubewire.gateway.change_response()'),
     lua('body_filter_by_lua_block', 'return kubewire.gateway.watch_body()'),
   ]
-}
-
-function renderMirrors(
-  slots: number,
-  body: readonly ConfigNode[],
-  render: RenderModel,
-): Omit<RenderedSettings, 'redirects'> {
-  if (slots === 0) return nothing
-  const { model } = render
-  const pool = renderPool('proxy', undefined, render)
-  const headers = body.flatMap((node) =>
-    node.kind === 'directive' && /^(proxy|grpc)_set_header$/.test(node.name)
-      ? { ...node, name: 'proxy_set_header' }
-      : [],
-  )
-  const children = [
-    directive('internal'),
-    ...withoutModsecurity(model.settings, model.options),
-    directive('access_log', 'off'),
-    directive('client_max_body_size', 0),
-    lua('rewrite_by_lua_block', 'kubewire.gateway.mirror()'),
-    ...headers,
-    directive('proxy_http_version', '1.1'),
-    directive('proxy_next_upstream', 'off'),
-    // The next request of the client's connection waits for its mirrors.
-    ...['connect', 'send', 'read'].map((name) => directive(`proxy_${name}_timeout`, '2s')),
-    directive('proxy_pass', `http://${pool.name}$gateway_mirror_target`),
+  if (featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
+    return [lua('rewrite_by_lua_block', 'kubewire.gateway.begin()\nkubewire.gateway.change_request()'), ...ofResponse]
+  return [
+    lua('rewrite_by_lua_block', 'kubewire.gateway.begin()'),
+    directive('satisfy', 'all'),
+    lua('access_by_lua_block', 'kubewire.gateway.change_request()'),
+    ...ofResponse,
   ]
-  const path = `/_gateway-mirror-${hashText(JSON.stringify(children))}/`
-  return {
-    body: Array.from({ length: slots }, (_, at) => directive('mirror', `${path}${at + 1}`)),
-    server: [block('location', [path], children)],
-    http: [pool.node],
-  }
 }
