@@ -12,6 +12,7 @@ import type { ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import { printConfig } from '../language/syntax/print.ts'
+import { withRouteData } from '../read/flags/form.ts'
 import { controllerOptionsOfArgs } from '../read/flags/from-flags.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { imageModules } from '../read/flags/image-modules.ts'
@@ -72,7 +73,7 @@ export function runIngressCase(
 
 function askedOf({ tree, model }: Rendered, routes: 'static' | 'data'): Pick<SimulatedWorld, 'tree' | 'lua'> {
   if (routes === 'static') return { tree: sourceTree(tree) }
-  const routed = renderRouted({ ...model, options: { ...model.options, routeData: true } })
+  const routed = renderRouted({ ...model, options: withRouteData(model.options) })
   return { tree: sourceTree(routed.tree), lua: routedLua(model, lookupIn(routed.table)) }
 }
 

@@ -18,6 +18,7 @@ import { solverPaths } from '../generate/routing/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { serveTarget } from '../generate/routing/target-features.ts'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
+import { withRouteData } from '../read/flags/form.ts'
 import { type GatewayModel, type GatewayPort, socketName } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
@@ -57,7 +58,7 @@ export interface GatewayBranch {
 }
 
 const renderedOf = oncePerObject((model: Model) => {
-  const { tree, table } = renderRouted(model)
+  const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
   const routes = new Map(model.gateway?.resolution.routes.map((route) => [printRef(route.ref), route]))
   return { nodes: sourceTree(tree), table, routes }
 })

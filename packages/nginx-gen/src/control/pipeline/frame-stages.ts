@@ -13,6 +13,7 @@ import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/
 import type { DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
+import { hasRoutingTable } from '../../read/flags/form.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
@@ -110,9 +111,9 @@ export function addFrameStages(
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
   }
   const frameStage = graph.stage('frame', () => {
-    const { isRouted, extension, model: base } = settings()
+    const { form, extension, model: base } = settings()
     const gateways = gateway.gateways.get('')
-    const hasBackends = base.options.balancing === 'static' || extension?.transform !== undefined
+    const hasBackends = form === 'without-lua' || extension?.transform !== undefined
     const joined = join(
       ingress.hosts('frame'),
       ingress.layout.get('')?.isWhole ? withAllRoutes(gateways) : gateways,
@@ -125,7 +126,7 @@ export function addFrameStages(
     const paths = { ...defaultConfigPaths, ...options.paths, ...own, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
-    const frame = isRouted ? renderFrame(routingOf(model, paths, settings().routingOf(base))) : undefined
+    const frame = hasRoutingTable(form) ? renderFrame(routingOf(model, paths, settings().routingOf(base))) : undefined
     if (frame !== undefined && frame.used.size > 0) {
       outputs.putRoutes(frame.table, frame.used.values())
       const routed = new Set(frame.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))

@@ -7,6 +7,7 @@ import { areRedirectsServers, whyNoRouter } from '../../generate/routing/plan-ho
 import { routesOf } from '../../generate/routing/routing.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
 import { serverWishes } from '../../read/annotations/server.ts'
+import { hasRoutingTable } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../../read/model/backend.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
@@ -87,14 +88,14 @@ export function addIngressStages(parts: StageParts): IngressStages {
     if (group.blocks.length > 0 || hasWildcardPassthrough(group)) shaping.put(key, group)
   })
   const layoutStage = graph.stage('layout', () => {
-    const { model, isRouted, routingOf } = settings()
+    const { model, form, routingOf } = settings()
     const builtIn = builtInHosts().servers.map(({ server }) => server)
     const blocks = [
       ...builtIn.filter((server) => routingOf(model).lookAt(server).reason !== undefined),
       ...shaping.values().flatMap((group) => group.blocks),
     ]
     layout.put('', {
-      isWhole: !isRouted || whyNoRouter(model) !== undefined,
+      isWhole: !hasRoutingTable(form) || whyNoRouter(model) !== undefined,
       patterns: blockPatterns(blocks).toSorted((a, b) => compareText(a.name, b.name)),
       hasWildcardPassthrough: shaping.values().some(hasWildcardPassthrough),
     })
@@ -168,7 +169,7 @@ function translateGroup(
       outputs.patterns.put(`^${route.path}`, {
         ingress: { key: objectKey(route.ingress.namespace, route.ingress.name), field },
       })
-  if (!base.isRouted) return { ingresses, servers, redirects, blocks: [], routes: undefined }
+  if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
   const routing = base.routingOf(model)
   const blocks = model.servers.filter((server) => routing.lookAt(server).reason !== undefined)
   const isInFrame =

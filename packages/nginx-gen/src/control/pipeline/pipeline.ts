@@ -13,6 +13,7 @@ import { type Claimant, claimsOf } from '../../read/claims/claims.ts'
 import { recordedOwners } from '../../read/claims/owner-record.ts'
 import { whyNotAdmitted } from '../../read/claims/ownership.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { chooseForm } from '../../read/flags/form.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { denialOf } from '../../read/translate/denial.ts'
@@ -272,7 +273,7 @@ export class Pipeline {
       extension,
       isSelected: createSelector(inputs.snapshot, options),
       // An extension that changes the whole tree expects a server for each host in it.
-      isRouted: this.options.routes === 'data' && extension?.transform === undefined,
+      form: chooseForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
       routingOf: (one) => {
         routing = routingOf(one, paths, routing)
         return routing

@@ -2,6 +2,7 @@
 
 import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { Routing } from '../../generate/routing/routing.ts'
+import type { ConfigForm } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Base } from '../../read/translate/model-parts.ts'
 import type { Graph } from '../graph/graph.ts'
@@ -16,8 +17,7 @@ export interface Settings extends Base, Inputs {
   readonly texts: SettingTexts
   readonly extension: NamedExtension | undefined
   readonly isSelected: (ingress: Ingress, problems: Problem[]) => boolean
-  /** Whether hosts may be entries of the routing table. */
-  readonly isRouted: boolean
+  readonly form: ConfigForm
   /** The routing of a model that has these settings. */
   readonly routingOf: (model: Model) => Routing
 }

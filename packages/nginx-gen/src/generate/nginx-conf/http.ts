@@ -15,6 +15,7 @@ import { renderModsecurity, withoutModsecurity } from '../../read/annotations/mo
 import { declareTraceVariables } from '../../read/annotations/tracing.ts'
 import { renderCompression } from '../../read/config-map/compression.ts'
 import { renderGeoip2 } from '../../read/config-map/geoip2.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import { hasSafeThreads } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { NamePattern } from '../../read/model/server.ts'
@@ -69,7 +70,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderRealIp(model),
       ...renderResponse(model),
       ...renderUpstreams(model),
-      ...(model.options.balancing === 'static' ? renderStaticChoices(render.backends) : []),
+      ...(hasLua(model.options) ? [] : renderStaticChoices(render.backends)),
       ...unique(servers.flatMap((one) => one.http)),
       ...model.settings['block-cidrs'].map((range) => directive('deny', literal(range))),
       ...(model.settings['http-snippet'] === '' ? [] : [snippetNode(model.settings['http-snippet'])]),
@@ -77,7 +78,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...servers.map((one) => one.server),
       renderDefaultServer(render),
       renderStatusServer(model),
-      ...(model.options.balancing === 'dynamic'
+      ...(hasLua(model.options)
         ? [
             luaServer(paths.controlSocket, [
               ...withoutModsecurity(model.settings, model.options),
@@ -90,7 +91,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
 }
 
 function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
-  if (model.options.balancing !== 'dynamic') return []
+  if (!hasLua(model.options)) return []
   const sharedDicts = { ...configuredDicts(model.settings), ...paths.sharedDicts }
   const maxBatchSize = model.options.metrics ? paths.maxMetricsBatch : 0
   const lua = { luaDir: paths.luaDir, sharedDicts, maxBatchSize }
@@ -180,9 +181,7 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
       ...['$http_x_real_ip', '$http_x_forwarded_for'].map((name) => block('if', [name], [directive('return', 444)])),
       block('location', ['=', literal(options.healthCheckPath)], [directive('return', 200)]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),
-      ...(options.balancing === 'dynamic'
-        ? [block('location', ['=', '/configuration/backends'], [luaListBackends()])]
-        : []),
+      ...(hasLua(options) ? [block('location', ['=', '/configuration/backends'], [luaListBackends()])] : []),
       block('location', ['/'], [directive('return', 404)]),
     ],
   )

@@ -19,7 +19,7 @@ import { luaRewrite } from '../../read/annotations/lua-directives.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
-import { watchesSessions } from '../../read/flags/controller-options.ts'
+import { hasLua, watchesSessions } from '../../read/flags/form.ts'
 import {
   type Family,
   featureOf,
@@ -126,7 +126,7 @@ function dependencies({ route, features }: Location, server: Server, { model }: 
   const backend = route.backend === defaultBackendName ? 1 : isSubstitute ? 2 : 0
   const flags = (isNotSecured ? 1 : 0) + (isOpen ? 2 : 0) + (route.ingress === undefined ? 4 : 0) + 8 * backend
   const hasTarget = featureOf(features, rewrite).target !== undefined
-  const isAny = options.balancing === 'static' || options.extraFamilies.length > 0
+  const isAny = !hasLua(options) || options.extraFamilies.length > 0
   const isPlainServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) === undefined
   if (!hasTarget && isPlainServer && !isAny) return flags
   const rewritten = hasTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
@@ -165,7 +165,7 @@ function placedBy(
 function renderContext(
   location: Location,
   server: Server,
-  { model, filePath, paths, hasRouteData = false }: RenderModel,
+  { model, filePath, paths, form }: RenderModel,
 ): RenderContext {
   const isGrpc = speaksGrpc(featureOf(location.features, upstreaming), location.route.backend)
   return {
@@ -175,7 +175,7 @@ function renderContext(
     options: model.options,
     filePath,
     tempDir: paths.tempDir,
-    hasRouteData,
+    hasRouteData: form === 'route-data',
     // An extension may build on the directives of nginx.
     mayCountConnections: watchesSessions(model.options) && model.options.hasExtension !== true,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
@@ -204,7 +204,7 @@ function withRouteOf(
   settings: readonly ConfigNode[],
   { model, backends, neighbour }: RenderModel,
 ): readonly ConfigNode[] {
-  if (model.options.balancing === 'dynamic') return withRoute(route, settings, routeVariables, neighbour)
+  if (hasLua(model.options)) return withRoute(route, settings, routeVariables, neighbour)
   const sets = routeVariables.map(({ name, of }) => {
     const isUpstream = name === 'proxy_upstream_name'
     return directive('set', `$${name}`, isUpstream ? upstreamArgument(route.backend, backends) : literal(of(route)))
@@ -232,13 +232,13 @@ function renderSettings(placed: readonly Placed[], context: RenderContext, rende
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
   // No directive runs after `rewrite … break`, whereas Lua always runs last.
-  bySlot.get(context.options.balancing === 'static' ? 'return' : 'rewrite')?.push(...renderDecisions(context, render))
+  bySlot.get(hasLua(context.options) ? 'rewrite' : 'return')?.push(...renderDecisions(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 
 /** What is decided at each request: by Lua, or by directives where there is none. */
 function renderDecisions({ location, server }: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
-  if (model.options.balancing === 'dynamic') return [luaRewrite()]
+  if (hasLua(model.options)) return [luaRewrite()]
   const redirect = featureOf(location.features, sslRedirect)
   const mode = redirectMode(redirect, location.route.path, model.settings)
   const backend = backends.get(location.route.backend)

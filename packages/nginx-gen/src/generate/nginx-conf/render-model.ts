@@ -3,6 +3,7 @@
 import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { families } from '../../read/annotations/registry.ts'
+import { type ConfigForm, chooseForm, hasLua } from '../../read/flags/form.ts'
 import { featureOf, type HostRedirect, type RenderContext } from '../../read/model/annotation.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
@@ -24,8 +25,8 @@ export interface RenderModel {
   readonly headers: readonly RequestHeader[]
   /** Whether the directives of a location without annotations are written once, in `http`. */
   readonly hoists: boolean
-  /** Whether it renders settings classes, as `RenderContext` has it. */
-  readonly hasRouteData?: boolean
+  /** One with a routing table only where it renders settings classes; a host that keeps its server block has none. */
+  readonly form: ConfigForm
   /** Location defaults in `http`. */
   readonly defaults: readonly ConfigNode[]
   readonly inherited: Inherited
@@ -84,6 +85,7 @@ export function renderModelOf(
         directive('port_in_redirect', 'off'),
       ]
   return {
+    form: chooseForm(model.options, 'static'),
     hoists,
     backends,
     model,
@@ -108,7 +110,7 @@ function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): b
     one.defaults,
     hasTenantDefaultContext(one),
   ]
-  return model.options.balancing === 'dynamic' && deepEqual(terms(before.model, before.paths), terms(model, paths))
+  return hasLua(model.options) && deepEqual(terms(before.model, before.paths), terms(model, paths))
 }
 
 /** Rendered once as HTTP and once as gRPC, since each has directives of its own. */

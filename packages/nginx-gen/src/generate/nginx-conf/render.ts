@@ -2,6 +2,7 @@
 
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { usesGeoip2 } from '../../read/config-map/geoip2.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import { connectionsOf } from './connections.ts'
 import { type Router, renderHttp } from './http.ts'
@@ -53,7 +54,7 @@ export function renderTree(render: RenderModel, router?: Router, own: RenderMode
 function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   const { settings, options } = model
   const modules = [
-    ...(model.options.balancing === 'dynamic' ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
+    ...(hasLua(model.options) ? ['ndk_http_module', 'ngx_http_lua_module'] : []),
     'ngx_http_headers_more_filter_module',
     'ngx_stream_module',
     ...(paths.streamScript === undefined || /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])

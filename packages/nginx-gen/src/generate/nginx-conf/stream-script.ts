@@ -3,7 +3,8 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
-import { type ControllerOptions, watchesSessions } from '../../read/flags/controller-options.ts'
+import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { watchesSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { StreamBackend } from '../../read/model/stream.ts'
 import type { ConfigPaths } from './paths.ts'

@@ -9,7 +9,7 @@
 import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { whyForbidden } from '../../read/destinations/policy.ts'
-import { watchesSessions } from '../../read/flags/controller-options.ts'
+import { watchesSessions } from '../../read/flags/form.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'

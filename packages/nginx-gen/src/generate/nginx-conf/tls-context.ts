@@ -4,6 +4,7 @@
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificate, luaClientHello } from '../../read/annotations/lua-directives.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import { choosesServerByHello } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
@@ -19,10 +20,10 @@ interface Rendering {
 export function renderTlsContext(server: Server, { model, paths }: Rendering): readonly ConfigNode[] {
   const isDefault = server.host === catchAllHost
   if (!isDefault && !ownsTlsContext(server, model)) return []
-  const hasFile = model.options.balancing === 'static' && hasOwnPair(server)
+  const hasFile = !hasLua(model.options) && hasOwnPair(server)
   const file = literal(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
-  if (model.options.balancing === 'static') return pair
+  if (!hasLua(model.options)) return pair
   // The hello is read before the server is known, so that it serves all names; a server of its own context chooses again.
   const isByHello = isDefault && !needsEveryContext(model)
   return [...pair, isByHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
@@ -31,11 +32,11 @@ export function renderTlsContext(server: Server, { model, paths }: Rendering): r
 /** The certificate of a server that only redirects; nothing where the default server's context does. */
 export function renderRedirectContext(host: string, { model, paths }: Rendering): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
-  const hasFile = model.options.balancing === 'static' && hasOwnPair({ certificate })
+  const hasFile = !hasLua(model.options) && hasOwnPair({ certificate })
   if (!hasFile && !needsEveryContext(model)) return []
   const file = literal(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
-  return model.options.balancing === 'static' ? pair : [...pair, luaCertificate(model.settings['enable-ocsp'])]
+  return hasLua(model.options) ? [...pair, luaCertificate(model.settings['enable-ocsp'])] : pair
 }
 
 function ownsTlsContext(server: Server, model: Model): boolean {
@@ -49,7 +50,7 @@ function hasTlsSettings(server: Server, { options }: Model): boolean {
     server.ciphers !== undefined ||
     server.prefersServerCiphers !== undefined ||
     (server.snippet !== undefined && namesTls.test(server.snippet)) ||
-    (options.balancing === 'static' && hasOwnPair(server))
+    (!hasLua(options) && hasOwnPair(server))
   )
 }
 
@@ -64,9 +65,9 @@ function needsEveryContext(model: Model): boolean {
   const { settings, options } = model
   if (hasTenantDefaultContext(model)) return true
   // Lua then looks for the hello's handler in the server of the name, and only a server with a context can have one.
-  if (choosesServerByHello(options) && options.balancing === 'dynamic') return true
+  if (choosesServerByHello(options) && hasLua(options)) return true
   // The hello is too early to staple, and what runs after it is looked up in the server of the name.
-  if (settings['enable-ocsp'] && options.balancing === 'dynamic') return true
+  if (settings['enable-ocsp'] && hasLua(options)) return true
   return namesTls.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }
 

@@ -8,6 +8,7 @@ import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { luaUpstream } from '../../read/annotations/lua-directives.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import type { RenderContext } from '../../read/model/annotation.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderBackend, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
@@ -46,7 +47,7 @@ export function withTlsPool(
   // With a variable in it, the identity can differ from one request to the next.
   const isVariable = text.includes('$')
   const withoutReuse = renderWithoutReuse(model.options, isVariable)
-  if (model.options.balancing === 'static') {
+  if (!hasLua(model.options)) {
     const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
     return {
       body: passTo('tls~$proxy_upstream_name', [

@@ -5,6 +5,7 @@ import { joinHostPort } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { luaUpstream } from '../../read/annotations/lua-directives.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import { keepsAliveByDefault } from '../../read/flags/nginx-version.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -12,7 +13,7 @@ import { staticEndpoints } from './static-balancing.ts'
 
 /** All upstream blocks of the model. */
 export function renderUpstreams(model: Model): readonly ConfigNode[] {
-  if (model.options.balancing === 'dynamic') {
+  if (hasLua(model.options)) {
     return [block('upstream', ['upstream_balancer'], [...luaUpstream(), ...renderKeepalive(model)])]
   }
   return model.backends.map((backend) => renderBackend(backend, renderKeepalive(model)))

@@ -2,6 +2,7 @@
 
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 
 const snippetKeys = ['http-snippet', 'server-snippet', 'location-snippet'] as const
@@ -24,7 +25,7 @@ function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] 
 
 /** Why no Gateway can be served; `undefined` when they can. A snippet may be a protection, so it is never skipped. */
 export function whyNoGateways({ options, settings }: Model): string | undefined {
-  if (options.balancing === 'static') return 'routes need the Lua module, which --dynamic=false turns off'
+  if (!hasLua(options)) return 'routes need the Lua module, which --dynamic=false turns off'
   for (const key of snippetKeys) {
     const name = inheritedNames(settings, key).find((one) => replacedHooks.test(one) || misplaced[key]?.test(one))
     if (name !== undefined) return `the ${key} of the ConfigMap uses ${name}, which cannot be applied to routes`

@@ -5,6 +5,7 @@ import type { ConfigNode } from '../../language/syntax/node.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
+import { hasLua } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
@@ -20,7 +21,7 @@ export type HostPlan =
 /** Why the whole configuration cannot be routed; `undefined` when it can. */
 export function whyNoRouter(model: Model): string | undefined {
   const { options, settings } = model
-  if (options.balancing === 'static') return 'there is no Lua module'
+  if (!hasLua(options)) return 'there is no Lua module'
   if (settings['ssl-reject-handshake']) return 'with ssl-reject-handshake nginx must know every name'
   if (settings['enable-modsecurity'] && options.modules.modsecurity !== undefined) {
     return 'ModSecurity inspects a request before its route is known'

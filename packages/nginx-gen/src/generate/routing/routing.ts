@@ -1,6 +1,7 @@
 // Hosts as entries of the routing table, with the settings classes that they enter.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
+import { chooseForm } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
@@ -34,12 +35,7 @@ export interface Routing {
 export function routingOf(model: Model, paths: ConfigPaths, before: Routing | undefined): Routing {
   const render = renderModelOf(model, paths, before?.render, false)
   const rendered = before?.render.rendered === render.rendered ? before.ofClasses.rendered : new WeakMap()
-  // The directives of an extension may build on those that route data replaces.
-  const ofClasses = {
-    ...render,
-    rendered,
-    hasRouteData: model.options.routeData === true && model.options.extraFamilies.length === 0,
-  }
+  const ofClasses = { ...render, rendered, form: chooseForm(model.options, 'data') }
   const lookAt = oncePerObject((server: Server) => {
     const settings = server.locations.map((location) => locationSettings(location, server, ofClasses))
     return { settings, reason: whyStatic(server, model, settings) }

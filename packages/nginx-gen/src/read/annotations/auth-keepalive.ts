@@ -12,6 +12,7 @@ import {
   type TextArgument,
 } from '../../language/syntax/node.ts'
 import { flag, integer } from '../../language/values/values.ts'
+import { hasLua } from '../flags/form.ts'
 import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
 import { luaAsk, luaQuestionUpstream } from './lua-directives.ts'
@@ -113,7 +114,7 @@ function whyNoKeepalive(
   if (endpoint === undefined) return 'the host of auth-url has a variable'
   if (value.requests <= 0 || value.timeoutSeconds <= 0) return 'expected requests and a timeout above 0'
   if (settings['use-http2']) return 'needs use-http2: "false" in the ConfigMap'
-  return options.balancing === 'static' ? 'needs the Lua module' : undefined
+  return hasLua(options) ? undefined : 'needs the Lua module'
 }
 
 /** Where the service listens; `undefined` with a variable in host or port. */

@@ -3,6 +3,7 @@
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { argument, basic, hostWithVariables, oneOf, textOf, validatedText } from '../../language/values/values.ts'
+import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation, type Placed, perRoute, referenceOf, requestHeader } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -133,7 +134,12 @@ export const upstreaming: BuiltInFamily<Upstreaming> = {
     return { ...base, fastcgiParams: isSent ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : [] }
   },
   render: (value, { location, options }) => {
-    const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, options.balancing))]
+    const placed: Placed[] = [
+      at(
+        'pass',
+        ...renderPass(value, location.route.backend, hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'),
+      ),
+    ]
     if (value.host !== undefined) placed.push(requestHeader('Host', perRoute('route_vhost', interpolated(value.host))))
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed
@@ -145,8 +151,7 @@ export function speaksGrpc(value: Upstreaming, backend: string): boolean {
   return backend !== defaultBackendName && (value.protocol === 'GRPC' || value.protocol === 'GRPCS')
 }
 
-function renderPass(value: Upstreaming, backend: string, balancing: 'dynamic' | 'static'): ConfigNode[] {
-  const target = balancing === 'dynamic' ? 'upstream_balancer' : '$proxy_upstream_name'
+function renderPass(value: Upstreaming, backend: string, target: string): ConfigNode[] {
   const protocol = backend === defaultBackendName ? 'HTTP' : value.protocol
   switch (protocol) {
     case 'HTTP':

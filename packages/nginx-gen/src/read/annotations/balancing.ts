@@ -2,6 +2,7 @@
 // Source: ingress-nginx 1.15 annotations/{loadbalancing,upstreamhashby,serviceupstream}, lua/balancer.lua.
 
 import { flag, integer, validatedText, variablesWithSpaces } from '../../language/values/values.ts'
+import { hasLua } from '../flags/form.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { Balancing } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -92,10 +93,9 @@ export const balancing: BuiltInFamily<BalancingWish> = {
   resolve: (read, context) => {
     const { settings } = context
     // Lua reads an unknown variable as empty; only the `hash` directive rejects it.
-    const key =
-      context.options.balancing === 'dynamic'
-        ? read(upstreamHashBy)
-        : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
+    const key = hasLua(context.options)
+      ? read(upstreamHashBy)
+      : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
     const size = read(hashSubsetSize) ?? 3
     const usesSubset = read(hashSubset) ?? false
     const algorithm = read(loadBalance) ?? settings['load-balance']

@@ -13,6 +13,7 @@ import {
 } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
+import { hasLua } from '../flags/form.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { luaEndLoop } from './lua-directives.ts'
 import { withoutModsecurity } from './modsecurity.ts'
@@ -34,7 +35,7 @@ export function errorLocation(
     [
       directive('internal'),
       ...withoutModsecurity(settings, options),
-      ...luaEndLoop('count_hop', options.balancing),
+      ...luaEndLoop('count_hop', options),
       directive('proxy_intercept_errors', 'off'),
       ...headers.map(([name, value]) => directive('proxy_set_header', name, word(value))),
       directive('proxy_set_header', 'X-Code', code),
@@ -44,10 +45,7 @@ export function errorLocation(
         : []),
       directive('set', '$proxy_upstream_name', literal(backend)),
       directive('rewrite', regex('(.*)'), '/', 'break'),
-      directive(
-        'proxy_pass',
-        options.balancing === 'dynamic' ? 'http://upstream_balancer' : 'http://$proxy_upstream_name',
-      ),
+      directive('proxy_pass', hasLua(options) ? 'http://upstream_balancer' : 'http://$proxy_upstream_name'),
     ],
   )
 }

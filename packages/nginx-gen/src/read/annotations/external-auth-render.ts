@@ -15,6 +15,7 @@ import {
 } from '../../language/syntax/node.ts'
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
+import { hasLua } from '../flags/form.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
 import { carriedStart, hashOfClassPart } from './as-data.ts'
 import { type AuthKeepalive, renderAuthUpstream, renderKeptTarget, renderLuaQuestion } from './auth-keepalive.ts'
@@ -186,7 +187,7 @@ const certificateHeaders: readonly (readonly [string, string])[] = [
 
 /** The request URI with everything escaped, as a query parameter needs it; as it came where there is no Lua. */
 export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
-  if (options.balancing === 'static') return directive('set', '$escaped_request_uri', '$request_uri')
+  if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
   return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
 }
 

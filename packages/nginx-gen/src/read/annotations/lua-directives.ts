@@ -3,7 +3,8 @@
 
 import { block, type ConfigNode, directive, list, literal, lua } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
-import { type ControllerOptions, defaultControllerOptions, watchesSessions } from '../flags/controller-options.ts'
+import { type ControllerOptions, defaultControllerOptions } from '../flags/controller-options.ts'
+import { hasLua, watchesSessions } from '../flags/form.ts'
 import { sendsLateGoaway } from '../flags/nginx-version.ts'
 
 /** What the Lua part needs to know when nginx starts. */
@@ -113,8 +114,8 @@ export function luaRewrite(): ConfigNode {
 export const hopsHeader: RegExp = /^x-ingress-hops$/i
 
 /** For an error page or a mirror, which would otherwise keep a loop going. */
-export function luaEndLoop(place: 'count_hop' | 'mirror', balancing: 'dynamic' | 'static'): readonly ConfigNode[] {
-  return balancing === 'dynamic' ? [lua('rewrite_by_lua_block', `kubewire.${place}()`)] : []
+export function luaEndLoop(place: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
+  return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${place}()`)] : []
 }
 
 /** For the server of all hosts that are data: finds the route and enters its class. */

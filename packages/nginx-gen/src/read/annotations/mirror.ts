@@ -93,7 +93,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
           ['=', literal(path)],
           [
             directive('internal'),
-            ...luaEndLoop('mirror', context.options.balancing),
+            ...luaEndLoop('mirror', context.options),
             ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
             directive('proxy_set_header', 'Host', interpolated(value.host)),
             ...(value.withBody ? [] : [directive('proxy_set_header', 'Content-Length', literal(''))]),

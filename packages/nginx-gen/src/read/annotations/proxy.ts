@@ -20,6 +20,7 @@ import {
   validatedText,
 } from '../../language/values/values.ts'
 import type { RiskLevel } from '../config-map/security.ts'
+import { hasLua } from '../flags/form.ts'
 import {
   type Annotation,
   at,
@@ -251,10 +252,7 @@ export const proxy: BuiltInFamily<Proxy> = {
     return [
       at('body', ...renderBody(value)),
       at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
-      at(
-        'after-pass',
-        ...renderRedirect(value, featureOf(location.features, upstreaming), options.balancing === 'dynamic'),
-      ),
+      at('after-pass', ...renderRedirect(value, featureOf(location.features, upstreaming), hasLua(options))),
     ]
   },
 }

@@ -4,6 +4,7 @@
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
+import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
@@ -86,7 +87,7 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
     const mode = redirectMode(value, location.route.path, settings)
     const port = at('response', directive('port_in_redirect', value.writesPort ? 'on' : 'off'))
     // Without Lua the redirect is an `if` of the location (generate/nginx-conf/static-balancing.ts).
-    if (options.balancing === 'static') return [port]
+    if (!hasLua(options)) return [port]
     return [
       at(
         'variables',

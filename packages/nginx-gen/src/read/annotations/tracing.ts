@@ -3,6 +3,7 @@
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { flag, textOf } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
+import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation, inServer } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
@@ -71,8 +72,8 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   resolve: (read, context) => {
     const { settings, options } = context
     const [isEnabled, trusts, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
-    if (isEnabled && options.balancing === 'static') context.unavailable(enable, 'requests are not traced')
-    if (options.balancing === 'static' || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
+    if (isEnabled && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
+    if (!hasLua(options) || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only beside enable-opentelemetry (ingress-nginx 1.15 annotations/opentelemetry).
     return {
       name: (isEnabled && name) || settings['opentelemetry-operation-name'] || '$location_path',

@@ -128,8 +128,3 @@ export const defaultControllerOptions: ControllerOptions = {
   ipv6: false,
   balancing: 'dynamic',
 }
-
-/** Whether the workers end the sessions that would now be refused, and count `limit-connections` themselves. */
-export function watchesSessions({ host, balancing }: ControllerOptions): boolean {
-  return host?.sessionsDirectory !== undefined && balancing === 'dynamic'
-}

@@ -2,6 +2,7 @@
 // custom errors. Source: ingress-nginx 1.15 controller.go (custom default backends); reference: default backend per Ingress.
 
 import { errorHandling, substitutePrefix } from '../annotations/default-backend.ts'
+import { hasStandbyBackends } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { firstPortEndpoints } from './backends.ts'
@@ -38,7 +39,7 @@ function attach(
   if (value.service === undefined || main === undefined || namespace === undefined) return location
   // COMPAT: what the default backend answers is its own affair (controller.go, getBackendServers).
   if (location.backend === defaultBackendName) return location
-  const isStandby = context.options.routeData === true && context.options.balancing === 'dynamic'
+  const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0
   if (!isStandby && !isReplaced && (value.codes ?? []).length === 0) return location
   const service = context.snapshot.services.get(value.service, namespace)

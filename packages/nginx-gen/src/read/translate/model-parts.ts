@@ -5,6 +5,7 @@ import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-
 import { snippets } from '../annotations/snippets.ts'
 import { otherWwwForm } from '../claims/claims.ts'
 import { parseSettings, unappliedKeys } from '../config-map/parse.ts'
+import { hasLua } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
@@ -146,7 +147,7 @@ function defaultCertificate(
 
 /** Without Lua certificates are read from disk. */
 function certificateFiles({ certificates }: TlsModel, { options }: ReadContext): readonly ConfigFile[] {
-  if (options.balancing === 'dynamic') return []
+  if (hasLua(options)) return []
   return certificates.map(({ id, certificate, key }) => {
     const content = `${certificate.trimEnd()}\n${key.trimEnd()}\n`
     return { name: `pair-${id}.pem`, content, isSecret: true }
