@@ -137,7 +137,7 @@ it.each([
 it('does not fall back to an earlier version of an object, which may lack its protection', () => {
   const broken = { ...web, metadata: { name: 'web', namespace: 'default' }, spec: { loadBalancerSourceRanges: 5 } }
   expect(readObjects([web, broken]).objects).toEqual([])
-  expect(readObjects([broken, web]).objects).toHaveLength(1)
+  expect(readObjects([broken, web])).toMatchObject({ objects: { length: 1 }, unread: [], problems: { length: 1 } })
   expect(readObjects([web, { ...broken, apiVersion: 'serving.knative.dev/v1' }]).objects).toHaveLength(1)
   expect(readObjects([web, { ...broken, metadata: { name: 'web', namespace: 'shop' } }]).objects).toHaveLength(1)
 })

@@ -63,7 +63,8 @@ export function readObjects(
   }
   const objects = appliedObjects([...valid.values()])
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
-  return { objects: complete.objects, unread: findings.unread, problems: [...findings.problems, ...complete.problems] }
+  const unread = findings.unread.filter(({ source }) => typeof source === 'string' || !valid.has(identityOf(source)))
+  return { objects: complete.objects, unread, problems: [...findings.problems, ...complete.problems] }
 }
 
 function identityOf({ apiVersion, kind, metadata }: KubeObject): string {
