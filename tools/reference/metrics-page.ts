@@ -6,6 +6,7 @@ import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
+import { registerPackageInfo } from '../../apps/ingress-ts/src/nginx/report-package.ts'
 import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
 import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { page, table } from './registry-pages.ts'
@@ -59,6 +60,7 @@ function ingressMetrics(): Metrics {
   const metrics = daemonMetrics()
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
+  registerPackageInfo(metrics)
   registerNginxMetrics(metrics, labels, [{ status: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {

@@ -7,6 +7,7 @@ import { configPaths, controllerOptions } from './controller-options.ts'
 import { serveNames } from './names/serve-names.ts'
 import { linkLua, luaFolder } from './nginx/link-lua.ts'
 import type { NginxFiles } from './nginx/nginx-files.ts'
+import { reportNginxPackage } from './nginx/report-package.ts'
 import { zoneOfPod } from './start-checks.ts'
 import { streamNginxOptions } from './start-streams.ts'
 import type { Watched } from './start-watching.ts'
@@ -32,6 +33,7 @@ export async function startPipeline(base: Base, watched: Watched, prepared: Prep
     // One namespace has nobody to keep its hosts from.
     hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
   }
+  void reportNginxPackage(options.nginxVersion, base.metrics, log)
   if (isUntestedNginx(options))
     log.warn('this nginx is newer than any that was tested; check TLS and access rules before relying on it', {
       version: options.nginxVersion,

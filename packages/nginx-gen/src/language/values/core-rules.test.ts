@@ -19,6 +19,27 @@ it.each([
   expect(whyUnread(rules, version)).toEqual(name && expect.stringContaining(name))
 })
 
+it.each([
+  ['3.3.7', 1],
+  ['4.22.0', 1],
+  ['4.25.1', 0],
+  ['5.0.0', 0],
+  // What the offline tools assume.
+  ['3.3', 0],
+])('under version %s, each use of the core rules gets %i warnings of its end of life', (coreRulesVersion, count) => {
+  const snippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+  const include = { 'modsecurity-snippet': `Include ${imageModsecurity.coreRules}` }
+  const warnings = (annotations, configMap) =>
+    shop({
+      annotations,
+      configMap: { ...snippets, 'enable-modsecurity': 'true', ...configMap },
+      options: { modules: { modsecurity: { ...imageModsecurity, coreRulesVersion } } },
+    }).problems.filter(({ severity, message }) => severity === 'warning' && message.includes('end of life')).length
+  expect(warnings({}, {})).toBe(0)
+  expect([warnings({ 'enable-owasp-core-rules': 'true' }, {}), warnings(include, {})]).toEqual([count, count])
+  expect([warnings({}, { 'enable-owasp-modsecurity-crs': 'true' }), warnings({}, include)]).toEqual([count, count])
+})
+
 it('is reported for the ConfigMap and for an Ingress, whose rules still apply', () => {
   const snippet = { 'enable-modsecurity': 'true', 'modsecurity-snippet': setting('tx.blocking_paranoia_level') }
   const { problems, text } = shop({

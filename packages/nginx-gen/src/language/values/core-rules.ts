@@ -5,7 +5,7 @@
 export const imageCoreRulesVersion = '3.3'
 
 /** For `kubewire audit`. */
-export const coreRulesDifference: string = `the image has core rule set ${imageCoreRulesVersion}, which blocks less than ingress-nginx's 4.22; the chart value controller.coreRuleSet mounts version 4`
+export const coreRulesDifference: string = `the image has core rule set ${imageCoreRulesVersion}, which gets no more fixes and blocks less than ingress-nginx's 4.22; the chart value controller.coreRuleSet mounts version 4`
 
 const version4Variable =
   /\btx\.(?:(?:blocking|detection)_paranoia_level|crs_skip_response_analysis|early_blocking|enable_default_collections|reporting_level|restricted_headers_(?:basic|extended))\b/gi
@@ -15,9 +15,14 @@ const version3Variable =
 
 const withoutComments = (rules: string): string => rules.replaceAll(/^\s*#.*/gm, '')
 
-/** `coreRulesDifference`, for a `modsecurity-snippet` that includes files of the core rule set. */
+/** Whether a `modsecurity-snippet` includes files of the core rule set. */
+export function includesCoreRules(rules: string): boolean {
+  return /\bInclude\s+\S*modsecurity-crs\//i.test(withoutComments(rules))
+}
+
+/** `coreRulesDifference`, for such a snippet. */
 export function differenceOfRules(rules: string): string | undefined {
-  return /\bInclude\s+\S*modsecurity-crs\//i.test(withoutComments(rules)) ? coreRulesDifference : undefined
+  return includesCoreRules(rules) ? coreRulesDifference : undefined
 }
 
 /** Why the core rules cannot be added. */
@@ -36,3 +41,16 @@ export function whyUnread(rules: string, version: string | undefined): string | 
 
 /** What the controller does about it. */
 export const unreadFallback = 'those settings have no effect; the other rules apply'
+
+/**
+ * Why an installed version should be replaced. Source: the project's SECURITY.md, by which 4.25 is the oldest line with
+ * fixes. The offline tools only assume `imageCoreRulesVersion`, which has no patch number, and so they never warn.
+ */
+export function whyOutdated(version: string | undefined): string | undefined {
+  const [, major, minor] = /^(\d+)\.(\d+)\.\d/.exec(version ?? '') ?? []
+  const isOutdated = Number(major) < 4 || (Number(major) === 4 && Number(minor) < 25)
+  if (!isOutdated) return undefined
+  return `core rule set ${version} is past its end of life; mount 4.25 or later with the chart value controller.coreRuleSet`
+}
+
+export const outdatedFallback = 'its rules apply, but get no security fixes'

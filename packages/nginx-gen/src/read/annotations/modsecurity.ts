@@ -3,7 +3,15 @@
 // Source: ingress-nginx 1.15 annotations/modsecurity, template buildModSecurityForLocation.
 
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { coreRulesDifference, missingCoreRules, unreadFallback, whyUnread } from '../../language/values/core-rules.ts'
+import {
+  coreRulesDifference,
+  includesCoreRules,
+  missingCoreRules,
+  outdatedFallback,
+  unreadFallback,
+  whyOutdated,
+  whyUnread,
+} from '../../language/values/core-rules.ts'
 import { enforcesRules, quotedText } from '../../language/values/modsecurity-rules.ts'
 import { flag, snippet, variables } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
@@ -105,6 +113,9 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
     const unread = whyUnread(rules ?? '', files?.coreRulesVersion)
     if (unread !== undefined) context.warn(modsecuritySnippet, unread, unreadFallback)
+    const outdated = whyOutdated(files?.coreRulesVersion)
+    if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules ?? '')))
+      context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
     return {
       isOn,
       usesCoreRules,

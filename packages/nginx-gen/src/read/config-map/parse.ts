@@ -10,7 +10,14 @@ import {
   type WithProblems,
   withProblems,
 } from '@kubewire/kube-model'
-import { missingCoreRules, unreadFallback, whyUnread } from '../../language/values/core-rules.ts'
+import {
+  includesCoreRules,
+  missingCoreRules,
+  outdatedFallback,
+  unreadFallback,
+  whyOutdated,
+  whyUnread,
+} from '../../language/values/core-rules.ts'
 import { enforcesRules } from '../../language/values/modsecurity-rules.ts'
 import { flag, parseValue } from '../../language/values/values.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
@@ -90,6 +97,16 @@ export function parseSettings(
       ...unavailable(object, 'modsecurity-snippet', 'modsecurity'),
       message: unread,
       fallback: unreadFallback,
+    })
+  const outdated = whyOutdated(modules.modsecurity?.coreRulesVersion)
+  const coreRulesKey = values['enable-owasp-modsecurity-crs'] ? 'enable-owasp-modsecurity-crs' : 'modsecurity-snippet'
+  const usesCoreRules =
+    values['enable-owasp-modsecurity-crs'] || includesCoreRules(String(values['modsecurity-snippet']))
+  if (outdated !== undefined && usesCoreRules)
+    problems.push({
+      ...unavailable(object, coreRulesKey, 'modsecurity'),
+      message: outdated,
+      fallback: outdatedFallback,
     })
   return withProblems(values as unknown as Settings, problems)
 }

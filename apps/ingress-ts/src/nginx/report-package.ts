@@ -1,0 +1,34 @@
+// Debian fixes nginx without changing the version that `nginx -v` prints. Only the package's revision shows those fixes.
+
+import { type Log, type Metrics, runCommand } from '@kubewire/daemon-kit'
+
+/** Logs and exports the version of the Debian package that a binary of this version is from, if there is one. */
+export async function reportNginxPackage(
+  version: string | undefined,
+  metrics: Metrics,
+  log: Pick<Log, 'info'>,
+  installedPackage: () => Promise<string> = queryDpkg,
+): Promise<void> {
+  if (version === undefined) return
+  const installed = await installedPackage()
+  // `--nginx-binary` may name another nginx than the packaged one.
+  const revision = installed.startsWith(`${version}-`) ? installed : 'unknown'
+  log.info('nginx', { version, package: revision })
+  registerPackageInfo(metrics).set({ version, package: revision }, 1)
+}
+
+/** Registers `kubewire_nginx_package_info`. */
+export function registerPackageInfo(metrics: Metrics): ReturnType<Metrics['gauge']> {
+  return metrics.gauge({
+    name: 'kubewire_nginx_package_info',
+    help: 'A constant 1, labeled with the version of nginx and of its Debian package.',
+    labelNames: ['version', 'package'],
+  })
+}
+
+function queryDpkg(): Promise<string> {
+  return runCommand('dpkg-query', ['--show', 'nginx']).then(
+    ({ stdout }) => stdout.trim().split('\t')[1] ?? '',
+    () => '',
+  )
+}
