@@ -1,4 +1,4 @@
-# A tag vX.Y.Z tests and builds a release. After an approval, the last job publishes exactly those packages and images.
+# A tag vX.Y.Z tests and builds a release. After an approval, the last job publishes exactly those packages and images, and the charts.
 # docs/releasing.md has the set-up.
 name: release
 
@@ -26,7 +26,7 @@ jobs:
       contents: read
       actions: read # the environment's rules
     steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with: { fetch-depth: 0 }
       - name: The tag is on main and names the packages' version
         run: |
@@ -47,8 +47,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - run: npm install --global pnpm@10.34.8 && pnpm install --frozen-lockfile && pnpm build
       - name: Pack, with the repository that provenance requires
@@ -59,46 +59,12 @@ jobs:
           done
           pnpm -r --filter './packages/*' --filter './apps/*' pack --pack-destination "$PWD/release"
           for name in $DAEMONS kubewire; do node tools/release/sbom.mjs "$name" > "release/$name.cdx.json"; done
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: { name: release-packages, path: release }
 
   images:
     needs: preconditions
-    runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
-    timeout-minutes: 40
-    strategy:
-      matrix:
-        arch: [amd64, arm64]
-    env:
-      ARCH: ${{ matrix.arch }}
-    steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
-      - run: |
-          for daemon in $DAEMONS; do
-            docker build -f "deploy/$daemon/Dockerfile" -t "$daemon:$ARCH" \
-              --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
-          done
-      - name: Start each image
-        run: |
-          start() { docker run --rm --read-only --security-opt no-new-privileges --cap-drop ALL --cap-add NET_BIND_SERVICE "$@"; }
-          start "coredns-ts:$ARCH" -version
-          start "kube-proxy-ts:$ARCH" --version
-          start --entrypoint nft "kube-proxy-ts:$ARCH" --version
-          start "ingress-ts:$ARCH" /nginx-ingress-controller --version
-          start "ingress-ts:$ARCH" nginx -v
-      - id: syft
-        uses: anchore/sbom-action/download-syft@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
-      - name: Save the images and their SBOMs
-        run: |
-          mkdir release
-          for daemon in $DAEMONS; do
-            docker save -o "release/$daemon-$ARCH.tar" "$daemon:$ARCH"
-            "$SYFT" "docker:$daemon:$ARCH" -o "cyclonedx-json=release/$daemon-image-$ARCH.cdx.json"
-          done
-        env:
-          SYFT: ${{ steps.syft.outputs.cmd }}
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
-        with: { name: "release-images-${{ matrix.arch }}", path: release }
+    uses: ./.github/workflows/images.yml
 
   publish:
     needs: [test, packages, images]
@@ -107,26 +73,23 @@ jobs:
     environment: release
     permissions:
       contents: write # the GitHub release
-      packages: write # the images
+      packages: write # the images and the charts
       id-token: write # provenance, and npm's trusted publishing
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with: { path: source, persist-credentials: false }
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with: { pattern: release-*, merge-multiple: true }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
-      - name: Push the images
+      - uses: azure/setup-helm@9bc31f4ebc9c6b171d7bfbaa5d006ae7abdb4310 # v5.0.1
+      - name: Push the images and the charts
         run: |
+          sudo apt-get update && sudo apt-get install -y skopeo buildah
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-          for daemon in $DAEMONS; do
-            image="ghcr.io/${GITHUB_REPOSITORY,,}/$daemon:${GITHUB_REF_NAME#v}"
-            for arch in amd64 arm64; do
-              docker load -i "$daemon-$arch.tar" && docker tag "$daemon:$arch" "$image-$arch"
-              docker push "$image-$arch"
-            done
-            docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-          done
+          node source/tools/release.mjs "ghcr.io/${GITHUB_REPOSITORY,,}" --from .
       - name: Publish the packages that the registry does not have yet
         run: |
           for tarball in ./*.tgz; do

@@ -15,14 +15,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - id: cache
-        uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: upstream-programs.tar
           key: upstream-${{ hashFiles('test/originals/go.*', 'tools/setup/originals.mjs') }}
       - if: steps.cache.outputs.cache-hit != 'true'
-        uses: actions/setup-go@40f1582b2485089dde7abd97c1529aa768e1baff # v5.6.0
+        uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version-file: test/originals/go.mod, cache: false }
       - if: steps.cache.outputs.cache-hit != 'true'
         run: CGO_ENABLED=0 node tools/setup/originals.mjs && tar -cf upstream-programs.tar test/originals/bin
@@ -34,7 +34,7 @@ jobs:
             docker cp "$(docker create "node:$major-bookworm-slim"):/usr/local/bin/node" "node-$major/bin/"
           done
           tar -cf upstream-nodes.tar node-24 node-26
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: { name: upstream-programs, path: upstream-*.tar, retention-days: 1 }
 
   test:
@@ -49,10 +49,10 @@ jobs:
       matrix:
         image: ["node:20-bookworm", "node:22-bookworm", "node:24-bookworm", "node:26-bookworm"]
     steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with: { fetch-depth: 0 } # the upgrade tests read the released commits
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with: { name: upstream-programs }
       - run: |
           mkdir -p ~/.cache/kubewire && tar -xf upstream-nodes.tar -C ~/.cache/kubewire

@@ -5,7 +5,7 @@ import { neededPackages } from './needed-packages.mjs'
 const daemons = ['coredns-ts', 'kube-proxy-ts', 'ingress-ts']
 const guides = ['installation', 'migrate-coredns', 'migrate-from-ipvs', 'migrate-ingress-nginx', 'migrate-kube-proxy']
 
-/** File → where the version is in it. Images are tagged without the patch number. */
+/** File → where the version is in it. */
 export const versionPlaces = new Map([
   ...neededPackages([]).map((directory) => [`${directory}/package.json`, /(?<=^ {2}"version": ")[\d.]+/gm]),
   ...['kubewire', ...daemons].map((name) => [`apps/${name}/src/version.ts`, /(?<=version = '|coredns-ts )\d[\d.]+/g]),
@@ -26,8 +26,6 @@ export function withVersion(version, date, read) {
     throw new Error(`expected a version after ${current}, got "${version}"`)
   const [changelog, unreleased] = [read('CHANGELOG.md'), /^## Unreleased$/m]
   if (!unreleased.test(changelog)) throw new Error('expected a section "## Unreleased" in CHANGELOG.md')
-  /** @type {(old: string) => string} */
-  const asLongAs = (old) => version.split('.').slice(0, old.split('.').length).join('.')
-  const texts = new Map([...versionPlaces].map(([path, place]) => [path, read(path).replaceAll(place, asLongAs)]))
+  const texts = new Map([...versionPlaces].map(([path, place]) => [path, read(path).replaceAll(place, version)]))
   return texts.set('CHANGELOG.md', changelog.replace(unreleased, `## ${version} (${date})`))
 }

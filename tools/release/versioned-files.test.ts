@@ -7,13 +7,8 @@ const { version } = JSON.parse(read('apps/kubewire/package.json'))
 const next = withVersion('77.88.99', '2030-01-02', read)
 
 it.each([...versionPlaces.keys()])('%s has the current version, and a release changes nothing else', (path) => {
-  expect(next.get(path)).toContain('77.88')
-  expect(
-    next
-      .get(path)
-      .replaceAll('77.88.99', version)
-      .replaceAll('77.88', version.replace(/\.\d+$/, '')),
-  ).toBe(read(path))
+  expect(next.get(path)).toContain('77.88.99')
+  expect(next.get(path).replaceAll('77.88.99', version)).toBe(read(path))
 })
 
 it('dates the changelog, which must have something unreleased', () => {

@@ -3,5 +3,5 @@ name: coredns-ts
 description: Cluster DNS that reads CoreDNS's Corefile. Values are named as in the chart of CoreDNS.
 type: application
 version: 0.2.0
-appVersion: "0.2"
+appVersion: "0.2.0"
 kubeVersion: ">=1.28.0-0"

@@ -1,0 +1,118 @@
+// `npm run release -- REGISTRY`: builds the three images, and pushes them with Helm charts that name them. The release
+// workflows run it too. Plain Node without dependencies, so a fresh clone needs no installation.
+
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { planRelease } from './release/plan-release.mjs'
+import { Registry } from './release/registry.mjs'
+import { capture, requirePrograms, run } from './release/run.mjs'
+import { stageChart } from './release/stage-chart.mjs'
+
+const usage = `usage: npm run release -- REGISTRY [flags]     such as registry.example.org/kubewire
+       npm run release -- --build-to DIR [flags]
+
+  --rebuild          push a new build of a version that the registry has, under tags of its own
+  --builder PROGRAM  docker (default), podman or buildah
+  --arch ARCH        amd64 or arm64; repeat it for both. Default: this machine's
+  --label KEY=VALUE  a label for the images; repeatable
+  --build-to DIR     only build, and save the images as DIR/DAEMON-ARCH.tar
+  --from DIR         push the images that --build-to saved, instead of building
+  --plain-http       the registry has no TLS`
+
+const options = {
+  rebuild: { type: 'boolean', default: false },
+  builder: { type: 'string', default: 'docker' },
+  arch: { type: 'string', multiple: true, default: [process.arch === 'x64' ? 'amd64' : process.arch] },
+  label: { type: 'string', multiple: true, default: [] },
+  'build-to': { type: 'string' },
+  from: { type: 'string' },
+  'plain-http': { type: 'boolean', default: false },
+  help: { type: 'boolean', default: false },
+}
+const root = fileURLToPath(new URL('..', import.meta.url))
+const daemons = ['kube-proxy-ts', 'coredns-ts', 'ingress-ts']
+const registryName = /^[a-z0-9.-]+(?::\d+)?(?:\/[a-z0-9._-]+)*$/
+const { version } = JSON.parse(readFileSync(join(root, 'apps/kubewire/package.json'), 'utf8'))
+
+const scratch = mkdtempSync(join(tmpdir(), 'kubewire-release-'))
+try {
+  main()
+} catch (error) {
+  console.error(error.message)
+  process.exitCode = 1
+} finally {
+  rmSync(scratch, { recursive: true })
+}
+
+function main() {
+  const { values: flags, positionals } = parseArgs({ options, allowPositionals: true })
+  if (flags.help) return console.log(usage)
+  const isBuildOnly = flags['build-to'] !== undefined
+  if (positionals.length !== (isBuildOnly ? 0 : 1)) throw new Error(usage)
+  if (isBuildOnly) return buildImages(givenPath(flags['build-to']), flags)
+  const [name] = positionals
+  if (!registryName.test(name))
+    throw new Error(`expected a host and a path in lower case, without a scheme; got "${name}"`)
+  publish(name, flags)
+}
+
+function publish(name, flags) {
+  requirePrograms(['skopeo', 'helm'])
+  const registry = new Registry(name, flags['plain-http'])
+  const published = new Map(daemons.map((daemon) => [daemon, registry.published(daemon, version)]))
+  const { tag, movingTag, chartVersion } = planRelease(version, flags.rebuild, [...published.values()])
+
+  const unpushed = daemons.filter((daemon) => !published.get(daemon).imageTags.includes(tag))
+  const directory = flags.from === undefined ? scratch : givenPath(flags.from)
+  if (flags.from === undefined && unpushed.length > 0) buildImages(directory, flags)
+  const archives = new Map(unpushed.map((daemon) => [daemon, archivesOf(daemon, directory)]))
+  for (const [daemon, files] of archives) registry.pushImage(daemon, tag, files)
+
+  // Only now, so that no chart ever names an image that is not there.
+  for (const daemon of daemons) {
+    registry.addTag(daemon, tag, movingTag)
+    if (published.get(daemon).newestChart?.appVersion === tag) continue
+    const chart = stageChart(daemon, scratch, { registry: name, tag, chartVersion })
+    capture('helm', ['package', chart, '--destination', scratch])
+    registry.pushChart(join(scratch, `${daemon}-${chartVersion}.tgz`))
+  }
+
+  console.log()
+  for (const daemon of daemons) {
+    const note = archives.has(daemon) ? '' : ' (was there already, and is unchanged; --rebuild pushes a new build)'
+    console.log(`image ${name}/${daemon}:${tag}${note}`)
+    console.log(`chart oci://${name}/charts/${daemon} --version ${chartVersion}`)
+  }
+}
+
+function buildImages(directory, { builder, arch: architectures, label: labels }) {
+  requirePrograms([builder])
+  mkdirSync(directory, { recursive: true })
+  // Cached layers and base images would keep the packages of an earlier build, without their security fixes.
+  const flags = ['--pull', '--no-cache', ...labels.flatMap((label) => ['--label', label])]
+  for (const daemon of daemons)
+    for (const arch of architectures) {
+      const [image, file] = [`${daemon}:${arch}`, join(directory, `${daemon}-${arch}.tar`)]
+      const dockerfile = join(root, 'deploy', daemon, 'Dockerfile')
+      run(builder, ['build', ...flags, '--platform', `linux/${arch}`, '--file', dockerfile, '--tag', image, root])
+      rmSync(file, { force: true })
+      run(
+        builder,
+        builder === 'buildah' ? ['push', image, `docker-archive:${file}`] : ['save', '--output', file, image],
+      )
+    }
+}
+
+function archivesOf(daemon, directory) {
+  const names = readdirSync(directory).filter((name) => name.startsWith(`${daemon}-`) && name.endsWith('.tar'))
+  if (names.length === 0) throw new Error(`${directory} has no ${daemon}-ARCH.tar`)
+  return names.map((name) => join(directory, name))
+}
+
+/** npm starts a script in the checkout, wherever it was called. */
+function givenPath(path) {
+  return resolve(process.env['INIT_CWD'] ?? '', path)
+}

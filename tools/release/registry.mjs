@@ -1,0 +1,94 @@
+// Reads and writes an OCI registry with skopeo, helm and, for images of several architectures, buildah. They use the
+// credentials of `docker login`. Plain Node without dependencies.
+
+import { randomUUID } from 'node:crypto'
+import { newestOfMinor } from './plan-release.mjs'
+import { capture, run } from './run.mjs'
+
+export class Registry {
+  #name
+  #isPlainHttp
+
+  /**
+   * @param {string} name - a host and an optional path
+   * @param {boolean} isPlainHttp
+   */
+  constructor(name, isPlainHttp) {
+    this.#name = name
+    this.#isPlainHttp = isPlainHttp
+  }
+
+  /**
+   * @param {string} daemon
+   * @param {string} version
+   * @returns {import('./plan-release.mjs').Published}
+   */
+  published(daemon, version) {
+    const imageTags = this.#tags(daemon)
+    const chartVersion = newestOfMinor(this.#tags(`charts/${daemon}`), version)
+    if (chartVersion === undefined) return { imageTags, newestChart: undefined }
+    const show = ['show', 'chart', `oci://${this.#name}/charts/${daemon}`, '--version', chartVersion]
+    const appVersion = /^appVersion: "?([^"\n]*)/m.exec(capture('helm', [...show, ...this.#helmFlags()]))?.[1] ?? ''
+    return { imageTags, newestChart: { version: chartVersion, appVersion } }
+  }
+
+  /**
+   * @param {string} daemon
+   * @param {string} tag
+   * @param {readonly string[]} archives - one for each architecture
+   */
+  pushImage(daemon, tag, archives) {
+    const sources = archives.map((file) => `docker-archive:${file}`)
+    const target = this.#image(daemon, tag)
+    if (sources.length === 1) return run('skopeo', ['copy', '--quiet', this.#tlsFlag('dest-'), ...sources, target])
+    const list = `kubewire-release-${randomUUID()}`
+    capture('buildah', ['manifest', 'create', list])
+    try {
+      for (const source of sources) capture('buildah', ['manifest', 'add', list, source])
+      run('buildah', ['manifest', 'push', '--quiet', '--all', this.#tlsFlag(), list, target])
+    } finally {
+      capture('buildah', ['manifest', 'rm', list])
+    }
+  }
+
+  /** @param {string} daemon @param {string} tag @param {string} newTag */
+  addTag(daemon, tag, newTag) {
+    const flags = ['--quiet', '--all', this.#tlsFlag('src-'), this.#tlsFlag('dest-')]
+    run('skopeo', ['copy', ...flags, this.#image(daemon, tag), this.#image(daemon, newTag)])
+  }
+
+  /** @param {string} file - from `helm package` */
+  pushChart(file) {
+    run('helm', ['push', file, `oci://${this.#name}/charts`, ...this.#helmFlags()])
+  }
+
+  /**
+   * Throws unless the registry says that the repository does not exist: a full tag must not be pushed over by mistake.
+   *
+   * @param {string} repository
+   * @returns {string[]}
+   */
+  #tags(repository) {
+    try {
+      return (
+        JSON.parse(capture('skopeo', ['list-tags', this.#tlsFlag(), `docker://${this.#name}/${repository}`])).Tags ?? []
+      )
+    } catch (error) {
+      if (/name[ _]unknown|repository name not known|\b404\b|repository \S+ not found/i.test(error.stderr ?? ''))
+        return []
+      throw error
+    }
+  }
+
+  #image(daemon, tag) {
+    return `docker://${this.#name}/${daemon}:${tag}`
+  }
+
+  #tlsFlag(side = '') {
+    return `--${side}tls-verify=${!this.#isPlainHttp}`
+  }
+
+  #helmFlags() {
+    return this.#isPlainHttp ? ['--plain-http'] : []
+  }
+}
