@@ -65,6 +65,11 @@ export function withCommand(image: string, entrypoint: readonly string[], cmd: r
   return reconfigure(image, '--entrypoint', JSON.stringify(entrypoint), '--cmd', cmd.join(' '))
 }
 
+/** The same files, labelled as being for another architecture. */
+export function withArchitecture(image: string, architecture: string): Promise<string> {
+  return reconfigure(image, '--arch', architecture)
+}
+
 function reconfigure(image: string, ...flags: readonly string[]): Promise<string> {
   return withContainer(image, async (container) => {
     await buildah('config', ...flags, container)

@@ -12,6 +12,8 @@ export interface Cluster {
   readonly outside: readonly string[]
   /** Command prefix that runs a program as root on a node. */
   onNode(node: string): readonly string[]
+  /** Command prefix that runs a program of this machine in a node's network. Only the built-in cluster has it. */
+  networkOf?(node: string): readonly string[]
   /** Builds an image and imports it into every node under these names. */
   loadImage(source: ImageSource, references: readonly string[]): Promise<void>
 }

@@ -131,6 +131,10 @@ export class LocalCluster implements Cluster {
     ]
   }
 
+  networkOf(node: string): readonly string[] {
+    return inNetwork(this.#name, node)
+  }
+
   async loadImage(source: ImageSource, references: readonly string[]): Promise<void> {
     await this.importImage(await buildImage(source), references)
   }

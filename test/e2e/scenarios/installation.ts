@@ -1,15 +1,27 @@
-// docs/installation.md, executed on a cluster that has neither DNS nor a service proxy.
+// docs/installation.md, executed on a cluster that has neither DNS nor a service proxy. On the built-in cluster this
+// rehearses a release and a rebuild: the nodes pull what the release script pushed, and no image value is set.
 
+import assert from 'node:assert/strict'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
+import { buildImage, saveImage, withArchitecture } from '../../../tools/image/build-image.ts'
+import { stageChart } from '../../../tools/release/stage-chart.mjs'
 import { inEachFamily } from '../cluster/addresses.ts'
 import { guideSections } from '../guide.ts'
-import { registry } from '../images/sources.ts'
+import { daemonImage, daemons, registry } from '../images/sources.ts'
+import { checksIgnoredBy, upgradeWithKubeadm } from '../kubeadm.ts'
+import { loopbackRegistry, withLoopbackRegistry } from '../loopback-registry.ts'
+import { repository } from '../programs.ts'
 import { expectProxies } from '../proxy-census.ts'
+import { say } from '../results.ts'
 import type { Workstation } from '../workstation.ts'
 import { expectIngressInEveryFamily, expectServicesInEveryFamily } from './every-family.ts'
 import type { Scenario } from './scenario.ts'
 import { ingressUrl } from './steps.ts'
 
+const sections = guideSections('installation')
+const { version } = JSON.parse(readFileSync(join(repository, 'apps/kubewire/package.json'), 'utf8'))
 const addons = '-n kube-system daemonset/kube-proxy deployment/coredns service/kube-dns'
 
 export const installation: Scenario = {
@@ -19,7 +31,7 @@ export const installation: Scenario = {
   async run(shell) {
     const saved = await shell.get<{ items: readonly KubeObject[] }>(addons)
     try {
-      await install(shell)
+      await (shell.cluster.networkOf === undefined ? installStagedCharts(shell) : rehearseRelease(shell))
     } finally {
       const items = saved.items.map((one) => ({ ...one, metadata: { ...one.metadata, resourceVersion: '' } }))
       await shell.sh(`helm uninstall -n kube-system kube-proxy-ts coredns-ts --ignore-not-found
@@ -29,7 +41,74 @@ export const installation: Scenario = {
   },
 }
 
-async function install(shell: Workstation): Promise<void> {
+/** On kind, the images are loaded already, and the charts are directories. */
+async function installStagedCharts(shell: Workstation): Promise<void> {
+  for (const daemon of daemons)
+    stageChart(daemon, join(shell.directory, 'charts'), { registry, tag: 'current', chartVersion: version })
+  await install(shell, `REGISTRY=${registry}; helm() { command helm "\${@#oci://$REGISTRY/}"; }`)
+}
+
+async function rehearseRelease(shell: Workstation): Promise<void> {
+  const { cluster, directory } = shell
+  const pushed = `${loopbackRegistry}/team`
+  // The base images are stand-ins that cannot be pulled, so the script gets the images ready-made, as in the workflow.
+  const preamble = `npm() { shift 3 && node '${repository}/tools/release.mjs' ${pushed} "\${@:2}" --from images --plain-http; }
+    helm() { command helm "$@" --plain-http; }
+    export CONTAINERS_STORAGE_CONF=$PWD/storage.conf; REGISTRY=${pushed}`
+  const storage = `[storage]\ndriver = "vfs"\ngraphroot = "${directory}/storage"\nrunroot = "${directory}/storage-run"\n`
+  writeFileSync(join(directory, 'storage.conf'), storage)
+  await saveImages(join(directory, 'images'))
+  const expectImages = async (tag: string): Promise<void> => {
+    for (const daemon of daemons) {
+      await shell.settledPods(`-A -l app.kubernetes.io/instance=${daemon}`, `${pushed}/${daemon}:${tag}`)
+      const manifest = (name: string): Promise<string> =>
+        shell.sh(`skopeo inspect --raw --tls-verify=false docker://${pushed}/${daemon}:${name}`)
+      assert.equal(await manifest(version.replace(/\.\d+$/, '')), await manifest(tag))
+    }
+  }
+
+  const networks = [cluster.outside, ...cluster.nodes.map((node) => cluster.networkOf?.(node) ?? [])]
+  await withLoopbackRegistry(directory, networks, async () => {
+    say('  release')
+    await shell.sh(`${preamble}\n${sections.get('Images')}`)
+    assert.match(await shell.sh(`${preamble}\n${sections.get('Images')}`), /was there already/)
+    await install(shell, preamble)
+    await expectImages(version)
+
+    // The guide has the cluster created without the two add-ons.
+    const skipAddons = `kubectl -n kube-system get configmap kubeadm-config -o yaml |
+      sed -E 's/^( *(dns|proxy)): \\{\\}/\\1: { disabled: true }/' | kubectl replace -f -`
+    await upgradeWithKubeadm(shell, () => shell.sh(skipAddons), checksIgnoredBy('installation'))
+    assert.equal(
+      await shell.sh('kubectl -n kube-system get daemonset/kube-proxy deployment/coredns --ignore-not-found'),
+      '',
+    )
+
+    say('  rebuild')
+    await shell.sh(`${preamble}\n${sections.get('Get security fixes')}`)
+    await expectImages(`${version}-r1`)
+    await expectServicesInEveryFamily(shell)
+    await ingressUrl(shell, 'ingress-ts')
+  })
+}
+
+/** The smallest image also gets a copy that claims the other architecture, so that both ways to push are used. */
+async function saveImages(directory: string): Promise<void> {
+  mkdirSync(directory)
+  const [own, other] = process.arch === 'arm64' ? ['arm64', 'amd64'] : ['amd64', 'arm64']
+  for (const daemon of daemons) {
+    const image = await buildImage(daemonImage(daemon))
+    await saveImage(image, [`${daemon}:${own}`], join(directory, `${daemon}-${own}.tar`))
+    if (daemon === 'coredns-ts')
+      await saveImage(
+        await withArchitecture(image, other),
+        [`${daemon}:${other}`],
+        join(directory, `${daemon}-${other}.tar`),
+      )
+  }
+}
+
+async function install(shell: Workstation, preamble: string): Promise<void> {
   const dnsAddress = await shell.sh("kubectl -n kube-system get service kube-dns -o jsonpath='{.spec.clusterIP}'")
   await shell.sh(`kubectl delete ${addons} --cascade=foreground`)
   const { nodes, families } = shell.cluster
@@ -39,9 +118,10 @@ async function install(shell: Workstation): Promise<void> {
 
   // The test cluster has no load balancer, so the last command gets the flags that the page gives for that and for IPv6.
   const ipv6 = families[0] === 'IPv6' ? "--set 'controller.service.ipFamilies={IPv6}'" : ''
-  await shell.sh(`REGISTRY=${registry} TAG=current DNS_ADDRESS=${dnsAddress} POD_CIDR=${inEachFamily(families, ({ pods }) => pods)}
+  await shell.sh(`${preamble}
+    DNS_ADDRESS=${dnsAddress} POD_CIDR=${inEachFamily(families, ({ pods }) => pods)}
     API_SERVER=$(kubectl get endpointslice kubernetes -o jsonpath='{.endpoints[0].addresses[0]}')
-    ${guideSections('installation').get('Install with Helm')?.trimEnd()} --set controller.service.type=NodePort ${ipv6}`)
+    ${sections.get('Install with Helm')?.trimEnd()} --set controller.service.type=NodePort ${ipv6}`)
 
   await expectProxies(shell, 'kube-proxy-ts')
   await expectServicesInEveryFamily(shell)

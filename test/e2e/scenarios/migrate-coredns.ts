@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { dnsAddon, originalImage } from '../addons.ts'
 import { followGuide } from '../guide.ts'
 import { imageOf } from '../images/sources.ts'
+import { checksIgnoredBy, upgradeWithKubeadm } from '../kubeadm.ts'
 import { underPodTraffic } from '../traffic.ts'
 import type { Workstation } from '../workstation.ts'
 import type { Scenario } from './scenario.ts'
@@ -26,6 +27,8 @@ async function byImage(shell: Workstation): Promise<void> {
   await step('Check compatibility')
   await step('Change the image')
   await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts'))
+  await upgradeWithKubeadm(shell, () => step('Prepare for cluster upgrades'), checksIgnoredBy('migrate-coredns'))
+  await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts'))
   await step('Roll back the image')
   await shell.settledPods(dnsAddon.pods, await originalImage(shell, dnsAddon))
 }
@@ -34,6 +37,8 @@ async function byChart(shell: Workstation): Promise<void> {
   const step = followGuide(shell, 'coredns')
   await step('Install the chart')
   await step('Scale CoreDNS down')
+  await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts'))
+  await upgradeWithKubeadm(shell, () => step('Prepare for cluster upgrades'))
   await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts'))
   const relabel =
     'helm upgrade coredns-ts deploy/coredns-ts/chart -n kube-system --reuse-values --set k8sAppLabelOverride=other'

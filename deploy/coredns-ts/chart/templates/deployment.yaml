@@ -13,7 +13,10 @@ kind: Deployment
 metadata:
   name: {{ $name }}
   labels:
-    {{- include "coredns.labels" . | nindent 4 }}
+    {{- $labels := include "coredns.labels" . | fromYaml }}
+    {{- /* kubeadm takes a Deployment with this label for its own CoreDNS, and refuses to upgrade if it finds two. */}}
+    {{- if eq (get $labels "k8s-app") "kube-dns" }}{{ $labels = omit $labels "k8s-app" }}{{ end }}
+    {{- toYaml $labels | nindent 4 }}
   {{- with merge (include "coredns.ignoredValuesAnnotation" . | fromYaml) .Values.deployment.annotations .Values.customAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

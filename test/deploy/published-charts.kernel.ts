@@ -1,0 +1,54 @@
+// The charts as the release script publishes them. `npm run e2e` pushes and installs them.
+
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { stageChart } from '../../tools/release/stage-chart.mjs'
+import { at, hasHelm, one, render, root } from './render-chart.ts'
+
+function imagesOf(daemon, registry, values = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-published-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const chart = stageChart(daemon, directory, { registry, tag: '7.8.0-r1', chartVersion: '7.8.1' })
+  const args = ['template', 'demo', chart, '--kube-version', '1.37.0', '-f', '-']
+  const text = execFileSync('helm', args, { input: JSON.stringify(values), encoding: 'utf8' })
+  return [...new Set(text.match(/(?<=image: ")[^"]+/g))]
+}
+
+describe.runIf(hasHelm)('the charts', () => {
+  describe.each([
+    ['coredns-ts', (image) => ({ image })],
+    ['kube-proxy-ts', (image) => ({ image })],
+    ['ingress-ts', (image) => ({ controller: { image } })],
+  ])('%s', (daemon, withImage) => {
+    it.each(['ghcr.test/team/kubewire', '127.0.0.1:5000'])('names the pushed image in %s', (registry) => {
+      expect(imagesOf(daemon, registry)).toEqual([`${registry}/${daemon}:7.8.0-r1`])
+    })
+
+    it("lets a team's own image win", () => {
+      expect(imagesOf(daemon, 'ghcr.test/a', withImage({ repository: 'own.test/b', tag: 'c' }))).toEqual([
+        'own.test/b:c',
+      ])
+    })
+
+    it('names the full version in a checkout', () => {
+      const { version } = JSON.parse(readFileSync(join(root, 'apps/kubewire/package.json'), 'utf8'))
+      expect(JSON.stringify(render(daemon))).toContain(`/${daemon}:${version}"`)
+    })
+  })
+
+  it.each([
+    ['coredns-ts', { image: { repository: 'coredns/coredns', tag: '1.15.0' } }],
+    ['ingress-ts', { controller: { image: { registry: 'registry.k8s.io', image: 'ingress-nginx/controller' } } }],
+  ])("%s puts the pushed image in place of upstream's", (daemon, values) => {
+    expect(imagesOf(daemon, 'ghcr.test/a', values)).toEqual([`ghcr.test/a/${daemon}:7.8.0-r1`])
+  })
+
+  it('give the label by which kubeadm finds CoreDNS to the Pods, and not to the Deployment', () => {
+    const deployment = one(render('coredns-ts', { k8sAppLabelOverride: 'kube-dns' }), 'Deployment')
+    const places = ['metadata.labels', 'spec.selector.matchLabels', 'spec.template.metadata.labels']
+    expect(places.map((place) => at(deployment, `${place}.k8s-app`))).toEqual([undefined, 'kube-dns', 'kube-dns'])
+  })
+})
