@@ -13,12 +13,8 @@ export type Daemon = (typeof daemons)[number]
 export const registry = 'registry.test/kubewire'
 export const toolboxImage = 'registry.test/toolbox:1'
 
-/** `current` and `next` are both this checkout; `previous` is the release that upgrades start from. */
-export const imageOf = (daemon: Daemon, tag: 'current' | 'next' | 'previous' = 'current'): string =>
-  `${registry}/${daemon}:${tag}`
-
-/** The commit of the release that upgrades start from. */
-const previousRelease = 'cafb2d5'
+/** `current` and `next` are both this checkout. Any other tag is the Git name of a release. */
+export const imageOf = (daemon: Daemon, tag = 'current'): string => `${registry}/${daemon}:${tag}`
 
 /** The image of `NAME.Dockerfile` in this directory. */
 export function testImage(name: string, context: string = import.meta.dirname): ImageSource {
@@ -29,8 +25,8 @@ export function daemonImage(daemon: Daemon, checkout: string = repository): Imag
   return { dockerfile: join(checkout, 'deploy', daemon, 'Dockerfile'), context: checkout }
 }
 
-/** The files of the previous release. Needs the Git history. */
-export function previousCheckout(): Promise<string> {
+/** The files of a release. Needs the Git history. */
+export function releasedCheckout(release: string): Promise<string> {
   const script = 'git -C "$1" archive "$2" | tar -x -C "$3"'
-  return cached('source', [previousRelease], (directory) => bash(script, repository, previousRelease, directory))
+  return cached('source', [release], (directory) => bash(script, repository, release, directory))
 }

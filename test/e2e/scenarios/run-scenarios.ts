@@ -24,7 +24,7 @@ import { probeFaults } from './probe/probe.ts'
 import { proxyRollout } from './proxy-rollout.ts'
 import type { Scenario } from './scenario.ts'
 import { sessionsAndTraces } from './sessions-and-traces.ts'
-import { upgrade } from './upgrade.ts'
+import { upgrades } from './upgrade.ts'
 
 // Grouped by the add-ons that they start with, which saves rollouts.
 const scenarios = [
@@ -32,7 +32,7 @@ const scenarios = [
   migrateFromIpvs,
   proxyRollout,
   ...migrateCoreDns,
-  upgrade,
+  ...upgrades,
   installation,
   ...imageSwap,
   ...nodePrograms,

@@ -1,8 +1,9 @@
-// The guides' upgrade and rollback steps, starting from the previous release's charts and images.
+// The guides' upgrade and rollback steps, starting from the charts and images of the first release and of the latest.
 
+import { releases as releaseNames } from '../../packages/released-files.ts'
 import { dnsAddon } from '../addons.ts'
 import { followGuide } from '../guide.ts'
-import { daemonImage, daemons, imageOf, previousCheckout, registry } from '../images/sources.ts'
+import { daemonImage, daemons, imageOf, registry, releasedCheckout } from '../images/sources.ts'
 import { expectProxies, withOneProxyPerNode } from '../proxy-census.ts'
 import { underOutsideTraffic, underPodTraffic } from '../traffic.ts'
 import type { Workstation } from '../workstation.ts'
@@ -15,18 +16,27 @@ const releases = [
   { daemon: 'ingress-ts', guide: 'ingress-nginx', namespace: 'ingress-ts' },
 ] as const
 
-export const upgrade: Scenario = {
-  name: 'guide: upgrade all three from the previous release, and roll back',
-  addons: 'originals',
-  async run(shell) {
-    const url = await installPreviousRelease(shell)
-    await underOutsideTraffic(shell, url, () =>
-      underPodTraffic(shell, () => withOneProxyPerNode(shell, () => upgradeAndRollBack(shell))),
-    )
-  },
+const [firstRelease = '', ...laterReleases] = releaseNames()
+
+export const upgrades: readonly Scenario[] = [
+  upgradeFrom('first', firstRelease),
+  upgradeFrom('latest', laterReleases.at(-1) ?? firstRelease),
+]
+
+function upgradeFrom(which: string, release: string): Scenario {
+  return {
+    name: `guide: upgrade all three from the ${which} release, and roll back`,
+    addons: 'originals',
+    async run(shell) {
+      const url = await installRelease(shell, release)
+      await underOutsideTraffic(shell, url, () =>
+        underPodTraffic(shell, () => withOneProxyPerNode(shell, () => upgradeAndRollBack(shell, release))),
+      )
+    },
+  }
 }
 
-async function upgradeAndRollBack(shell: Workstation): Promise<void> {
+async function upgradeAndRollBack(shell: Workstation, release: string): Promise<void> {
   for (const { daemon, guide, namespace } of releases) {
     // --reuse-values renders the new templates without the new defaults.
     await shell.sh(`helm upgrade ${daemon} deploy/${daemon}/chart -n ${namespace} --reuse-values --dry-run=server`)
@@ -37,24 +47,23 @@ async function upgradeAndRollBack(shell: Workstation): Promise<void> {
   // The proxy goes back last, as the guide says.
   for (const { daemon, guide, namespace } of releases.toReversed()) {
     await followGuide(shell, guide)('Roll back an upgrade')
-    await shell.settledPods(`-n ${namespace} -l app.kubernetes.io/instance=${daemon}`, imageOf(daemon, 'previous'))
+    await shell.settledPods(`-n ${namespace} -l app.kubernetes.io/instance=${daemon}`, imageOf(daemon, release))
   }
 }
 
 /** Resolves to the URL of the ingress. */
-async function installPreviousRelease(shell: Workstation): Promise<string> {
-  const checkout = await previousCheckout()
-  for (const daemon of daemons)
-    await shell.cluster.loadImage(daemonImage(daemon, checkout), [imageOf(daemon, 'previous')])
+async function installRelease(shell: Workstation, release: string): Promise<string> {
+  const checkout = await releasedCheckout(release)
+  for (const daemon of daemons) await shell.cluster.loadImage(daemonImage(daemon, checkout), [imageOf(daemon, release)])
   const install = (daemon: string, values: object): Promise<string> =>
     shell.sh(
       `helm install ${daemon} '${checkout}/deploy/${daemon}/chart' -n kube-system --wait -f -`,
-      JSON.stringify({ image: { repository: `${registry}/${daemon}`, tag: 'previous' }, ...values }),
+      JSON.stringify({ image: { repository: `${registry}/${daemon}`, tag: release }, ...values }),
     )
 
   await shell.sh(`kubectl -n kube-system patch daemonset kube-proxy --patch 'spec: { template: { spec: { nodeSelector: { kubewire: never } } } }'
     kubectl -n kube-system delete pods -l k8s-app=kube-proxy --ignore-not-found`)
-  // That release cannot read kubeadm's ConfigMap.
+  // The first release cannot read kubeadm's ConfigMap.
   await install('kube-proxy-ts', {
     apiServer: {
       host: await shell.sh("kubectl get endpointslice kubernetes -o jsonpath='{.endpoints[0].addresses[0]}'"),
@@ -65,10 +74,11 @@ async function installPreviousRelease(shell: Workstation): Promise<string> {
 
   await install('coredns-ts', { k8sAppLabelOverride: 'kube-dns' })
   await shell.sh('kubectl -n kube-system scale deployment coredns --replicas 0')
-  await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts', 'previous'))
+  await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts', release))
 
-  // Its preStop hook does not wait for the proxies, and its selector ignores nameOverride.
-  const controller = { image: { tag: 'previous' }, extraArgs: { 'shutdown-grace-period': 5 } }
+  // The first release's preStop hook does not wait for the proxies, and its selector ignores nameOverride.
+  const extraArgs = release === firstRelease ? { 'shutdown-grace-period': 5 } : {}
+  const controller = { image: { tag: release }, extraArgs }
   return installIngressChart(
     shell,
     'ingress-ts',
