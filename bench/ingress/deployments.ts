@@ -16,7 +16,7 @@ export async function measureDeployments(what: 'sessions' | 'cpu', limitMiB: num
       what,
       await bundleDaemon('ingress-ts'),
     ],
-    ...(what === 'cpu' ? [await bundleRelease('a6ea4c83')] : [String(limitMiB), JSON.stringify(await chartDefaults())]),
+    ...(what === 'cpu' ? [await bundleRelease('a60a79a9')] : [String(limitMiB), JSON.stringify(await chartDefaults())]),
   ]
   // `ip netns exec` would hide the cgroups.
   const args = ['--net', 'sh', '-ec', ['ip link set lo up', ...local, 'exec "$@"'].join(';'), 'sh', ...command]

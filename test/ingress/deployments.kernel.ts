@@ -5,6 +5,7 @@ import { whyNoNetns } from '../harness/netns.ts'
 import { oldWorkerScenarios } from './lab/old-workers.ts'
 import { openLab } from './lab/open-lab.ts'
 import { routeDataScenarios } from './lab/route-data.ts'
+import { tlsNameScenarios } from './lab/tls-names.ts'
 
 describe.skipIf(whyNoNetns() !== undefined)('deployments', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
@@ -35,5 +36,7 @@ describe.skipIf(whyNoNetns() !== undefined)('deployments', () => {
     expect(await lab.run('addApplications', 10)).toBe(1)
   })
 
-  it.each(Object.keys({ ...oldWorkerScenarios, ...routeDataScenarios }))('%s', (name) => lab.run(name))
+  it.each(Object.keys({ ...oldWorkerScenarios, ...routeDataScenarios, ...tlsNameScenarios }))('%s', (name) =>
+    lab.run(name),
+  )
 })

@@ -8,7 +8,7 @@ import { bundleRelease } from './bundle-release.ts'
 import { openLab } from './lab/open-lab.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83']
+const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9']
 const hasHistory = releases.every((commit) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0)
 
 describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
@@ -24,7 +24,7 @@ describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
       lab.run('upgrade', {
         file: await bundleRelease(commit),
         hasGateways: commit !== 'cafb2d5',
-        hasStreamNginx: commit === 'a6ea4c83',
+        hasStreamNginx: releases.indexOf(commit) >= releases.indexOf('a6ea4c83'),
       }),
     200_000,
   )

@@ -28,6 +28,7 @@ const longest = [
 /** The tests of routing, TLS and access, which `--all` runs again on the nginx of Debian testing. */
 export const onNewerNginx = [
   'sessions',
+  'deployments',
   'routes',
   'gateway-policy',
   'client-address',

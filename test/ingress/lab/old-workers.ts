@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
+import { nginxVersionOf } from '../../../apps/ingress-ts/src/nginx/nginx-process.ts'
 import { open } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
@@ -34,15 +35,16 @@ export const oldWorkerScenarios = {
     await settle(lab)
   },
 
-  'an HTTP/2 connection that begins in an old worker gets its answer and GOAWAY': async (lab: Lab) => {
+  'an HTTP/2 connection that begins in an old worker gets GOAWAY, and at most its first answer': async (lab: Lab) => {
+    const isRefused = (await nginxVersionOf('nginx')).localeCompare('1.27.1', 'en', { numeric: true }) >= 0
     for (const servername of hosts) {
       const socket = await connectBeforeBlock(lab, 443)
       const client = connectHttp2(`https://${servername}`, {
         createConnection: () => connectTls({ socket, servername, ALPNProtocols: ['h2'], rejectUnauthorized: false }),
-      })
+      }).on('error', () => {})
       const goaway = once(client, 'goaway', { signal: AbortSignal.timeout(20_000) })
-      const [body, [code, lastStream]] = await Promise.all([text(client.request().end()), goaway])
-      assert.deepEqual([body, code, lastStream], ['victim', 0, 1])
+      const [body, [code, lastStream]] = await Promise.all([text(client.request().end()).catch(() => ''), goaway])
+      assert.deepEqual([body, code, lastStream], isRefused ? ['', 0, 0] : ['victim', 0, 1])
       client.destroy()
     }
     lab.configure({})

@@ -13,6 +13,7 @@ import { prepareSessions, sessionScenarios } from './sessions.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
+import { tlsNameScenarios } from './tls-names.ts'
 import { upgrade } from './upgrade.ts'
 import { withoutReloadScenarios } from './without-reload.ts'
 
@@ -30,6 +31,7 @@ export const scenarios = {
   ...withoutReloadScenarios,
   ...oldWorkerScenarios,
   ...sessionScenarios,
+  ...tlsNameScenarios,
   prepareSessions,
   prepareDeployments,
   makeEdits,
