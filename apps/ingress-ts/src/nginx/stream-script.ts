@@ -82,12 +82,12 @@ function note(session, endpoint, readOrigin) {
   if (!variables.stream_sessions) return;
   try {
     const name = (variables.ssl_preread_server_name || '').replace(/[^A-Za-z0-9.-]/g, '_');
-    const facts = [variables.protocol, variables.server_port, variables.remote_addr, name, readOrigin()];
+    const facts = [variables.protocol, variables.remote_addr, name, readOrigin()];
     const file = fs.openSync(variables.stream_sessions + '/' + variables.pid, 'a');
     // UDP clients share a socket. The one that nginx opens next for the backend gets the lowest free descriptor: this one.
     const socket =
       variables.protocol === 'UDP'
-        ? [endpoint.replace(/^\\[?([^\\]]*)\\]?:/, '$1 '), file]
+        ? [endpoint.replace(/^\\[?([^\\]]*)\\]?:/, '$1 '), 'fd' + file, variables.server_port]
         : [variables.realip_remote_addr, variables.realip_remote_port, variables.server_addr, variables.server_port];
     try {
       fs.writeSync(file, socket.join(' ') + '\\t' + facts.join('\\t') + '\\n');

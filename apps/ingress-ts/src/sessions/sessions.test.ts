@@ -16,7 +16,7 @@ function createDirectory() {
 
 /** A cluster without any stream. */
 const empty = { frame: { settings: parseSettings({}).value }, streams: { stream: [] } }
-const session = { text: 'socket\tTCP\t9000\t192.0.2.1\t\t' }
+const session = { text: 'socket 9000\tTCP\t192.0.2.1\t\t' }
 
 async function start(rules) {
   const path = join(createDirectory(), 'sessions.sock')

@@ -77,8 +77,10 @@ function _M.rewrite()
   local ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
   route_data.apply(ctx)
-  connection_limit.apply()
 end
+
+-- rewrite, after that, of a location whose limit-connections Lua counts.
+_M.limit_connections = connection_limit.apply
 
 -- rewrite of an error page; it also picks the page's backend.
 function _M.count_hop()
@@ -131,9 +133,7 @@ end
 
 -- balancer: picks the endpoint for one try.
 function _M.balance()
-  if not ngx.is_subrequest then
-    requests.begin()
-  end
+  requests.begin()
   return balancer.balance()
 end
 

@@ -87,12 +87,21 @@ describe('a request of an Ingress', () => {
     ['a new Ingress has another path', [site('web'), site('x', others, onWeb('/x'))], undefined],
     ['its path is encoded', [site('web'), site('x', others, onWeb('/x'))], 'address', { target: '//a/../%78/ws' }],
     ['a regex has it', [site('web'), site('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))], 'address'],
-    ['nginx has redirected it inside', [site('web', {}, { path: '/in' }), site('x', others, onWeb('/'))], undefined, { rulePath: '/in' }],
+    [
+      'nginx has redirected it inside',
+      [site('web', {}, { path: '/in' }), site('x', others, onWeb('/'))],
+      undefined,
+      { rulePath: '/in' },
+    ],
     ['a wildcard has it', [site('web', {}, { host: '*.example.org' })], undefined],
     ['an alias has it', [site('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })], undefined],
     ['a new host bars it', [site('web', {}, { host: '*.example.org' }), site('x', others, onWeb('/'))], 'address'],
     ['a new host has another path', [site('web', {}, { host: '' }), site('x', others, onWeb('/x'))], undefined],
-    ['a new wildcard bars it', [site('web', {}, { host: '' }), site('x', others, { host: '*.example.org' })], 'address'],
+    [
+      'a new wildcard bars it',
+      [site('web', {}, { host: '' }), site('x', others, { host: '*.example.org' })],
+      'address',
+    ],
     ['a wildcard is beside its host', [site('web'), site('x', others, { host: '*.example.org' })], undefined],
     ['no Ingress took it', [], undefined, { namespace: '', name: '' }],
     ['no Ingress took it, and it is blocked', [settings({ 'block-cidrs': '192.0.2.1' })], 'address', { name: '' }],
@@ -116,29 +125,54 @@ describe('a request of a route', () => {
   const barring = configMap('shop/rules', others)
   const byHeader = { matches: [{ headers: [{ name: 'X-Team', value: 'blue' }] }], filters }
   const inBank = { backend: 'bank_tea_80' }
-  const withParameters = { ...around[1], spec: { ...around[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } } }
+  const withParameters = {
+    ...around[1],
+    spec: { ...around[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
+  }
 
   it.each([
     ['nothing has changed', [route({})], undefined],
     ['its Service is another', [route({ backendRefs: [to('next')] })], undefined],
     ['its Service is gone', [route({ backendRefs: [to('absent')] })], undefined, { backend: 'shop_absent_80' }],
     ['a filter bars it', [route({ filters }), barring], 'address'],
-    ['the filter of its backend bars it', [route({ backendRefs: [to('next'), to('tea', { filters })] }), barring], 'address'],
-    ['the filter of another backend would', [route({ backendRefs: [to('tea'), to('next', { filters })] }), barring], undefined],
+    [
+      'the filter of its backend bars it',
+      [route({ backendRefs: [to('next'), to('tea', { filters })] }), barring],
+      'address',
+    ],
+    [
+      'the filter of another backend would',
+      [route({ backendRefs: [to('tea'), to('next', { filters })] }), barring],
+      undefined,
+    ],
     ['its Gateway bars it', [route({}), withParameters, barring], 'address'],
     ['the filter is missing', [route({ filters })], 'denied'],
     ['ExternalAuth is added', [route({ filters: asks })], 'login'],
     ['it began with that', [route({ filters: asks })], undefined, { logins: ['', 'external'] }],
-    ['the rule of its header bars it', [route(byHeader, {}), barring], 'address', { headers: new Map([['x-team', 'blue']]) }],
+    [
+      'the rule of its header bars it',
+      [route(byHeader, {}), barring],
+      'address',
+      { headers: new Map([['x-team', 'blue']]) },
+    ],
     ['it lacks that header', [route(byHeader, {}), barring], undefined],
-    ['a snippet has rewritten its path', [route({ matches: [{ path: { value: '/in' } }] })], undefined, { rulePath: '/in' }],
+    [
+      'a snippet has rewritten its path',
+      [route({ matches: [{ path: { value: '/in' } }] })],
+      undefined,
+      { rulePath: '/in' },
+    ],
     ['its path is gone', [route({ matches: [{ path: { value: '/x' } }] })], 'gone'],
     ['the route is gone', [httpRoute('other', { hostnames: ['web.routes.example'] })], 'gone'],
     ['its listener is gone', [route({}), gateway('shop/edge', [{ hostname: 'x.example' }])], 'gone'],
     ['its grant is there', [route({ backendRefs: split }), grantFor('HTTPRoute')], undefined, inBank],
     ['its grant is gone', [route({ backendRefs: split })], 'grant', inBank],
     ["another backend's grant is gone", [route({ backendRefs: split })], undefined],
-    ['an Ingress takes its host, and bars it', [route({}), site('x', others, { host: 'web.routes.example' })], 'address'],
+    [
+      'an Ingress takes its host, and bars it',
+      [route({}), site('x', others, { host: 'web.routes.example' })],
+      'address',
+    ],
   ])('%s', (_, objects, cause, more?) => {
     expect(checkSession({ ...ofRoute, ...more }, rulesOf(objects))?.cause).toBe(cause)
   })
@@ -176,21 +210,37 @@ describe('a stream', () => {
     ['the ConfigMap bars it', [edge, route('db'), settings({ 'block-cidrs': '192.0.2.0/24' })], 'address'],
     [
       'its Gateway bars it',
-      [{ ...edge, spec: { ...edge.spec, infrastructure: { parametersRef } } }, configMap('shop/rules', others), route('db')],
+      [
+        { ...edge, spec: { ...edge.spec, infrastructure: { parametersRef } } },
+        configMap('shop/rules', others),
+        route('db'),
+      ],
       'address',
     ],
     ['another route has its port', [edge, route('other')], 'gone'],
     ['its port is now for UDP', [edge, route('db')], 'gone', { protocol: 'UDP' }],
     ['its grant is there', [edge, route('db', split), grantFor('TCPRoute')], undefined, inBank],
     ['its grant is gone', [edge, route('db', split), grantFor('HTTPRoute')], 'grant', inBank],
-    ['tcp-services has its port', [configMap('shop/tcp', { 9000: 'shop/next:80' })], undefined, { port: 9000, origin: undefined }],
-    ['tcp-services lacks it', [configMap('shop/tcp', { 9001: 'shop/tea:80' })], 'gone', { port: 9000, origin: undefined }],
+    [
+      'tcp-services has its port',
+      [configMap('shop/tcp', { 9000: 'shop/next:80' })],
+      undefined,
+      { port: 9000, origin: undefined },
+    ],
+    [
+      'tcp-services lacks it',
+      [configMap('shop/tcp', { 9001: 'shop/tea:80' })],
+      'gone',
+      { port: 9000, origin: undefined },
+    ],
   ])('%s', (_, objects, cause, more?) => {
     const rules = rulesOf(objects, { ...ownAddress, tcpServices: 'shop/tcp' })
     expect(checkSession({ ...stream, ...more }, rules)?.cause).toBe(cause)
   })
 
-  const tlsEdge = gateway('shop/edge', [{ protocol: 'TLS', port: 443, hostname: 'web.example.org', tls: { mode: 'Passthrough' } }])
+  const tlsEdge = gateway('shop/edge', [
+    { protocol: 'TLS', port: 443, hostname: 'web.example.org', tls: { mode: 'Passthrough' } },
+  ])
   const tlsRoute = (backendRefs) => route('web', backendRefs, 'TLSRoute', { hostnames: ['web.example.org'] })
   it.each([
     ['Ingress', 'passes it through', [site('web', { 'ssl-passthrough': 'true' })], undefined],
@@ -205,10 +255,18 @@ describe('a stream', () => {
 })
 
 describe('the answer to a worker', () => {
-  const text = 'socket\thttp\t80\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t/ws?token=secret\t/'
-  const line = { pid: 7, sessions: [{ text }, { text: 'socket\tTCP\t1\t::1\t\tTCPRoute a b' }, { text: 'new' }, 5], stuck: {} }
+  const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t/ws?token=secret\t/'
+  const line = {
+    pid: 7,
+    sessions: [{ text }, { text: 'socket 1\tTCP\t::1\t\tTCPRoute a b' }, { text: 'new' }, 5],
+    stuck: {},
+  }
   const answerWith = (data, orders = {}) =>
-    answerWorker(decodeQuestion(line), { stop: false, endsShared: false, ...orders }, rulesOf([site('web', others), settings(data)]))
+    answerWorker(
+      decodeQuestion(line),
+      { stop: false, endsShared: false, ...orders },
+      rulesOf([site('web', others), settings(data)]),
+    )
 
   it('gives the reasons without the target, and spares what it cannot read', () => {
     expect(answerWith({})).toEqual({

@@ -26,7 +26,7 @@ import { type RenderedServer, type RenderModel, renderOwnBodyLimit } from './ren
 import { renderResolver } from './resolver.ts'
 import { renderServer, renderWwwRedirect, unique } from './server.ts'
 import { orderServers } from './server-order.ts'
-import { renderRouteDeclarations, renderSessionVariables } from './sessions.ts'
+import { renderSessionDeclarations, renderSessionVariables } from './sessions.ts'
 import { renderSettingsOf } from './settings.ts'
 import { renderStaticChoices } from './static-balancing.ts'
 import { renderUpstreams } from './upstreams.ts'
@@ -202,7 +202,7 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
       // rewrite rules again and would reset what the request has found.
       directive('set', '$proxy_upstream_name', literal('internal')),
       directive('set', '$proxy_alternative_upstream_name', literal('')),
-      ...renderRouteDeclarations(render.model),
+      ...renderSessionDeclarations(render.model),
       ...(JSON.stringify([settings, render.model.global]).includes('opentelemetry_') ? [declareTraceVariables()] : []),
       directive('access_log', 'off'),
       block('location', ['/'], [directive('return', 404)]),

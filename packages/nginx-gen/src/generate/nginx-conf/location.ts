@@ -16,6 +16,7 @@ import { speaksGrpc, upstreaming } from '../../read/annotations/backend-protocol
 import { privatePattern } from '../../read/annotations/captures.ts'
 import { substitutePrefix } from '../../read/annotations/default-backend.ts'
 import { luaRewrite } from '../../read/annotations/lua-directives.ts'
+import { countsConnections } from '../../read/annotations/rate-limit.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
@@ -237,8 +238,9 @@ function renderSettings(placed: readonly Placed[], context: RenderContext, rende
 }
 
 /** What is decided at each request: by Lua, or by directives where there is none. */
-function renderDecisions({ location, server }: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
-  if (hasLua(model.options)) return [luaRewrite()]
+function renderDecisions(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
+  if (hasLua(model.options)) return [luaRewrite(countsConnections(context))]
+  const { location, server } = context
   const redirect = featureOf(location.features, sslRedirect)
   const mode = redirectMode(redirect, location.route.path, model.settings)
   const backend = backends.get(location.route.backend)

@@ -16,7 +16,7 @@ function textOf(annotations, data = {}, { flags = { host }, extension = undefine
 
 describe('the logins that a request has passed', () => {
   const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
-  const loginsIn = (text) => /set \$kubewire_logins "?([^";]*)/.exec(text)?.[1]
+  const loginsIn = (text) => /set \$kubewire_logins "?([^";]+)/.exec(text)?.[1]
 
   it.each([
     [{}, undefined],
@@ -55,7 +55,10 @@ it('the variables of a session exist although no server has a location', () => {
 
 describe('limit-connections', () => {
   const limit = { 'limit-connections': '3' }
-  const counterIn = (text) => [/set \$kubewire_limit "3 503 /.test(text), /limit_conn conn_/.test(text)]
+  const counterIn = (text) => [
+    /set \$kubewire_limit "3 503 [\s\S]*kubewire.limit_connections/.test(text),
+    /limit_conn conn_/.test(text),
+  ]
 
   it('is counted by Lua', () => {
     expect(counterIn(textOf({ ...limit, 'limit-rps': '5' }))).toEqual([true, false])

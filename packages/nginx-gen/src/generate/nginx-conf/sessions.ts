@@ -17,21 +17,14 @@ const clientSocket = '$realip_remote_addr $realip_remote_port $server_addr $serv
 export function renderSessionVariables({ options }: Model): readonly ConfigNode[] {
   if (!watchesSessions(options)) return []
   const text = [clientSocket, ...Object.values(requestFields)].join('\t')
-  return [
-    renderVariable('$kubewire_logins', ''),
-    renderVariable('$kubewire_filter_login', ''),
-    renderVariable('$kubewire_session', text),
-  ]
+  return [block('map', [literal(''), '$kubewire_session'], [directive('default', interpolated(text))])]
 }
 
-/** For a server without clients. nginx rejects a variable that nothing sets, and a default server that denies has no location. */
-export function renderRouteDeclarations({ options }: Model): readonly ConfigNode[] {
-  const names = watchesSessions(options) ? [requestFields.namespace, requestFields.name, requestFields.rulePath] : []
-  return names.map((name) => directive('set', name, literal('')))
-}
-
-function renderVariable(name: string, text: string): ConfigNode {
-  return block('map', [literal(''), name], [directive('default', interpolated(text))])
+/** For a server without clients, because nginx rejects a variable that nothing sets. A default server that denies has no location. */
+export function renderSessionDeclarations({ options }: Model): readonly ConfigNode[] {
+  if (!watchesSessions(options)) return []
+  const { namespace, name, rulePath, logins } = requestFields
+  return [namespace, name, rulePath, ...logins.split(' ')].map((variable) => directive('set', variable, literal('')))
 }
 
 /** For a location: which logins its requests have passed by the time that they reach a backend. */

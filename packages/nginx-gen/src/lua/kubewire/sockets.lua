@@ -64,17 +64,16 @@ function _M.note_listeners()
   end
 end
 
--- The key of the socket that a session names. That is "ADDRESS PORT LOCAL-ADDRESS LOCAL-PORT" for the connection of a
--- TCP client. UDP clients share a socket, so there it is "ADDRESS PORT DESCRIPTOR" for the socket to the backend.
+-- The key of the socket that a session names: "ADDRESS PORT LOCAL-ADDRESS LOCAL-PORT" for the connection of a TCP
+-- client. UDP clients share a socket, so there it is "ADDRESS PORT fdN LOCAL-PORT" for the socket to the backend.
 function _M.key_of(name)
-  local peer, peer_port, own, own_port = name:match("^(%S+) (%d+) (%S+) ?(%d*)$")
+  local peer, peer_port, own, own_port = name:match("^(%S+) (%d+) (%S+) (%d+)$")
   local peer_bytes = peer and address_ranges.parse(peer)
   if not peer_bytes then
     return nil
-  elseif own_port == "" then
-    return peer_bytes .. peer_port .. " " .. own
   end
-  return peer_bytes .. peer_port .. " " .. (address_ranges.parse(own) or "") .. own_port
+  local own_bytes = address_ranges.parse(own)
+  return peer_bytes .. peer_port .. " " .. (own_bytes and own_bytes .. own_port or own)
 end
 
 -- Iterates over the connected IP sockets: the descriptor, the key, and whether it is the connection of a TCP client.
@@ -85,7 +84,7 @@ function _M.connected()
       fd = fd + 1
       local peer, peer_port = read_end(ffi.C.getpeername, fd)
       if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
-        return fd, peer .. peer_port .. " " .. fd, false
+        return fd, peer .. peer_port .. " fd" .. fd, false
       elseif peer then
         local own, own_port = read_end(ffi.C.getsockname, fd)
         return fd, peer .. peer_port .. " " .. own .. own_port, listening_ports[own_port] == true

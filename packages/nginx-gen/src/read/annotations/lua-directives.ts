@@ -106,8 +106,8 @@ export function luaCertificate(isStapled: boolean): ConfigNode {
 }
 
 /** For every location that proxies for a rule: redirect to https, 503 without endpoints, main or canary. */
-export function luaRewrite(): ConfigNode {
-  return lua('rewrite_by_lua_block', 'kubewire.rewrite()')
+export function luaRewrite(countsConnections = false): ConfigNode {
+  return lua('rewrite_by_lua_block', `kubewire.rewrite()${countsConnections ? '\nkubewire.limit_connections()' : ''}`)
 }
 
 /** The request header in which lua/kubewire/hops.lua counts. No annotation may set it. */

@@ -6,7 +6,15 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
 import { cidrList, integer } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
-import { at, defineAnnotation, inHttp, type Placed, perRoute, type RenderContext } from '../model/annotation.ts'
+import {
+  at,
+  defineAnnotation,
+  featureOf,
+  inHttp,
+  type Placed,
+  perRoute,
+  type RenderContext,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isInSnippets } from './as-data.ts'
 
@@ -129,7 +137,7 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const key = settings['limit-conn-zone-variable']
     // While a limit changes, nginx holds the old and the new settings class, so their zones need different names.
     const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
-    const isCounted = value.connections > 0 && mayCountInLua(context)
+    const isCounted = countsConnections(context)
     const placed = isCounted ? renderCount(value, id, settings) : []
     const ofNginx = { ...value, id, connections: isCounted ? 0 : value.connections }
     const zones = renderZones(ofNginx, key, hasRouteData)
@@ -139,12 +147,16 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   },
 }
 
-/** Lua counts by the client's address, before nginx has worked out one that needs both the PROXY protocol and a header. */
-function mayCountInLua(context: RenderContext): boolean {
-  const { settings, mayCountConnections = false } = context
+/**
+ * Whether Lua counts the `limit-connections` of a location. It goes by the client's address, before nginx has worked out one that
+ * needs both the PROXY protocol and a header.
+ */
+export function countsConnections(context: RenderContext): boolean {
+  const { location, settings, mayCountConnections = false } = context
+  if (!mayCountConnections || featureOf(location.features, rateLimit).connections <= 0) return false
   const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
   const isByAddress = settings['limit-conn-zone-variable'] === '$binary_remote_addr' && !isAddressLate
-  return mayCountConnections && isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
+  return isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
 }
 
 /** What lua/kubewire/connection_limit.lua reads. It comes first, since a snippet's `break` would skip it. */

@@ -1,12 +1,11 @@
 // An open session, as a worker of nginx describes it to the controller: fields with a tab between them. The first field names
-// its socket, and only the worker reads that.
+// its socket for the worker, and ends with the port of nginx.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /** The fields of a request after that one, with the variables that fill them. Only the last can hold a tab. */
 export const requestFields = {
   protocol: '$scheme',
-  port: '$server_port',
   client: '$remote_addr',
   host: '$host',
   method: '$request_method',
@@ -70,14 +69,15 @@ export function printOrigin({ object, service }: StreamOrigin): string {
 
 /** `undefined` for a text that no worker of this release writes. */
 export function parseSession(text: string, headers: ReadonlyMap<string, string> = new Map()): Session | undefined {
-  const [, protocol, port, client = '', host = '', ...rest] = text.split('\t')
+  const [socket = '', protocol, client = '', host = '', ...rest] = text.split('\t')
+  const port = Number(socket.split(' ').at(-1))
   if ((protocol === 'TCP' || protocol === 'UDP') && rest.length === 1)
-    return { protocol, port: Number(port), client, host, origin: parseOrigin(rest[0] ?? '') }
+    return { protocol, port, client, host, origin: parseOrigin(rest[0] ?? '') }
   const [method = '', namespace = '', name = '', backend = '', logins = '', certificate, target, ...path] = rest
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
   return {
     protocol,
-    port: Number(port),
+    port,
     client,
     host,
     method,
