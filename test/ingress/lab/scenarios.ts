@@ -1,3 +1,4 @@
+import { gateReferee } from '../../policy/gate/referee.ts'
 import { boundary } from './boundary.ts'
 import { clientAddressScenarios } from './client-address.ts'
 import { addApplications, makeEdits, prepareDeployments } from './deployments.ts'
@@ -19,6 +20,7 @@ import { withoutReloadScenarios } from './without-reload.ts'
 
 /** Everything that can run in a lab, by name. */
 export const scenarios = {
+  gateReferee,
   ...isolationScenarios,
   ...sharedNginxScenarios,
   ...clientAddressScenarios,

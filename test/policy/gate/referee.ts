@@ -1,0 +1,143 @@
+// Real nginx as the referee of `diff`. It runs inside a lab: it edits one field, and sends the same real requests before
+// and after. The clients are its own, and owe nothing to the questions of `diff`.
+
+import { execFileSync } from 'node:child_process'
+import http from 'node:http'
+import https from 'node:https'
+import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
+import { makePair } from '../../deploy/canaries.ts'
+import { type Seeded, seeded } from '../../differential/seeded.ts'
+import { ask, type Lab, until } from '../../ingress/lab/lab.ts'
+import { addresses, configMap, service } from '../../ingress/lab/objects.ts'
+import { pairSecret } from '../../ingress/lab/victim.ts'
+import { type Cluster, hosts, objectsOf, ports, seededCluster, seededEdit } from './edits.ts'
+
+const editsOfOneCluster = 10
+const requestCount = 300
+
+function seededRequest(random: Seeded) {
+  const user = random.pick(['', '', 'ann', 'bob', 'eve'])
+  const session = random.pick(['', '', 'one', 'two'])
+  return {
+    scheme: random.pick(['http', 'https']),
+    host: random.pick([hosts.site, hosts.site, hosts.site, hosts.site, hosts.route, hosts.route, hosts.alias]),
+    path: random.pick(['/', '/x', '/api', '/api/x', '/apiary', '/API/ADMIN', '/api/admin', '/api/admin/x', '/admin']),
+    from: `198.51.100.${random.pick([7, 70, 140, 200])}`,
+    hasCertificate: random.chance(0.5),
+    headers: {
+      'user-agent': 'referee',
+      ...(user && { authorization: `Basic ${btoa(`${user}:${user}`)}` }),
+      ...(session && { cookie: `session=${session}` }),
+      ...(random.chance(0.3) && { 'x-beta': 'always' }),
+      ...(random.chance(0.2) && { 'x-forwarded-for': '198.51.100.7' }),
+    },
+  }
+}
+
+/** The backend that each request reaches; empty if it reaches none. */
+async function send(requests: readonly ReturnType<typeof seededRequest>[], certificate: object): Promise<string[]> {
+  const agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true }) }
+  const reached: string[] = []
+  for (const { scheme, host, path, from, hasCertificate, headers } of requests) {
+    const tls = {
+      protocol: 'https:',
+      port: 443,
+      servername: host,
+      rejectUnauthorized: false,
+      ...(hasCertificate && certificate),
+    }
+    const common = { agent: agents[scheme], path, localAddress: from, headers: { host, ...headers } }
+    const answer = await ask({ ...common, ...(scheme === 'https' ? tls : { port: 80 }) })
+    reached.push(/ backend (\w+)$/.exec(answer)?.[1] ?? '')
+  }
+  for (const agent of Object.values(agents)) agent.destroy()
+  return reached
+}
+
+function startServers(): void {
+  for (const name of ['web', 'admin', 'next'])
+    http.createServer((_, response) => response.end(`backend ${name}`)).listen(ports[name], addresses.victim)
+  http
+    .createServer(({ url, headers }, response) =>
+      response.writeHead(headers.cookie === `session=${url?.slice(1)}` ? 200 : 401).end(),
+    )
+    .listen(ports.login, addresses.victim)
+}
+
+/** Returns once nginx serves the cluster. */
+async function serve(lab: Lab, cluster: Cluster): Promise<void> {
+  lab.configure(cluster.settings)
+  lab.apply(...objectsOf(cluster))
+  const isRouteServed = (): boolean => {
+    const { metadata, status } = lab.api.get('HTTPRoute', 'gate', 'victim')
+    return status?.parents?.[0]?.conditions[0].observedGeneration === metadata.generation
+  }
+  const hasSecrets = async (): Promise<boolean> => {
+    const { versions } = JSON.parse((await lab.health('/syncz')).slice(4))
+    return Number(versions.secrets) >= Number(lab.api.get('Secret', 'users', 'victim').metadata.resourceVersion)
+  }
+  await until(isRouteServed, true, 90_000)
+  await until(hasSecrets, true, 90_000)
+  await lab.synced()
+}
+
+const admitsMore = ({ exposed, lostProtections }: NetworkDiff): boolean => exposed.length + lostProtections.length > 0
+
+/** Each edit is judged in both directions. `faults` is empty if `diff` is right about all of them. */
+export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
+  execFileSync('ip', ['route', 'replace', 'local', '198.51.100.0/24', 'dev', 'lo'])
+  startServers()
+  const certificate = makePair('client.test')
+  const fixed = [
+    ...['web', 'admin', 'next'].flatMap((name) => service('victim', `gate-${name}`, [addresses.victim], ports[name])),
+    pairSecret('victim', 'site', makePair(hosts.site)),
+    pairSecret('victim', 'ca', certificate),
+    pairSecret('victim', 'other-ca', makePair('other.test')),
+  ]
+  lab.apply(...fixed)
+  const around = [...fixed, ...lab.api.list('GatewayClass'), ...lab.api.list('Gateway')]
+  const filesOf = (cluster: Cluster) => [
+    ...around,
+    configMap('ingress', 'settings', cluster.settings),
+    ...objectsOf(cluster),
+  ]
+  const gate = (before: Cluster, after: Cluster): NetworkDiff =>
+    diff(filesOf(before), filesOf(after), { ingress: { configMap: 'ingress/settings' } })
+
+  const counts = { edits: 0, weakenings: 0, onlyNotCompared: 0, tightenings: 0 }
+  const faults: string[] = []
+  for (let seed = firstSeed; counts.edits < edits; seed++) {
+    const random = seeded(seed)
+    const base = seededCluster(random)
+    const requests = Array.from({ length: requestCount }, () => seededRequest(random))
+    await serve(lab, base)
+    const before = await send(requests, certificate)
+    for (let at = 0; at < editsOfOneCluster && counts.edits < edits; at++, counts.edits++) {
+      const { text, cluster, onlyTightens } = seededEdit(random, base)
+      await serve(lab, cluster)
+      const after = await send(requests, certificate)
+      const directions = [
+        { name: text, from: base, to: cluster, was: before, is: after },
+        { name: `undoing ${text}`, from: cluster, to: base, was: after, is: before },
+      ]
+      for (const { name, from, to, was, is } of directions) {
+        const gained = is.findIndex((backend, index) => backend !== '' && (was[index] === '' || !was.includes(backend)))
+        if (gained < 0) continue
+        const result = gate(from, to)
+        counts.weakenings++
+        if (admitsMore(result)) continue
+        if (result.hasUncomparedChanges) counts.onlyNotCompared++
+        else faults.push(`seed ${seed}, ${name}: missed ${JSON.stringify(requests[gained])} in ${JSON.stringify(from)}`)
+      }
+      if (onlyTightens) {
+        const result = gate(base, cluster)
+        counts.tightenings++
+        if (result.lostProtections.length > 0)
+          faults.push(`seed ${seed}, ${text}: only tightens\n${printDiff(result, 'text')}`)
+      }
+      // The controller keeps the last good version of what nginx rejects, and that must not be this edit.
+      if (after.join() !== before.join()) await serve(lab, base)
+    }
+  }
+  return { ...counts, faults }
+}
