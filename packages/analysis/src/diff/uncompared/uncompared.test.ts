@@ -124,6 +124,7 @@ it.each([
 
 it.each([
   ['a ServiceMonitor', (n) => custom('monitoring.coreos.com/v1 ServiceMonitor', { n })],
+  ["Google's PodMonitoring", (n) => custom('monitoring.googleapis.com/v1 PodMonitoring', { n })],
   ['a Certificate', (n) => custom('cert-manager.io/v1 Certificate', { n })],
   ["a tool's configuration", (n) => ({ apiVersion: 'tool.test/v1', kind: 'Config', n })],
   ['a Role', (n) => object('rbac.authorization.k8s.io/v1 Role', 'traefik', { n })],
