@@ -4,6 +4,7 @@ import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire
 import { classOf } from '@kubewire/kube-model/infer'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
 import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
+import { oncePer } from '../input/knows.ts'
 import { type KnownPod, wordsOf } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
 import { withField } from './edit.ts'
@@ -17,7 +18,9 @@ import type { Scene } from './scene.ts'
 
 /** One entrance for each class that has an Ingress for the host. */
 export function ingressEntrances(scene: Scene, main: Controller, host: string): readonly Entrance[] {
-  const claims = sortedObjects(scene.snapshot.ingresses).filter((ingress) => rankOf(ingress, host) !== undefined)
+  const index = ingressesByName(scene.snapshot.ingresses)
+  const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
+  const claims = [...new Set(candidates.map(({ ingress }) => ingress))].filter((one) => rankOf(one, host) !== undefined)
   return [...groupBy(claims, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
     const controller = nginxController(scene, main, name, ingresses)
     const pods = controllerPods(scene, name, controller !== undefined)
@@ -45,6 +48,14 @@ export function ingressEntrances(scene: Scene, main: Controller, host: string): 
   })
 }
 
+/** Under `undefined` are those with a claim that is no exact name. */
+const ingressesByName = oncePer((ingresses: Scene['snapshot']['ingresses']) =>
+  groupBy(
+    sortedObjects(ingresses).flatMap((ingress, order) => claimsOf(ingress).map((claim) => ({ ingress, order, claim }))),
+    ({ claim }) => (claim.match === 'exact' ? claim.name : undefined),
+  ),
+)
+
 /** 0 for an exact name, 1 for a wildcard or regex, 2 for an Ingress without a host. A TLS entry alone takes no request. */
 function rankOf(ingress: Ingress, host: string): number | undefined {
   const ranks = claimsOf(ingress)
@@ -69,31 +80,37 @@ function nginxController(
     : undefined
 }
 
+const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
+
+function isServing({ ref, labels }: KnownPod): boolean {
+  return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
+}
+
+const nginxPods = oncePer((pods: readonly KnownPod[]) =>
+  pods
+    .filter(isServing)
+    .filter(
+      (pod) =>
+        /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
+        wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
+    ),
+)
+
 function controllerPods({ pods, snapshot }: Scene, name: string, isNginx: boolean): readonly KnownPod[] {
-  const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
-  const candidates = pods.all.filter(
-    ({ ref, labels }) =>
-      !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? ''),
-  )
   if (!isNginx) {
     const product = /traefik|haproxy|kong|apisix/.exec(
       `${snapshot.ingressClasses.get(name)?.spec?.controller} ${name}`,
     )?.[0]
     return product === undefined
       ? []
-      : candidates.filter((pod) => new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
+      : pods.all.filter((pod) => isServing(pod) && new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
   }
-  const all = candidates.filter(
-    (pod) =>
-      /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
-      wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
-  )
   const controller = snapshot.ingressClasses.get(name)?.spec?.controller
   const flag = (pod: KnownPod, prefix: string): string | undefined =>
     wordsOf(pod)
       .find((word) => word.startsWith(prefix))
       ?.slice(prefix.length)
-  return all.filter(
+  return nginxPods(pods.all).filter(
     (pod) =>
       (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
       (flag(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
