@@ -1,13 +1,18 @@
 // `pnpm bench:cli [REGEX]`: CPU time and peak memory of each command at 20,000 objects against 2,000, and of a 100 MB
 // JSON dump against JSON.parse; and the wall time of `lint -R` on 150 kustomizations against kubectl alone.
 // `environments` is a change to one of 50 environments against the same change alone.
+// The `compare` rows are 500 Services and hosts against 5,000; `compare nftables` needs root.
 // REGEX selects rows: '^diff' is `kubewire diff` alone.
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createResolver } from '@kubewire/dns-core'
 import { printYaml } from '@kubewire/kube-model/manifest'
+import { upstreamConfig, upstreamLocation, upstreamServer } from '../packages/analysis/src/testing/nginx-conf.ts'
 import { bundleEntry } from '../tools/build/bundle-entry.mjs'
 
 interface Cost {
@@ -66,6 +71,11 @@ for (const line of lines) {
     at(20_000),
   )
 }
+const comparisons = ['dns', 'iptables', 'nftables', 'ingress'].map((name) => `compare ${name}`).filter(isWanted)
+for (const row of comparisons) {
+  const [small, large] = [await compareCost(row, 500), await compareCost(row, 5000)]
+  report(row, small, large)
+}
 if (isWanted('json')) {
   const podCount = Math.ceil(100e6 / JSON.stringify({ items: [pod(9999)] }, null, 4).length)
   write(
@@ -116,6 +126,54 @@ if (isWanted('environments')) {
 }
 rmSync(dir, { recursive: true })
 
+/** The running side is made from the same objects: by coredns-ts, by `proxy render`, or in ingress-nginx's shape. */
+async function compareCost(row: string, count: number): Promise<Cost> {
+  const node = {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'one' },
+    status: { addresses: [{ type: 'InternalIP', address: '192.0.2.11' }] },
+  }
+  const manifests = `${printYaml(node)}${Array.from({ length: count }, (_, i) => application(i, 2)).join('')}`
+  write('cluster', manifests)
+  const compare = (line: string): Cost => measure([main, ...line.split(' '), '-f', 'cluster'])
+  const render = (format: string): Buffer =>
+    execFileSync(process.execPath, [main, 'proxy', 'render', '-f', 'cluster', '-o', format], {
+      cwd: dir,
+      maxBuffer: 1e9,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    })
+  if (row === 'compare ingress') {
+    const servers = Array.from({ length: count }, (_, i) =>
+      upstreamServer(
+        `app${i}.example.org`,
+        upstreamLocation('"/"', `ns${i % 20}-app${i}-80`, 'proxy_set_header X-Other $host;\n'.repeat(50)),
+      ),
+    )
+    write('dump', upstreamConfig(servers.join('')))
+    return compare('ingress compare --config dump')
+  }
+  if (row !== 'compare dns') {
+    const load = ['-n', 'sh', '-c', 'nft -f dump && nft list ruleset']
+    write('dump', String(render(row === 'compare iptables' ? 'save' : 'nft')))
+    if (row === 'compare nftables') write('dump', String(execFileSync('unshare', load, { cwd: dir, maxBuffer: 1e9 })))
+    return compare('proxy compare --node one --rules dump')
+  }
+  const corefile = '.:53 {\nkubernetes cluster.local in-addr.arpa\n}'
+  const resolver = createResolver(manifests, { corefile, isPreview: true })
+  const server = createSocket('udp4').on('message', async (query, { port, address }) => {
+    for (const reply of await resolver.answerBytes(query, { transport: 'udp' })) server.send(reply, port, address)
+  })
+  await once(server.bind(0, '127.0.0.1'), 'listening')
+  write('dump', corefile)
+  const line = `dns compare --server 127.0.0.1:${server.address().port} --rate 100000 --corefile dump -f cluster`
+  const child = spawn(process.execPath, ['-r', './usage.cjs', main, ...line.split(' ')], { cwd: dir, stdio: 'ignore' })
+  const [status] = await once(child, 'exit')
+  server.close()
+  if (status !== 0) throw new Error(`${line} ended with ${status}`)
+  return lastCost()
+}
+
 /** The CPU seconds of `kubewire diff`, with git and kubectl, when one overlay changes: the least of three runs. */
 function changeOneOf(count: number): number {
   const cwd = join(dir, `environments${count}`)
@@ -153,6 +211,10 @@ function measure(args: readonly string[]): Cost {
   })
   if (status !== 0 && status !== 1)
     throw new Error(`${args.join(' ')} ended with ${status}: ${stderr.subarray(0, 500)}`)
+  return lastCost()
+}
+
+function lastCost(): Cost {
   const usage = JSON.parse(readFileSync(join(dir, 'usage.json'), 'utf8')) as NodeJS.ResourceUsage
   return { cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, peakMiB: usage.maxRSS / 1024 }
 }

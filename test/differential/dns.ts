@@ -1,7 +1,7 @@
 // Our library beside CoreDNS: random clusters, Corefiles and questions, whole answers compared. `pnpm differential dns
 // --minutes N [--seed N] [--family NAME]`. A difference prints its seed, Corefile and question, enough to repeat it.
 
-import { printRecord } from '@kubewire/dns-core'
+import { comparableRecords } from '@kubewire/analysis/internal'
 import { createLibraryBench, type DnsCase, type DnsCaseQuery, type SeenReply, serialOf } from '@kubewire/dns-core/cases'
 import { processBench } from '../conformance/dns/process-server.ts'
 import { originalBinary } from '../harness/api-server.ts'
@@ -189,14 +189,11 @@ function printReply(reply: SeenReply | undefined, countsDown: boolean): string {
   const head = `${rcode}${aa ? ' aa' : ''}${tc ? ' tc' : ''} ${otherFlags.toString(16)}${opt === undefined ? '' : ` opt ${opt}`}`
   // How many records fit may depend on their order, which is nobody's promise.
   if (tc) return head
-  const sections = [reply.answer, reply.authority, reply.additional].map((records) => {
-    const texts = records.map((record) => {
-      const data = record.data.kind === 'soa' ? { ...record.data, serial: 0 } : record.data
-      const text = printRecord({ ...record, data, ttlSeconds: countsDown ? 0 : record.ttlSeconds })
+  const sections = [reply.answer, reply.authority, reply.additional].map((records) =>
+    comparableRecords(records, !countsDown)
       // A cached denial has the letter case of an earlier query, and only CoreDNS caches those of search lists.
-      return countsDown && rcode === 'NXDOMAIN' ? text.toLowerCase() : text
-    })
-    return [...new Set(texts)].sort().join(' | ')
-  })
+      .map((text) => (countsDown && rcode === 'NXDOMAIN' ? text.toLowerCase() : text))
+      .join(' | '),
+  )
   return `${head} [${sections.join('] [')}]`
 }

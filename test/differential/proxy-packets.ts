@@ -1,10 +1,11 @@
 // Packets that tell proxies apart: every front end of some Services, right and wrong ports, asked by pods, by the node
 // and from outside.
 
+import { type Fate, fateOf, isSameFate, printFate } from '@kubewire/analysis/internal'
 import { parseSave, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
 import type { CaseConfig, CaseFlow, Manifest, SavedTables } from '@kubewire/iptables-gen/cases'
 import { machineOf } from '@kubewire/iptables-gen/cases'
-import { type Ip, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { type Ip, parseIp } from '@kubewire/kube-model'
 import type { Stack } from './proxy-config.ts'
 import type { Seeded } from './seeded.ts'
 
@@ -70,10 +71,10 @@ export function packetDifference(
   config: CaseConfig,
 ): string | undefined {
   const [theirs, ours] = [fate(flow, wanted, config), fate(flow, found, config)]
-  return theirs === ours ? undefined : `${JSON.stringify(flow)}:\n- ${theirs}\n+ ${ours}`
+  return isSameFate(theirs, ours) ? undefined : `${JSON.stringify(flow)}:\n- ${printFate(theirs)}\n+ ${printFate(ours)}`
 }
 
-function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): string {
+function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): Fate {
   const packet = {
     entry: from.kind === 'node' ? 'local' : 'arriving',
     protocol: to.protocol.toLowerCase(),
@@ -84,16 +85,7 @@ function fate({ from, to }: CaseFlow, tables: SavedTables, config: CaseConfig): 
     inInterface: from.kind === 'pod' ? 'cni0' : 'eth0',
   } as const
   const { outcomes } = simulatePacket(rulesetOf(tables, to.ip.includes(':') ? 6 : 4), packet, machineOf(config))
-  const chances = new Map<string, number>()
-  for (const { verdict, packet: after, probability, rejectsWith = '' } of outcomes) {
-    const target = joinHostPort(after.destination.text, after.destinationPort ?? 0)
-    const way = [verdict, rejectsWith, target, after.isDnat ? 'dnat' : '', after.isSnat ? 'snat' : ''].join(' ')
-    chances.set(way, (chances.get(way) ?? 0) + probability)
-  }
-  return [...chances]
-    .map(([way, chance]) => `${way} ${chance.toFixed(5)}`)
-    .sort()
-    .join('; ')
+  return fateOf(outcomes)
 }
 
 // Parsing costs more than a packet, and many packets meet the same tables.

@@ -13,7 +13,7 @@ export const exitCode = {
   usage: 2,
   /** A file, folder or standard input could not be read or understood, or standard output not be written. */
   unreadable: 3,
-  /** No API server answered. */
+  /** No API server answered, or the DNS server of `dns compare` did not. */
   unreachable: 4,
   /** A bug in kubewire: there is no result. */
   internal: 5,
@@ -29,7 +29,7 @@ export class UsageError extends ArgumentError {
 
 export { InputError } from '@kubewire/analysis/errors'
 
-/** No API server answered, or none is configured; `main` prints the message. */
+/** A server of the cluster did not answer, or none is configured; `main` prints the message. */
 export class ClusterError extends Error {
   override readonly name = 'ClusterError'
 }

@@ -50,7 +50,7 @@ test.each([
     ['prxy'],
     2,
     /^$/,
-    /unknown command "prxy"; did you mean proxy render, proxy explain, proxy diff\?/,
+    /unknown command "prxy"; did you mean proxy render, proxy explain, proxy diff, proxy compare\?/,
   ],
   [
     'a verb without its area is met by those that have it',
@@ -68,7 +68,7 @@ test.each([
     /^$/,
     /unknown flag: --nope\nSee 'kubewire proxy/,
   ],
-  ['a verb that an area does not have is named', ['proxy', 'rnder'], 2, /^$/, /or diff, found "rnder"/],
+  ['a verb that an area does not have is named', ['proxy', 'rnder'], 2, /^$/, /or diff or compare, found "rnder"/],
   [
     'a second file without its own -f is refused, not overlooked',
     ['lint', '-f', 'a.yaml', 'b.yaml'],

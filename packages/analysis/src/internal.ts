@@ -1,6 +1,11 @@
 // What the kubewire command line and its page need beyond the main entry. Not covered by the compatibility promise.
 
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'
+export { comparableRecords, compareDns, type DnsComparePorts } from './compare/compare-dns.ts'
+export { compareIngress } from './compare/compare-ingress.ts'
+export { compareProxy } from './compare/compare-proxy.ts'
+export { type Comparison, printComparison } from './compare/comparison.ts'
+export { type Fate, fateOf, isSameFate, printFate } from './compare/packet-fate.ts'
 export { overlayObjects } from './diff/overlay-objects.ts'
 export { type ChangedValues, changedValues, listed } from './diff/uncompared/changed-values.ts'
 export { unrenderedChanges } from './diff/uncompared/uncompared.ts'

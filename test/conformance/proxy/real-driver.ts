@@ -46,7 +46,7 @@ const startLimitMs = 90_000
 const metricsUrl = 'http://127.0.0.1:10249/metrics'
 
 /** A driver on the kernel. Needs root. */
-export async function createRealDriver(options: RunOptions): Promise<CaseDriver> {
+export async function createRealDriver(options: RunOptions): Promise<RealDriver> {
   const lab = await createLab()
   const cluster = options.api === 'real' ? await createRealCluster(lab.node) : await createMiniCluster(lab.node)
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-proxy-'))
@@ -328,6 +328,16 @@ class RealDriver implements CaseDriver {
 
   async saved(family: 4 | 6) {
     return readSaved(withoutNfacct(await this.#save(family), this.#config.env?.nfacct === true))
+  }
+
+  /** What an operator would hand to `kubewire proxy compare`. */
+  async dump(): Promise<{ readonly rules: string; readonly config: string; readonly objects: readonly Manifest[] }> {
+    const { lab, dir } = this.#parts
+    const isNft = this.#config.mode === 'nftables'
+    const rules = isNft
+      ? await lab.node.mustRun('nft', ['list', 'ruleset'])
+      : (await this.#save(4)) + (await this.#save(6))
+    return { rules, config: join(dir, 'config.yaml'), objects: [...this.#objects.values()] }
   }
 
   async tables(family: 4 | 6): Promise<NftTables[string]> {

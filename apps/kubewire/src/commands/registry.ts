@@ -7,7 +7,7 @@ export interface CommandEntry {
   /** `dns render`. */
   readonly name: string
   readonly summary: string
-  /** One line that works in a clone of the repository. */
+  /** One line that works in a clone of the repository, given the cluster or the dump that it names. */
   readonly example: string
   readonly load: () => Promise<{ readonly command: Command }>
 }
@@ -45,6 +45,12 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./dns-diff.ts'),
   },
   {
+    name: 'dns compare',
+    summary: 'compare the answers of a running DNS server with those of coredns-ts',
+    example: 'kubewire dns compare --server 10.96.0.10 --context my-cluster',
+    load: () => import('./dns-compare.ts'),
+  },
+  {
     name: 'proxy render',
     summary: 'print the iptables-restore input that kube-proxy would apply',
     example: 'kubewire proxy render -f examples/shop --node node-1',
@@ -63,6 +69,12 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./proxy-diff.ts'),
   },
   {
+    name: 'proxy compare',
+    summary: "compare a node's saved rules with those of kube-proxy-ts",
+    example: 'kubewire proxy compare --rules rules.txt --node node-1 --context my-cluster',
+    load: () => import('./proxy-compare.ts'),
+  },
+  {
     name: 'ingress render',
     summary: 'print the generated routes and settings, or nginx.conf with --static',
     example: 'kubewire ingress render -f examples/shop',
@@ -79,6 +91,12 @@ export const commands: readonly CommandEntry[] = [
     summary: 'show which routes, backends and settings change',
     example: 'kubewire ingress diff examples/shop my-copy-of-shop',
     load: () => import('./ingress-diff.ts'),
+  },
+  {
+    name: 'ingress compare',
+    summary: "compare ingress-nginx's nginx.conf with what ingress-ts would do",
+    example: 'kubewire ingress compare --config nginx.conf --context my-cluster',
+    load: () => import('./ingress-compare.ts'),
   },
   {
     name: 'ingress list',

@@ -1,6 +1,7 @@
 // Whether a packet meets the conditions of an nftables rule.
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
+import { oncePer } from '../once-per.ts'
 import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { Field } from './table.ts'
 import type { AddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
@@ -18,7 +19,7 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
     case 'source-not-among':
       return !condition.cidrs.some((cidr) => contains(cidr, packet.source))
     case 'in-set':
-      return table.sets.get(condition.set)?.elements.includes(keyOf(condition.fields, packet)) === true
+      return membersOf(table.sets.get(condition.set)?.elements ?? []).has(keyOf(condition.fields, packet))
     case 'local-address':
       return isLocalAddress(packet.machine, address(condition.field))
     case 'in-interface': {
@@ -46,6 +47,8 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
       return packet.protocol === condition.protocol
   }
 }
+
+const membersOf = oncePer((elements: readonly string[]) => new Set(elements))
 
 /** The packet's key in a set or map. */
 export function keyOf(fields: readonly Field[], packet: PacketState): string {

@@ -18,7 +18,11 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
   )
   if (items === undefined) return undefined
   const fields = parseFields(keyType)
-  if (valueType === undefined) return { kind: 'set', name, fields, hasRanges, elements: items.map(({ key }) => key) }
+  if (valueType === undefined) {
+    const timeout = after(/^timeout /)
+    const elements = items.map(({ key }) => key)
+    return { kind: 'set', name, fields, hasRanges, elements, ...(timeout && { timeoutSeconds: secondsOf(timeout) }) }
+  }
   if (valueType === 'verdict') {
     const elements = complete(
       items.map(({ value, ...element }) => {
@@ -35,6 +39,13 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     }),
   )
   return elements && { kind: 'map', name, protocol: /(\w+) dport/.exec(keyType)?.[1] ?? '', fields, elements }
+}
+
+/** Such as `3h`, `1m30s` or `10800s`. */
+function secondsOf(text: string): number {
+  const [, days = 0, hours = 0, minutes = 0, seconds = 0] =
+    /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?/.exec(text) ?? []
+  return ((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)
 }
 
 const knownLine = /^(?:(?:type|typeof|flags|size|timeout|gc-interval|policy) .*|counter|auto-merge|elements = \{.*\})$/

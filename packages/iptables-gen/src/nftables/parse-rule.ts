@@ -91,6 +91,8 @@ const conditions: readonly Form<TraceableCondition>[] = [
     /^meta mark & (0x[\da-f]+) (?:(==)|!=) 0x0+ /,
     ([mark, isZero]) => negatedIf(isZero, { kind: 'marked', mark: Number(mark) }),
   ],
+  // nft lists a test of the highest bit as a prefix.
+  [/^meta mark (!= )?0x0+\/1 /, ([not]) => negatedIf(not ? undefined : '==', { kind: 'marked', mark: 2 ** 31 })],
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
   [

@@ -1,5 +1,6 @@
 // Follows a packet through the hooks of a table of nftables mode. Random picks are enumerated with their probabilities.
 
+import { oncePer } from '../once-per.ts'
 import { enterPacket, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
@@ -48,13 +49,17 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
   return [...denied, ...accepted.map((branch): NftPath => ({ ...branch, verdict: 'accept' }))]
 }
 
+const baseChains = oncePer(({ chains }: TraceableTable) =>
+  [...chains.values()].filter(({ hook }) => hook !== undefined),
+)
+
 function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],
   start: readonly Branch[],
   denied: NftPath[],
 ): readonly Branch[] {
-  const bases = [...table.chains.values()].filter((chain) => chain.hook?.hook === hook)
+  const bases = baseChains(table).filter((chain) => chain.hook?.hook === hook)
   bases.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
   let open = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))
   for (const base of bases) {

@@ -1,10 +1,11 @@
 // Runs a packet through one nftables chain and those that it leads to, along every path.
 
-import { type Explanation, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { oncePer } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import { holds, keyOf } from './match-packet.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
-import type { NftSlot, Statement, Translation, Verdict } from './table.ts'
+import type { NftElement, NftSlot, Statement, Translation, Verdict } from './table.ts'
 import type { TraceableChain, TraceableStatement, TraceableTable } from './traceable.ts'
 
 /** One path so far. */
@@ -96,7 +97,7 @@ function act(action: TraceableStatement, step: Explanation, before: Branch, walk
       return [{ branch, end: 'returned' }]
     case 'vmap': {
       const key = keyOf(action.fields, packet)
-      const element = walk.table.maps.get(action.map)?.elements.find((one) => one.key === key)
+      const element = elementsByKey(walk.table.maps.get(action.map)?.elements ?? []).get(key)?.[0]
       if (element === undefined) return [through(before)]
       return follow(element.verdict, withStep(before, { ...step, why: printNftElement(element) }), walk)
     }
@@ -121,6 +122,8 @@ function act(action: TraceableStatement, step: Explanation, before: Branch, walk
       return [through(before)]
   }
 }
+
+const elementsByKey = oncePer((elements: readonly NftElement[]) => groupBy(elements, ({ key }) => key))
 
 function follow(verdict: Verdict, branch: Branch, { table, callers }: Walk): readonly Result[] {
   if (verdict.kind === 'drop') return [{ branch, end: 'drop' }]

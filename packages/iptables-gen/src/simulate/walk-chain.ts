@@ -8,6 +8,7 @@ import type { Table } from '../ruleset/ruleset.ts'
 import type { Effect } from '../target/define.ts'
 import { targetDefinition } from '../target/registry.ts'
 import { type Assumed, assumeAll, assumeNotAll, claimOf } from './assumptions.ts'
+import { candidateRules } from './candidate-rules.ts'
 import type { Stage } from './hooks.ts'
 import { type TraceStep, unmodelledTarget } from './trace.ts'
 
@@ -53,7 +54,7 @@ export function walkChain(
   if (depth > maxDepth) throw new Error(`chains are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
   let open: Branch[] = [start]
-  for (const [i, rule] of chain.rules.entries()) {
+  for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
     if (open.length === 0) break
     const next: Branch[] = []
     for (const branch of open) {

@@ -76,14 +76,11 @@ export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, '
     }
   const askers = [recording(createAsker(old, now, scope)), recording(createAsker(now, old, scope))] as const
   const findings = sampleRequests(samples, isAsked).flatMap((questions) =>
-    firstOfEach(
-      judgeHost(questions, askers, () => portsOfWorkloads(old.input)),
-      (judged) => {
-        const { section, protection, before, after } = judged.finding
-        const texts = `${before} ${after}`.replaceAll(/ as \w+ \S+|:\/\/\S+/g, '')
-        return [section, protection, judged.old.rule?.source, judged.now.rule?.source, texts, isPreflight(judged)]
-      },
-    ),
+    firstOfEach(judgeHost(questions, askers, { oldWorkloads: () => portsOfWorkloads(old.input) }), (judged) => {
+      const { section, protection, before, after } = judged.finding
+      const texts = `${before} ${after}`.replaceAll(/ as \w+ \S+|:\/\/\S+/g, '')
+      return [section, protection, judged.old.rule?.source, judged.now.rule?.source, texts, isPreflight(judged)]
+    }),
   )
   return { findings, reachedRules }
 }

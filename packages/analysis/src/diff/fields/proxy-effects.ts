@@ -9,7 +9,6 @@ import {
   familyBits,
   type Ip,
   type IpFamily,
-  joinHostPort,
   keyOf,
   parseIp,
   printRef,
@@ -20,6 +19,7 @@ import {
 import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
+import { frontEnds, outsideAddress } from '../questions/front-ends.ts'
 import type { Effect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { flattenValue, nothing } from '../report/flatten-value.ts'
@@ -112,7 +112,7 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: A
   const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
   const clients: readonly (readonly [string, Ip | undefined])[] = [
     ['from a pod', podIp],
-    ['from outside', parseIp(family === 4 ? '198.51.100.254' : '2001:db8:ffff::fe')],
+    ['from outside', outsideAddress(family)],
   ]
   const packets = ports.flatMap((view) =>
     frontEnds(view, node).flatMap(({ ip, port, name }) =>
@@ -157,19 +157,6 @@ function nodeFor(
   const ip = parseIp(assumedNodeIps[family])
   const own = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
   return { ip, name: node?.metadata?.name ?? 'a node without endpoints', localAddresses: [...known, ...own] }
-}
-
-interface FrontEnd {
-  readonly ip: Ip
-  readonly port: number
-  readonly name: string
-}
-
-function frontEnds({ facts }: PortView, node: AskedNode): FrontEnd[] {
-  const { clusterIp, externalIps, vips, port, nodePort } = facts
-  const atPort = [clusterIp, ...externalIps, ...vips].map((ip) => ({ ip, port, name: joinHostPort(ip.text, port) }))
-  if (nodePort === undefined || node.ip === undefined) return atPort
-  return [...atPort, { ip: node.ip, port: nodePort, name: `node port ${nodePort} of ${node.name}` }]
 }
 
 /** Facts of a Service port as people know them; one that is not here is told by its own name. */

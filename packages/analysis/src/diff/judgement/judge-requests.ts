@@ -29,7 +29,7 @@ interface Sent {
 export function judgeHost(
   { hostname, sockets, requests }: HostQuestions,
   [askOld, askNew]: readonly [AskRequest, AskRequest],
-  oldWorkloads?: Circumstances['oldWorkloads'],
+  known: Pick<Circumstances, 'oldWorkloads' | 'isExact'>,
 ): readonly JudgedRequest[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly Sent[] =>
@@ -51,7 +51,7 @@ export function judgeHost(
   const past: Circumstances = {
     kind: 'entry',
     hasLedTo: (path, backend) => published.has(`${path} ${printBackend(backend)}`),
-    ...(oldWorkloads && { oldWorkloads }),
+    ...known,
   }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(waysOfBoth)).flatMap((client) =>

@@ -25,6 +25,8 @@ export interface Circumstances {
   readonly kind: 'entry' | 'policy' | 'function'
   /** For `policy`: the client stands for everybody, or for those whom the old side names as an exception. */
   readonly isUnwelcome?: boolean
+  /** Two refusals that differ are a change, although the client stays out. */
+  readonly isExact?: boolean
   /** For a request: its scheme, and whether the same client gets in with the other one, before and after. */
   readonly schemes?: { readonly isSecure: boolean; readonly wasOtherOpen: boolean; readonly isOtherOpen: boolean }
   /** Whether a rule of the old side with this path has led some request of the host to this backend. */
@@ -42,13 +44,13 @@ export function judge(old: Answer, now: Answer, circumstances: Circumstances): r
       ? { section, protection, before, after }
       : { section, protection, before: old.text, after: now.text }
   }
-  const { kind, schemes, isUnwelcome } = circumstances
+  const { kind, schemes, isUnwelcome, isExact } = circumstances
   if (schemes && isOnlyDefaultCertificate(old, now, schemes)) return []
   if (mayGetIn(old) && now.doubts?.some((doubt) => !old.doubts?.includes(doubt))) return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
     if (mayGetIn(now)) return judgeAdmitted(old, now, circumstances)
-    const isSameRefusal = old.text === now.text || (old.barrier ?? now.barrier) !== undefined
+    const isSameRefusal = old.text === now.text || (!isExact && (old.barrier ?? now.barrier) !== undefined)
     return isSameRefusal ? [] : [finding('changes')]
   }
 

@@ -1,0 +1,58 @@
+// `kubewire dns compare`: the answers of a running server against those of coredns-ts for the same objects.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { compareDns, type DnsComparePorts } from '@kubewire/analysis/internal'
+import { type Ip, parseIp } from '@kubewire/kube-model'
+import { type Command, defineCommand } from '../command.ts'
+import { comparisonFlags, comparisonReporter } from '../compare/compare-command.ts'
+import { createDnsClient } from '../compare/dns-client.ts'
+import { UsageError } from '../exit-code.ts'
+import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
+import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
+import { inputFlags, readInput } from '../input/read-input.ts'
+
+const flags = {
+  ...inputFlags,
+  ...clusterFlags,
+  ...dnsFlags,
+  ...pluginFlags,
+  server: { kind: 'string', default: '', help: 'the IP address of the DNS server to ask, with :PORT unless it is 53' },
+  tcp: { kind: 'bool', default: false, help: 'ask over TCP only, as kubectl port-forward needs' },
+  rate: { kind: 'int', default: 100, help: 'the most queries to send in a second' },
+  ...comparisonFlags,
+} as const
+
+/** The command. */
+export const command: Command = defineCommand({
+  usage: '--server ADDRESS (-f FILE | --context NAME) [flags]',
+  flags,
+  run: async ({ values, output }) => {
+    const report = comparisonReporter(values.output, output)
+    const server = serverOf(values.server)
+    if (values.rate < 1) throw new UsageError(`expected --rate of 1 or more, found ${values.rate}`)
+    const input = await readInput(values, output)
+    const corefile = await corefileFor(input.snapshot, values, output)
+    let reads = 0
+    const read: DnsComparePorts['read'] = async () => ({
+      input: reads++ > 0 && namesCluster(values) ? await readInput(values, { ...output, note: () => {} }) : input,
+      corefile,
+    })
+    const client = createDnsClient({ ...server, usesTcp: values.tcp, queriesPerSecond: values.rate })
+    try {
+      const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
+      return report(await compareDns({ read, ask: client.ask, sleep, progress }), input.problems)
+    } finally {
+      client.close()
+    }
+  },
+})
+
+/** A name is not accepted: looking it up would ask another server. */
+function serverOf(text: string): { readonly ip: Ip; readonly port: number } {
+  const [, host = text, digits = '53'] = /^\[(.*)\](?::(\d+))?$/.exec(text) ?? /^([^:]*):(\d+)$/.exec(text) ?? []
+  const [ip, port] = [parseIp(host), Number(digits)]
+  if (ip !== undefined && port >= 1 && port <= 65_535) return { ip, port }
+  throw new UsageError(
+    `expected --server with an IP address such as 10.96.0.10 or 127.0.0.1:5353, found ${JSON.stringify(text)}`,
+  )
+}

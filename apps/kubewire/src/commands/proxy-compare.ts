@@ -1,0 +1,39 @@
+// `kubewire proxy compare`: a node's saved rules against those that kube-proxy-ts would install there.
+
+import { compareProxy } from '@kubewire/analysis/internal'
+import { type Command, defineCommand } from '../command.ts'
+import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
+import { UsageError } from '../exit-code.ts'
+import { clusterFlags } from '../input/cluster-flags.ts'
+import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
+import { inputFlags, readInput } from '../input/read-input.ts'
+
+const flags = {
+  ...inputFlags,
+  ...clusterFlags,
+  ...proxyFlags,
+  ...layoutFlags,
+  node: { kind: 'string', default: '', help: 'the node on which the rules were saved' },
+  rules: {
+    kind: 'string',
+    default: '',
+    help: 'a file (or -) with the output of iptables-save and ip6tables-save, or of nft list ruleset',
+  },
+  ...comparisonFlags,
+} as const
+
+/** The command. */
+export const command: Command = defineCommand({
+  usage: '--rules FILE --node NAME (-f FILE | --context NAME) [flags]',
+  flags,
+  run: async ({ values, output }) => {
+    const report = comparisonReporter(values.output, output)
+    if (values.node === '') throw new UsageError('expected --node NAME')
+    const rules = await readDump('--rules', values.rules, values.filename, output)
+    const settings = await readProxySettings(values, output)
+    const input = await readInput(values, output)
+    const isPartial = values.namespace !== '' || values.selector !== ''
+    const progress = (text: string): void => output.progress?.(text)
+    return report(compareProxy(input, { ...settings, rules, isPartial, progress }), input.problems)
+  },
+})

@@ -1,0 +1,47 @@
+// What the `compare` commands share: reading a dump, printing the result, and the exit code.
+
+import { type Comparison, printComparison } from '@kubewire/analysis/internal'
+import type { Problem } from '@kubewire/kube-model'
+import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
+import { readText } from '../input/read-text.ts'
+import { type Output, reportShown } from '../output/output.ts'
+
+/** The flag that chooses the format. */
+export const comparisonFlags = {
+  output: { kind: 'string', default: 'text', help: 'text, markdown or json', shorthand: 'o' },
+} as const
+
+/**
+ * Checks the format at once, and returns the function that prints a result and gives its exit code.
+ *
+ * @throws UsageError when the format is unknown
+ */
+export function comparisonReporter(
+  format: string,
+  output: Output,
+): (result: Comparison, problems: readonly Problem[]) => ExitCode {
+  if (format !== 'text' && format !== 'markdown' && format !== 'json')
+    throw new UsageError('expected -o text, markdown or json')
+  return (result, problems) => {
+    output.data(printComparison(result, format, output.isVerbose ? Number.POSITIVE_INFINITY : undefined))
+    const code = reportShown(output, problems)
+    return code === exitCode.fine && result.counts.different + result.counts.notCompared > 0 ? exitCode.findings : code
+  }
+}
+
+/**
+ * Reads the file that a flag names.
+ *
+ * @throws UsageError when the flag is missing, or standard input also holds the objects
+ */
+export async function readDump(
+  flag: string,
+  fileName: string,
+  objectFiles: readonly string[],
+  output: Output,
+): Promise<{ readonly text: string; readonly fileName: string }> {
+  if (fileName === '') throw new UsageError(`expected ${flag} FILE`)
+  if (fileName === '-' && objectFiles.includes('-'))
+    throw new UsageError(`expected standard input to be used once, found ${flag} - and -f -`)
+  return { text: await readText(fileName, output), fileName }
+}

@@ -1,0 +1,134 @@
+// Queries to one DNS server and to nothing else, at a limited rate.
+
+import { randomInt } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { connect } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ConnectionPool, type Query, type Reply, type UpstreamEvents, type UpstreamSocket } from '@kubewire/dns-core'
+import { type Ip, joinHostPort } from '@kubewire/kube-model'
+import { ClusterError } from '../exit-code.ts'
+
+/** The server, and how it is asked. */
+export interface DnsClientOptions {
+  readonly ip: Ip
+  readonly port: number
+  /** Without it, TCP is used only after a truncated reply. */
+  readonly usesTcp: boolean
+  readonly queriesPerSecond: number
+}
+
+/** A client of one server. */
+export interface DnsClient {
+  /**
+   * The reply, or why there is none.
+   *
+   * @throws ClusterError when the server has never replied, or has stopped
+   */
+  ask(query: Query): Promise<Reply | string>
+  close(): void
+}
+
+const timeoutMs = 2000
+const tries = 3
+const mostFailuresInARow = 10
+const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
+
+/** Connects with the first query. */
+export function createDnsClient(options: DnsClientOptions): DnsClient {
+  const pools = { udp: poolOf('udp', options), tcp: poolOf('tcp', options) }
+  const waitForTurn = pacer(options.queriesPerSecond)
+  let failuresLeft = 1
+  return {
+    async ask(query) {
+      let network: keyof typeof pools = options.usesTcp ? 'tcp' : 'udp'
+      let error = ''
+      for (let failed = 0; failed < tries && failuresLeft > 0; ) {
+        await waitForTurn()
+        const result = await pools[network].exchange({ ...query, edns }, timeoutMs)
+        if (result.kind === 'error') {
+          error = result.error
+          failed++
+        } else if (result.reply.truncated && network === 'udp') network = 'tcp'
+        else {
+          failuresLeft = mostFailuresInARow
+          return result.reply
+        }
+      }
+      if (--failuresLeft > 0) return error
+      const hint = options.usesTcp ? '' : '; kubectl port-forward needs --tcp'
+      throw new ClusterError(
+        `the DNS server ${joinHostPort(options.ip.text, options.port)} does not reply: ${error}${hint}`,
+      )
+    },
+    close() {
+      failuresLeft = 0
+      for (const pool of Object.values(pools)) pool.close()
+    },
+  }
+}
+
+/** Time that is not used is not saved up, so a pause is followed by no burst. */
+export function pacer(
+  perSecond: number,
+  clock = { nowMs: () => performance.now(), sleep: (ms: number): Promise<unknown> => sleep(ms) },
+): () => Promise<void> {
+  let nextMs = 0
+  return async () => {
+    const nowMs = clock.nowMs()
+    const turnMs = Math.max(nextMs, nowMs)
+    nextMs = turnMs + 1000 / perSecond
+    if (turnMs - nowMs >= 1) await clock.sleep(turnMs - nowMs)
+  }
+}
+
+function poolOf(network: 'udp' | 'tcp', options: DnsClientOptions): ConnectionPool {
+  return new ConnectionPool(
+    {
+      network,
+      remote: joinHostPort(options.ip.text, options.port),
+      maxConnections: 8,
+      dial: (events) => (network === 'udp' ? dialUdp : dialTcp)(options, events),
+      randomId: () => randomInt(65_536),
+      countUse: () => {},
+      nowMs: () => performance.now(),
+      schedule(ms, run) {
+        const timer = setTimeout(run, ms)
+        return () => clearTimeout(timer)
+      },
+    },
+    { useTcp: network === 'tcp', timeoutMs, expireMs: 5000, maxIdle: 0 },
+  )
+}
+
+function dialUdp({ ip, port }: DnsClientOptions, events: UpstreamEvents): UpstreamSocket {
+  const socket = createSocket(ip.family === 4 ? 'udp4' : 'udp6')
+  socket.on('message', events.onMessage).on('error', events.onError)
+  const connected = new Promise((resolve) => socket.once('connect', resolve).connect(port, ip.text))
+  return {
+    send(message) {
+      const copy = message.slice()
+      connected.then(() => socket.send(copy)).catch(events.onError)
+    },
+    localAddress: () => undefined,
+    close: () => socket.close(),
+  }
+}
+
+function dialTcp({ ip, port }: DnsClientOptions, events: UpstreamEvents): UpstreamSocket {
+  const socket = connect({ host: ip.text, port, noDelay: true })
+  let received = Buffer.alloc(0)
+  socket.on('error', events.onError).on('end', () => events.onError(new Error('EOF')))
+  socket.on('data', (chunk: Buffer) => {
+    received = Buffer.concat([received, chunk])
+    while (received.length >= 2 && received.length >= 2 + received.readUInt16BE()) {
+      const end = 2 + received.readUInt16BE()
+      events.onMessage(received.subarray(2, end))
+      received = received.subarray(end)
+    }
+  })
+  return {
+    send: (message) => socket.write(Buffer.concat([Uint8Array.of(message.length >> 8, message.length), message])),
+    localAddress: () => undefined,
+    close: () => socket.destroy(),
+  }
+}

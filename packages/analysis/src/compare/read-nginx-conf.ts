@@ -1,0 +1,99 @@
+// ingress-nginx's nginx.conf, for `ingress compare`: its tree, the requests that it suggests, and what its Lua does.
+
+import { printProblem } from '@kubewire/kube-model'
+import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
+import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
+import { pathSample, type Sample } from '../diff/questions/sample-requests.ts'
+import { InputError } from '../errors.ts'
+import type { Dump } from './comparison.ts'
+
+/**
+ * Reads the file. Its calls of Lua files become blocks, which the simulator hands to `upstreamLua`.
+ *
+ * @throws InputError when it is cut off, or ingress-nginx did not write it
+ */
+export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
+  const { value: tree, problems } = parseConfig(text, fileName)
+  const error = problems.find(({ severity }) => severity === 'error')
+  if (error !== undefined)
+    throw new InputError(`cut off, or no nginx.conf: ${printProblem({ ...error, fallback: '' })}`)
+  const nodes = sourceTree(tree).map(withLuaBlocks)
+  if (
+    !serversOf(nodes).some(({ children }) =>
+      children.some((location) => location.children.some(({ code }) => code?.includes(rewriteCode))),
+    )
+  )
+    throw new InputError(
+      `${fileName}: expected the nginx.conf of ingress-nginx, found no location that runs its Lua code`,
+    )
+  return nodes
+}
+
+const rewriteCode = 'lua_ingress.rewrite('
+
+function withLuaBlocks(node: SourceNode): SourceNode {
+  const { name, args, children } = node
+  const runs = (file: string): boolean =>
+    name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
+  if (runs('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${rewriteCode})` }
+  if (runs('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
+  if (runs('ngx_srv_redirect'))
+    return { ...node, name: 'set', args: [args[0] ?? '', `$scheme://${args[2]}:$server_port$slashless_uri`] }
+  if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.map(withLuaBlocks) }
+  return { ...node, children: [...children.map(withLuaBlocks), ...slashlessUri] }
+}
+
+const slashlessUri = sourceTree(
+  parseConfig('map $request_uri $slashless_uri { "~^(.*)/$" $1; default $request_uri; }', '').value,
+)
+
+/** Whether a Lua block is one of the controllers' own, whose effect is simulated. */
+export function isKnownScript({ code = '' }: SourceNode): boolean {
+  return code.includes(rewriteCode) || code.trim().startsWith('kubewire.')
+}
+
+/**
+ * ingress-nginx's redirect to HTTPS, by the twin of our own. The certificates and the status code are not in its
+ * nginx.conf, so they are those of the model. Before 1.12 the settings are arguments of the call, since then variables.
+ */
+export function upstreamLua(model: Model, httpsPort: number): LuaPort {
+  return (code, state) => {
+    if (!code.includes(rewriteCode)) return undefined
+    const isOn = (name: string): boolean => state.values.get(name) === 'true' || code.includes(` ${name} = true`)
+    const wish = isOn('force_ssl_redirect') ? 'force' : isOn('ssl_redirect') ? 'tls' : 'off'
+    const values = new Map(state.values)
+      .set('ssl_redirect', isOn('force_no_ssl_redirect') ? 'off' : wish)
+      .set('redirect_slash', isOn('preserve_trailing_slash') ? 'keep' : '')
+      .set('redirect_port', isOn('use_port_in_redirects') ? String(httpsPort) : '')
+      .set('redirect_code', String(model.settings['http-redirect-code']))
+    const effect = modelLua(model)('kubewire.rewrite()', { ...state, values })
+    return effect?.kind === 'answer' && effect.location !== undefined ? effect : undefined
+  }
+}
+
+/** The server blocks of a configuration. */
+export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
+  return inForce([httpLevel(nodes)], 'server')
+}
+
+/** Every name and location of the file, so that a host or path that only it has is asked for too. */
+export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
+  return serversOf(nodes).flatMap(({ children }) => {
+    const names = inForce([children], 'server_name').flatMap(({ args }) => args)
+    const locations = inForce([children], 'location').filter(
+      (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
+    )
+    return names.flatMap((name) => {
+      const host = name.replace(
+        /^~\^\(\?<subdomain>\[\\w-\]\+\)(.*)\$$/,
+        (_, rest: string) => `*${rest.replaceAll('\\', '')}`,
+      )
+      const paths = locations.length === 0 ? [['/']] : locations.map(({ args }) => args)
+      return paths.map((args) => pathSample(host, args.at(-1) ?? '/', args[0]?.startsWith('~') ?? false, false))
+    })
+  })
+}
+
+function isNotForClients({ name }: SourceNode): boolean {
+  return name === 'internal' || name === 'stub_status'
+}

@@ -1,0 +1,27 @@
+// Where packets for a Service port are sent, and who sends them from outside.
+
+import type { PortView } from '@kubewire/iptables-gen'
+import { type Ip, type IpFamily, joinHostPort, parseIp } from '@kubewire/kube-model'
+
+/** An address and port at which a Service port is served. */
+export interface FrontEnd {
+  readonly ip: Ip
+  readonly port: number
+  readonly name: string
+}
+
+/** The cluster IP, the external and load balancer IPs, and the node port at the address of `node`. */
+export function frontEnds(
+  { facts }: PortView,
+  node: { readonly ip: Ip | undefined; readonly name: string },
+): readonly FrontEnd[] {
+  const { clusterIp, externalIps, vips, port, nodePort } = facts
+  const atPort = [clusterIp, ...externalIps, ...vips].map((ip) => ({ ip, port, name: joinHostPort(ip.text, port) }))
+  if (nodePort === undefined || node.ip === undefined) return atPort
+  return [...atPort, { ip: node.ip, port: nodePort, name: `node port ${nodePort} of ${node.name}` }]
+}
+
+/** A client outside the cluster, in a range that is reserved for documentation. */
+export function outsideAddress(family: IpFamily): Ip {
+  return parseIp(family === 4 ? '198.51.100.254' : '2001:db8:ffff::fe') as Ip
+}

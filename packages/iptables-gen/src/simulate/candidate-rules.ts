@@ -1,0 +1,32 @@
+// The rules of a long chain that a packet can match. Without this, each packet walks past the rules of every Service.
+
+import { familyBits, groupBy } from '@kubewire/kube-model'
+import { oncePer } from '../once-per.ts'
+import type { PacketState } from '../packet.ts'
+import type { Rule } from '../ruleset/rule.ts'
+
+const shortChain = 32
+
+/** Rules with their indexes, in order. A rule that changes the destination also ends the chain. */
+export function candidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
+  const { destination, destinationPort, isDestinationUnknown } = packet
+  if (rules.length <= shortChain || isDestinationUnknown || destinationPort === undefined) return rules.entries()
+  const index = indexOf(rules)
+  return [undefined, destination.text, destinationPort].flatMap((key) => index.get(key) ?? []).sort(([a], [b]) => a - b)
+}
+
+const indexOf = oncePer((rules: readonly Rule[]) =>
+  groupBy(rules.entries(), ([, rule]) => soleDestination(rule).address ?? soleDestination(rule).port),
+)
+
+/** The one destination address and the one port that a rule requires, where it does. */
+export function soleDestination({ matches }: Rule): { readonly address?: string; readonly port?: number } {
+  const sole: { address?: string; port?: number } = {}
+  for (const match of matches) {
+    if (match.kind === 'destination' && !match.negated && match.cidr.bits === familyBits(match.cidr.family))
+      sole.address = match.cidr.address.text
+    const range = match.kind === 'ports' ? match.destination : undefined
+    if (range !== undefined && !range.negated && range.first === range.last) sole.port = range.first
+  }
+  return sole
+}
