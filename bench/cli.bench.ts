@@ -12,7 +12,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createResolver } from '@kubewire/dns-core'
 import { printYaml } from '@kubewire/kube-model/manifest'
-import { upstreamConfig, upstreamLocation, upstreamServer } from '../packages/analysis/src/testing/nginx-conf.ts'
 import { bundleEntry } from '../tools/build/bundle-entry.mjs'
 
 interface Cost {
@@ -144,13 +143,8 @@ async function compareCost(row: string, count: number): Promise<Cost> {
       stdio: ['ignore', 'pipe', 'ignore'],
     })
   if (row === 'compare ingress') {
-    const servers = Array.from({ length: count }, (_, i) =>
-      upstreamServer(
-        `app${i}.example.org`,
-        upstreamLocation('"/"', `ns${i % 20}-app${i}-80`, 'proxy_set_header X-Other $host;\n'.repeat(50)),
-      ),
-    )
-    write('dump', upstreamConfig(servers.join('')))
+    const servers = Array.from({ length: count }, (_, i) => upstreamServer(i))
+    write('dump', `http {\n${servers.join('')}}\n`)
     return compare('ingress compare --config dump')
   }
   if (row !== 'compare dns') {
@@ -223,6 +217,21 @@ function report(name: string, small: Cost, large: Cost): void {
   const pair = (key: keyof Cost): string =>
     `${small[key].toFixed(1)} → ${large[key].toFixed(1)} (×${(large[key] / small[key]).toFixed(1)})`
   console.log(`${name.padEnd(18)} CPU s ${pair('cpuSeconds').padEnd(22)} MiB ${pair('peakMiB')}`)
+}
+
+/** With about as many directives as ingress-nginx writes. */
+function upstreamServer(i: number): string {
+  const { name, namespace } = metadataOf(i)
+  return `server { server_name ${name}.example.org; listen 80; listen 443 ssl;
+    location / {
+      set $ssl_redirect true;
+      set $pass_access_scheme $scheme;
+      set $proxy_upstream_name ${namespace}-${name}-80;
+      rewrite_by_lua_file /etc/nginx/lua/nginx/ngx_rewrite.lua;
+      ${'proxy_set_header X-Other $host;\n'.repeat(55)}
+      proxy_pass http://upstream_balancer;
+    }
+  }\n`
 }
 
 function metadataOf(i: number): { name: string; namespace: string; labels: { app: string } } {

@@ -28,6 +28,7 @@ const tls = { tls: [{ hosts: [host] }] }
 
 it.each([
   ['a plain host', site(), objects()],
+  ['the www name of no host', site() + upstreamServer('www._', www), objects()],
   ['TLS', site(), objects({}, tls)],
   ['TLS without a redirect', site('set $ssl_redirect "false";'), objects({ 'ssl-redirect': 'false' }, tls)],
   ['a forced redirect', site('set $force_ssl_redirect "true";'), objects({ 'force-ssl-redirect': 'true' })],

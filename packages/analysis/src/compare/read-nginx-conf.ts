@@ -79,7 +79,9 @@ export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
 /** Every name and location of the file, so that a host or path that only it has is asked for too. */
 export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   return serversOf(nodes).flatMap(({ children }) => {
-    const names = inForce([children], 'server_name').flatMap(({ args }) => args)
+    const names = inForce([children], 'server_name')
+      .flatMap(({ args }) => args)
+      .filter(isHostName)
     const locations = inForce([children], 'location').filter(
       (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
     )
@@ -92,6 +94,11 @@ export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
       return paths.map((args) => pathSample(host, args.at(-1) ?? '/', args[0]?.startsWith('~') ?? false, false))
     })
   })
+}
+
+/** `from-to-www-redirect` on a rule without a host gives a name that no client sends. */
+function isHostName(name: string): boolean {
+  return name !== 'www._'
 }
 
 function isNotForClients({ name }: SourceNode): boolean {

@@ -17,7 +17,7 @@ import { diffGateways } from './fields/gateway-effects.ts'
 import { ingressChanges } from './fields/ingress-effects.ts'
 import { proxyChanges } from './fields/proxy-effects.ts'
 import type { JudgedRequest } from './judgement/judge-requests.ts'
-import { diffEffects, type EffectChange, sortedChanges } from './report/effect.ts'
+import { diffEffects, type EffectChange } from './report/effect.ts'
 import { changedObjects } from './uncompared/not-modelled.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
 
@@ -71,7 +71,7 @@ export function ingressResult(
   const comparesOthers = options.ingressClass === undefined
   const others = [...old.others, ...now.others].map(keyOf)
   const changes = [
-    ...sortedChanges([...ingressChanges(old, now), ...requests.ofIngresses]),
+    ...ingressChanges(old, now),
     ...diffEffects(foreignEffects(old, comparesOthers), foreignEffects(now, comparesOthers)),
   ]
   const hasSettings = [old, now].some(({ snapshot, translation }) =>

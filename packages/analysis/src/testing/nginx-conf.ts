@@ -1,4 +1,4 @@
-// Small files in the shape of ingress-nginx's nginx.conf, written for these tests and for the benchmark.
+// Small files in the shape of ingress-nginx's nginx.conf, written for these tests.
 
 /** A location that leads to a backend, such as `shop-tea-80`. `more` are further directives. */
 export function upstreamLocation(match: string, backend: string, more = ''): string {

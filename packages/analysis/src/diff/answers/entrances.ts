@@ -92,7 +92,7 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
 }
 
 /** The simulation stops at a missing password. Whether the client has a valid one is decided later. */
-export function withPassword(request: SimulatedRequest): SimulatedRequest {
+function withPassword(request: SimulatedRequest): SimulatedRequest {
   return { ...request, headers: { authorization: 'Basic x', ...request.headers } }
 }
 

@@ -1,20 +1,28 @@
 import { describe, expect, it } from 'vitest'
+import { findController } from '../../input/find-controller.ts'
+import { toInput } from '../../input/to-input.ts'
 import { told } from '../../testing/changes.ts'
 import { ingress, service, slice } from '../../testing/objects.ts'
-import { diffIngress } from '../diff.ts'
+import { ingressChanges } from './ingress-effects.ts'
 
 const served = (name, ...addresses) => [service(name), slice(name, addresses)]
 const base = [...served('tea', '10.0.0.1'), ...served('milk', '10.0.0.2')]
-const changes = (before, after) => diffIngress(...[before, after].map((objects) => [...base, objects].flat())).changes
+const changes = (before, after) =>
+  ingressChanges(...[before, after].map((objects) => findController(toInput([...base, objects].flat()))))
 const isRequest = ({ question }) => question.startsWith('GET ')
 const site = (paths, annotations, more) => ingress('x', paths, annotations, more)
 
 describe('a path that gets another backend', () => {
-  it('is told with its locations, and with a request', () => {
+  it('is told with its locations, and with a request for itself and one below it', () => {
+    const goes = (name, path, address) =>
+      `goes to default-${name}-80 as GET ${path}; backend default-${name}-80: one of ${address}:8080`
     const locations = '(prefix /a/, exact /a)'
     expect(told(changes(site(['/a Prefix tea']), site(['/a Prefix milk'])))).toEqual([
       `host shop.test | /a: backend | default-tea-80 ${locations} → default-milk-80 ${locations}`,
-      'host shop.test | GET http://shop.test/a | goes to tea:80 as GET /a → goes to milk:80 as GET /a',
+      ...['/a', '/a/below'].map(
+        (path) =>
+          `host shop.test | GET http://shop.test${path} | ${goes('tea', path, '10.0.0.1')} → ${goes('milk', path, '10.0.0.2')}`,
+      ),
     ])
   })
 
@@ -22,11 +30,16 @@ describe('a path that gets another backend', () => {
 
   it.each([
     ['/a Exact', {}, {}, ['http://shop.test/a']],
-    ['/a/ Prefix', {}, {}, ['http://shop.test/a/']],
-    ['/a/b/(.*) ImplementationSpecific', regex, {}, ['http://shop.test/a/b/x']],
-    ['/a.b/c[0-9]* ImplementationSpecific', regex, {}, ['http://shop.test/axb/c7']],
+    ['/a/ Prefix', {}, {}, ['http://shop.test/a/', 'http://shop.test/a/below']],
+    ['/a/b/(.*) ImplementationSpecific', regex, {}, ['http://shop.test/a/b/', 'http://shop.test/a/b/below']],
+    ['/a.b/c[0-9]* ImplementationSpecific', regex, {}, ['http://shop.test/a.b/c', 'http://shop.test/a.b/c/below']],
     ['/a Exact', {}, { host: '*.shop.test' }, ['http://any.shop.test/a']],
-    ['/a Exact', { 'ssl-redirect': 'false' }, { host: '' }, ['http://unknown.invalid/a']],
+    [
+      '/a Exact',
+      { 'ssl-redirect': 'false' },
+      { host: '' },
+      ['http://unknown.example.org/a', 'https://unknown.example.org/a'],
+    ],
     ['/a Exact', {}, { tls: [{ hosts: ['shop.test'] }] }, ['https://shop.test/a']],
   ])('%s with %j and %j is shown by %j', (path, annotations, more, urls) => {
     const found = changes(...['tea', 'milk'].map((name) => site([`${path} ${name}`], annotations, more))).filter(
@@ -59,15 +72,17 @@ describe('a backend', () => {
   const canary = ingress('y', ['/a Exact milk'], { canary: 'true', 'canary-weight': '50' })
   const subjects = (before, after) => changes(before, after).map(({ subject }) => subject)
 
-  it('tells its endpoints', () => {
+  it('tells its endpoints, and so do the requests to it', () => {
     expect(told(changes(front, [front, ...served('tea', '10.0.0.4', '10.0.0.3')]))).toEqual([
       'backend default-tea-80 | endpoints | 10.0.0.1:8080 → 10.0.0.3:8080, 10.0.0.4:8080',
+      expect.stringMatching(/^host shop\.test \| GET .*10\.0\.0\.1.* → .*10\.0\.0\.3/),
     ])
   })
 
-  it('of a canary tells its endpoints too', () => {
+  it('of a canary shows in the requests of the main path', () => {
     expect(subjects([front, canary], [front, canary, ...served('milk', '10.0.0.3')])).toEqual([
       'backend default-milk-80',
+      'host shop.test',
     ])
   })
 

@@ -1,10 +1,14 @@
-// The backend and the settings of every path of every host, and the endpoints of each backend.
+// Who serves requests, and with which settings: every path of every host, over HTTP and, where the host has TLS, HTTPS.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
+import { decideRequest } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../../input/find-controller.ts'
 import { unknownTargets } from '../../input/slices-of.ts'
+import { printAnswer } from '../../layers/ask-request.ts'
+import { explainDataPlane } from '../../layers/ingress-backend.ts'
+import { simulateIngress } from '../../layers/simulate-ingress.ts'
 import type { Effect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
@@ -36,16 +40,18 @@ function effectsAgainst(
   ]
 }
 
-/** A canary is attached to a backend, and shows among the settings of the paths that lead there. */
 function hostFacts(model: Model, server: Server | undefined): unknown {
   const backends = backendsByName(model)
-  const canaries = (server?.locations ?? []).flatMap(({ route }) => backends.get(route.backend)?.alternatives ?? [])
-  return [server, canaries.map((name) => [name, backends.get(name)?.canary])]
+  const names = (server?.locations ?? []).flatMap(({ route }) => [
+    route.backend,
+    ...(backends.get(route.backend)?.alternatives ?? []),
+  ])
+  return [server, names.map((name) => backends.get(name))]
 }
 
-/** The routes and settings of a model's hosts. */
+/** The routes and settings of a model's hosts, and a sample request for each scheme and path. */
 function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Effect[] {
-  return [...model.servers.flatMap(routeEffects), ...settingEffects(snapshot, model)]
+  return [...model.servers.flatMap(routeEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
 }
 
 function routeEffects({ host, locations }: Server): readonly Effect[] {
@@ -58,4 +64,37 @@ function routeEffects({ host, locations }: Server): readonly Effect[] {
       .map(([backend, own]) => `${backend} (${own.map(({ match, path }) => `${match} ${path}`).join(', ')})`)
       .join(', '),
   }))
+}
+
+function requestEffects(model: Model): readonly Effect[] {
+  return model.servers.flatMap(({ host, locations }) => {
+    const schemes = Object.hasOwn(model.tls.hosts, host) ? (['http', 'https'] as const) : (['http'] as const)
+    const name = host === '_' ? 'unknown.example.org' : host.replace(/^\*/, 'any')
+    const paths = new Set(locations.flatMap(({ route }) => examplesOf(route.rulePath, route.match)))
+    return schemes.flatMap((scheme) =>
+      [...paths].map((path): Effect => {
+        const request = { scheme, host: name, path }
+        const trace = simulateIngress(model, request)
+        const { backends: serving } = decideRequest(model, request, trace)
+        // The certificate is that of the host, whatever the path.
+        const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })
+        return {
+          subject: `host ${host}`,
+          question: `GET ${scheme}://${name}${path}`,
+          answer: [
+            printAnswer(model, trace.outcome, serving),
+            ...behind.map(({ where, what }) => `${where}: ${what}`),
+          ].join('; '),
+        }
+      }),
+    )
+  })
+}
+
+/** Request paths that a rule's path is about: itself, and something below a prefix; of an expression its plain start. */
+function examplesOf(path: string, match: Model['servers'][number]['locations'][number]['route']['match']): string[] {
+  if (match === 'exact') return [path]
+  if (match === 'prefix') return [path, `${path.replace(/\/$/, '')}/below`]
+  const [plain = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
+  return [plain, `${plain.replace(/\/$/, '')}/below`]
 }

@@ -82,7 +82,7 @@ export function diffEffects(before: readonly Effect[], after: readonly Effect[])
 }
 
 /** By subject and question. */
-export function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[] {
+function sortedChanges(changes: readonly EffectChange[]): readonly EffectChange[] {
   return changes.toSorted((a, b) => compareText(a.subject, b.subject) || compareText(a.question, b.question))
 }
 
