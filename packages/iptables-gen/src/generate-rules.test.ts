@@ -144,3 +144,9 @@ it('cannot plan without the filter table, but without one that it does not use',
   expect(() => generateRules([], unprinted('filter'))).toThrow('table filter')
   expect(generateRules([], unprinted('mangle')).command[0]).toBe('iptables-restore')
 })
+
+it('gives no rules to a Service whose source ranges are outside its spec', () => {
+  const { text, problems } = generateRules([{ ...web, loadBalancerSourceRanges: ['192.0.2.0/24'] }, slice])
+  expect(text).not.toContain('10.96.4.4')
+  expect(problems).toMatchObject([{ severity: 'error', path: 'loadBalancerSourceRanges' }])
+})

@@ -77,7 +77,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
     ...rest,
   })
-  const input = readObjects(objects, options)
+  const input = readObjects(objects, options, (key) => key === 'loadBalancerSourceRanges')
   const snapshot = snapshotOf(input.objects)
   const built = buildRuleset(snapshot, proxy)
   const problems = [

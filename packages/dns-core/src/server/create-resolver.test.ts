@@ -291,3 +291,8 @@ it('joins the messages of a zone transfer', async () => {
   const { answer } = createResolver(tea, { corefile: 'cluster.local {\nkubernetes\ntransfer {\nto *\n}\n}' })
   expect((await answer(query('AXFR', 'cluster.local'))).answers.map(({ type }) => type)).toContain('SRV')
 })
+
+it('names the option that gives forward its resolv.conf', () => {
+  const { problems } = createResolver([], { corefile: '. {\nforward . /etc/resolv.conf\n}' })
+  expect(problems[0].message).toContain('pass /etc/resolv.conf in the option files')
+})

@@ -31,8 +31,10 @@ export interface OfflineServer {
   close(): void
 }
 
+const resolvConf = '/etc/resolv.conf'
+
 /** Every machine has these, and most Corefiles read them without needing them for the cluster's names. */
-const machineFiles = ['/etc/hosts', '/etc/resolv.conf']
+const machineFiles = ['/etc/hosts', resolvConf]
 
 /** These fail to start only for lack of a file, and leave the names of the other plugins intact. */
 const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
@@ -61,7 +63,8 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     if (plugin.startError === undefined) continue
     const lacksFile = pluginsOfMachineFiles.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missing))
     if (!lacksFile) fail(`plugin/${name}: ${plugin.startError}`)
-    unstarted.push(warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError, 'CoreDNS would not start'))
+    const remedy = name === 'forward' && missing.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
+    unstarted.push(warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError + remedy, 'CoreDNS would not start'))
   }
   const plain = server.listeners.filter(({ scheme }) => scheme === 'dns')
   const listener =

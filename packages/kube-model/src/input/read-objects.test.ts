@@ -145,7 +145,7 @@ it('does not fall back to an earlier version of an object, which may lack its pr
 it('takes null for an absent value, except in a protection', () => {
   const configMap = (key) => ({ kind: 'ConfigMap', metadata: { name: key }, data: { [key]: null, open: 'a' } })
   const annotated = { kind: 'Ingress', metadata: { name: 'a', annotations: { guard: null } } }
-  const { problems } = readObjects([configMap('guard'), configMap('other'), annotated], {}, (key) => key !== 'other')
+  const { problems } = readObjects([configMap('guard'), configMap('other'), annotated], {}, (key) => key === 'guard')
   expect(problems.map(({ path }) => path)).toEqual(['data.guard', 'metadata.annotations.guard'])
   expect(readObjects(annotated).problems).toEqual([])
 })
@@ -157,4 +157,14 @@ it.each([
   ['GOOD\n---\nb: 1', 'b: 1'],
 ])('hands back the text of the broken document in %j', (text, source) => {
   expect(readObjects(text.replaceAll('GOOD', JSON.stringify(web))).unread).toMatchObject([{ source }])
+})
+
+it('says which of several texts is broken', () => {
+  const { problems } = readObjects([JSON.stringify(web), 'a: [', JSON.stringify(web)])
+  expect(problems).toMatchObject([{ position: { file: 'manifests #2' } }])
+})
+
+it('takes a key that also stands in its place for a copy, and not for a lost protection', () => {
+  const both = { ...web, metadata: { name: 'web', labels: { guard: 'a' } }, spec: { ...item.spec, guard: 'a' } }
+  expect(readObjects(both, {}, (key) => key === 'guard').problems).toEqual([])
 })

@@ -5,12 +5,12 @@ import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
 import { parseManifests } from '../manifest.ts'
-import type { ConfigMap } from '../objects/config-map.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import { receivedObjects } from '../received.ts'
+import { type IsProtection, misplacedProtections, nullProtections } from './lost-protections.ts'
 import type { ObjectSource } from './object-source.ts'
-import { rejection, typeProblems } from './object-types.ts'
+import { typeProblems } from './object-types.ts'
 
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
@@ -19,6 +19,8 @@ export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export interface Unread {
   readonly source: KubeObject | string
   readonly problem: Problem
+  /** It has a protection outside the field in which one is looked for. */
+  readonly hasMisplacedProtection?: boolean
 }
 
 /** What `readObjects` found. */
@@ -32,33 +34,38 @@ export interface ReadObjects {
 interface Findings {
   readonly unread: Unread[]
   readonly problems: Problem[]
+  /** How many texts have been read. */
+  texts: number
 }
 
 /**
  * The objects with the API server's defaults, and an error for each one that it could not decode. The last version of an
  * object counts, also if it cannot be read: an earlier one may lack its protection.
  *
- * @param isProtection - whether an annotation or ConfigMap key restricts access; `null` is then an error, not its absence
+ * @param isProtection - a key that restricts access is an error if it is `null` or in the wrong place
  */
 export function readObjects(
   source: ObjectSource,
   options: ClassOptions & { readonly isPreview?: boolean } = {},
-  isProtection: (key: string) => boolean = () => false,
+  isProtection: IsProtection = () => false,
 ): ReadObjects {
-  const findings: Findings = { unread: [], problems: [] }
+  const findings: Findings = { unread: [], problems: [], texts: 0 }
   const valid = new Map<string, KubeObject>()
   for (const [at, item] of [...flatten(source, findings)].entries()) {
     const received = receivedObjects([item], at)
     const object = received.objects[0]
+    const misplaced = misplacedProtections(item, isProtection)
     const problems =
-      object === undefined ? received.problems : [...nullProtection(item, isProtection), ...typeProblems(object)]
+      object === undefined
+        ? received.problems
+        : [...misplaced, ...nullProtections(item, isProtection), ...typeProblems(object)]
     findings.problems.push(...problems)
     const problem = problems.find(({ severity }) => severity === 'error')
     const identity = identityOf(object ?? item)
     if (problem === undefined) valid.set(identity, object ?? item)
     else {
       valid.delete(identity)
-      findings.unread.push({ source: item, problem })
+      findings.unread.push({ source: item, problem, ...(misplaced.length > 0 && { hasMisplacedProtection: true }) })
     }
   }
   const objects = appliedObjects([...valid.values()])
@@ -73,18 +80,10 @@ function identityOf({ apiVersion, kind, metadata }: KubeObject): string {
   return JSON.stringify([kind, isOtherService, metadata?.namespace ?? 'default', metadata?.name])
 }
 
-function nullProtection(object: ConfigMap, isProtection: (key: string) => boolean): readonly Problem[] {
-  const maps = { 'metadata.annotations': object.metadata?.annotations, data: object.data }
-  return Object.entries(maps).flatMap(([path, map]) =>
-    Object.entries(map ?? {})
-      .filter(([key, value]) => value === null && isProtection(key))
-      .map(([key]) => rejection(object, `${path}.${key}`, 'expected string, got null')),
-  )
-}
-
 function* flatten(source: ObjectSource, findings: Findings): Iterable<AnyObject> {
   if (typeof source === 'string') {
-    const parsed = parseManifests(source, 'manifests')
+    findings.texts++
+    const parsed = parseManifests(source, findings.texts === 1 ? 'manifests' : `manifests #${findings.texts}`)
     for (const problem of parsed.problems)
       findings.unread.push({ source: documentAt(source, problem.position?.line ?? 1), problem })
     yield* flatten(parsed, findings)

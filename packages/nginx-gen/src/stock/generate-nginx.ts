@@ -7,7 +7,7 @@ import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { ConfigFile } from '../read/model/tls.ts'
-import { misspeltAnnotations, misspeltOptions } from './misspelt.ts'
+import { misspeltAnnotations, misspeltOptions, unfinishedLogins } from './misspelt.ts'
 import { readInput } from './read-input.ts'
 import { withoutHeadersMore } from './response-headers.ts'
 import { standalone } from './standalone.ts'
@@ -98,6 +98,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
       ...misspeltOptions(options),
       ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
       ...misspeltAnnotations(served, model.options.annotationsPrefix),
+      ...unfinishedLogins(served, model.options.annotationsPrefix),
       ...unservedProblems(input.objects, translation, resolvers),
     ],
   }

@@ -47,8 +47,8 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
 
   const { data } = unread.source as ConfigMap
   const entries = entriesOf(data).map(([key, value]) => [key, scalarText(value)] as const)
-  if (!isMapping(data) || entries.some(([key, text]) => text === undefined && decidesAccess(key)))
-    return closed(object, [unread.problem])
+  const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
+  if (!isMapping(data) || hasUnreadProtection || unread.hasMisplacedProtection) return closed(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
   return checked(object, { data: readable }, [{ ...unread.problem, fallback }])

@@ -30,6 +30,27 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
   })
 }
 
+/** The logins that are begun but, as in ingress-nginx, ask nobody to log in. */
+export function unfinishedLogins(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
+  return ingresses.flatMap((ingress) => {
+    const all = ingress.metadata?.annotations ?? {}
+    const ignored = (name: string, message: string): Problem => ({
+      code: 'NGX_ANNOTATION_VALUE',
+      severity: 'warning',
+      object: refOf(ingress, 'Ingress'),
+      path: `metadata.annotations["${prefix}/${name}"]`,
+      message,
+      fallback: 'it asks nobody to log in',
+      effect: 'ignored',
+    })
+    const problems: Problem[] = []
+    if (all[`${prefix}/auth-secret`] && !all[`${prefix}/auth-type`])
+      problems.push(ignored('auth-secret', 'expected auth-type beside it'))
+    if (all[`${prefix}/auth-url`] === '') problems.push(ignored('auth-url', 'expected a URL, got ""'))
+    return problems
+  })
+}
+
 /** The unknown options, and those that name an object without its namespace. */
 export function misspeltOptions(options: object): readonly Problem[] {
   const references = ['defaultCertificate', 'defaultBackendService']

@@ -50,12 +50,15 @@ function generate(objects, options = {}, openHost = 'a.test') {
 describe('an Ingress that cannot be used', () => {
   const [pathDenied, hostClosed, untouched] = ['503 200 200 200', '403 403 200 200', '200 200 200 200']
   const unquoted = { ...office, 'ssl-redirect': false }
+  const misplaced = { [`${prefix}/whitelist-source-range`]: '198.51.100.0/24' }
 
   it.each([
     ['an unquoted annotation', admin(unquoted), pathDenied],
     ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
     ['an empty protection under its other name', admin({ 'whitelist-source-range': null }), pathDenied],
     ['an empty protection', admin({ 'auth-url': null }), pathDenied],
+    ['a protection beside its annotations', withMetadata({ annotations: null, ...misplaced }), hostClosed],
+    ['a protection among its labels', withMetadata({ annotations: {}, labels: misplaced }), hostClosed],
     ['a removed API', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
     ['a misspelt kind', { ...admin(), kind: 'ingress' }, pathDenied],
     ['no kind', { ...admin(), kind: undefined }, pathDenied],
@@ -335,3 +338,19 @@ it('says nothing of what other programs read', () => {
 it('does not name an assumed class that no Ingress uses', () => {
   expect(generateNginx([ingressClass('b', 'example.org/b'), admin({}, { ingressClassName: 'b' })]).problems).toEqual([])
 })
+
+it.each([
+  ['beside data', { ...main({ 'use-gzip': 'true' }), ...office }],
+  ['under spec', { ...main(undefined), spec: office }],
+])('denies every request if the main ConfigMap has an allow list %s', (_, configMap) => {
+  const { statuses, problems } = generate([configMap], { configMap: 'edge/main' })
+  expect(statuses).toBe('503 503 503 503')
+  expect(problems).toMatchObject([{ message: 'expected it under data', effect: 'denies' }])
+})
+
+it.each([{ 'auth-secret': 'users' }, { 'auth-secret': 'users', 'auth-type': '' }, { 'auth-url': '' }])(
+  'warns that %j asks nobody to log in',
+  (annotations) => {
+    expect(generate([admin(annotations)]).problems).toMatchObject([{ fallback: 'it asks nobody to log in' }])
+  },
+)

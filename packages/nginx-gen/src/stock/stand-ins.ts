@@ -27,8 +27,9 @@ export function standIns(unread: readonly Unread[], context: Context): readonly 
     return source === undefined ? [] : { source, problem }
   })
   const taken = new Set(served.map(keyOf))
-  return [...unread, ...unselected].flatMap(({ source, problem }): StandIn | [] => {
-    const salvaged = salvageIngress(source)
+  return [...unread, ...unselected].flatMap(({ source, problem, hasMisplacedProtection }): StandIn | [] => {
+    const found = salvageIngress(source)
+    const salvaged = found && hasMisplacedProtection ? { ...found, hasAllAnnotations: false } : found
     const denial = salvaged && denialFor(withFreeName(salvaged, taken), served, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
