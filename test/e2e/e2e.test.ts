@@ -14,7 +14,9 @@ describe.each(['coredns', 'kube-proxy', 'ingress-nginx'] as const)('the guide fo
   it('has exactly the steps that the scenarios execute', () => {
     const scenario = readFileSync(join(import.meta.dirname, `scenarios/migrate-${guide}.ts`), 'utf8')
     const executed = [...scenario.matchAll(/step\('([^']+)'/g)].map(([, heading]) => heading)
-    expect(new Set(sections.keys())).toEqual(new Set(['Set variables', ...executed, 'Roll back an upgrade']))
+    // scenarios/compare.ts runs the first section, where the cluster has the original program.
+    const first = 'Compare with what runs today'
+    expect(new Set(sections.keys())).toEqual(new Set([first, 'Set variables', ...executed, 'Roll back an upgrade']))
   })
 
   it('is valid shell, and sets the image when it installs the chart', () => {

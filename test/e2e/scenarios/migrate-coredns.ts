@@ -24,7 +24,6 @@ export const migrateCoreDns: readonly Scenario[] = [
 
 async function byImage(shell: Workstation): Promise<void> {
   const step = followGuide(shell, 'coredns')
-  await step('Compare with what runs today')
   await step('Check compatibility')
   await step('Change the image')
   await shell.settledPods(dnsAddon.pods, imageOf('coredns-ts'))

@@ -22,7 +22,6 @@ export const migrateKubeProxy: readonly Scenario[] = [
 
 async function byImage(shell: Workstation): Promise<void> {
   const step = followGuide(shell, 'kube-proxy')
-  await step('Compare with what runs today')
   await step('Check compatibility')
   await step('Change the image on one node')
   await expectProxies(shell, 'kube-proxy', 'kube-proxy-ts')

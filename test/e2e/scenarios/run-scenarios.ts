@@ -10,6 +10,7 @@ import { daemonImage, daemons, imageOf, testImage, toolboxImage } from '../image
 import { repository } from '../programs.ts'
 import { type Outcome, say } from '../results.ts'
 import type { Workstation } from '../workstation.ts'
+import { compare } from './compare.ts'
 import { dnsHostnames } from './dns-hostnames.ts'
 import { explainFaults } from './explain/explain.ts'
 import { imageSwap } from './image-swap.ts'
@@ -28,6 +29,7 @@ import { upgrades } from './upgrade.ts'
 
 // Grouped by the add-ons that they start with, which saves rollouts.
 const scenarios = [
+  compare,
   ...migrateKubeProxy,
   migrateFromIpvs,
   proxyRollout,
