@@ -42,6 +42,7 @@ const limits = [
   "the zones' NS records, which name the server's own Service",
   'answers that depend on the address of the client, as with autopath and view',
   'a TTL that is lower on the server, since cached answers count down',
+  'a name that only the server has, and a change that its cache still hides',
 ]
 
 /**

@@ -157,3 +157,19 @@ it.each([
 ])('rejects file %#', (text, message) => {
   expect(() => compareText(text)).toThrow(message)
 })
+
+it.each(['$uri = /metrics', '$request_method = DELETE', '$http_x_token = hunter2'])(
+  'does not pass a refusal that no question meets: %s',
+  (condition) => {
+    const snippet = `if (${condition}) { return 403; }`
+    const missing = compare(site(snippet))
+    expect(causes(missing.notCompared)).toEqual(['only nginx.conf has a rule for some of these requests'])
+    expect(JSON.stringify(missing)).not.toContain('hunter2')
+
+    const data = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+    const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'main', namespace: 'edge' }, data }
+    const input = [...objects({ 'configuration-snippet': snippet }), settings]
+    const shared = compare(site(snippet), input, { flags: { configMap: 'edge/main' } })
+    expect([shared.different, shared.notCompared]).toEqual([[], []])
+  },
+)

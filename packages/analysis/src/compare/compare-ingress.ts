@@ -34,7 +34,7 @@ export interface IngressCompareOptions {
 const limits = [
   'endpoints, canaries, session affinity, certificates and SSL passthrough, which ingress-nginx keeps outside nginx.conf',
   'which passwords and certificate authorities are accepted',
-  'headers, timeouts, rate limits, ModSecurity, and TCP and UDP services; kubewire audit covers those',
+  'headers, blocked user agents and referers, timeouts, rate limits, ModSecurity, and TCP and UDP services; kubewire audit covers those',
 ]
 
 const stricter = 'docs/compat/ingress-nginx.md#stricter'
@@ -97,7 +97,12 @@ function compareHost(
     const [running = '', kubewire = ''] = [theirs, ours].map((one) => (one?.doubt ? 'not known' : one?.way.answer.text))
     if (cause !== undefined) return { verdict: 'not compared', cause, witness: { question, running, kubewire } }
     const [first] = findings.get(question) ?? []
-    return first === undefined ? same : verdictOf(first)
+    if (first !== undefined) return verdictOf(first)
+    // No question may meet the condition, such as a method or a user agent.
+    const rule = theirs?.snippetRules.find((one) => !ours?.snippetRules.some(({ text }) => text === one.text))
+    if (rule === undefined) return same
+    const witness = { question, running: `also has a condition on ${rule.variable}`, kubewire }
+    return { verdict: 'not compared', cause: 'only nginx.conf has a rule for some of these requests', witness }
   })
 }
 

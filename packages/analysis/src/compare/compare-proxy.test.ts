@@ -59,7 +59,16 @@ const causes = (groups) => groups.map(({ cause }) => cause)
 
 describe.each(['iptables', 'nftables'])('%s', (mode) => {
   it('finds no difference in the same rules', () => {
-    expect(compare(saved(mode)).counts).toEqual({ same: 132, different: 0, notCompared: 0 })
+    expect(compare(saved(mode)).counts).toEqual({ same: 218, different: 0, notCompared: 0 })
+  })
+
+  it.each([
+    ['10.244.0.0/16', []],
+    ['10.0.0.0/8', ['other masquerading; --config must be that of the node']],
+    ['10.244.0.0/20', ['other masquerading; --config must be that of the node']],
+  ])('compares the Pod network 10.244.0.0/16 with %s', (clusterCidr, expected) => {
+    const rules = saved(mode, {}, { clusterCidrs: ['10.244.0.0/16'] })
+    expect(causes(compare(rules, inputOf(), { clusterCidrs: [clusterCidr] }).different)).toEqual(expected)
   })
 
   it.each([
@@ -136,7 +145,7 @@ describe.each(['iptables', 'nftables'])('%s', (mode) => {
 it('reads a masquerade bit of 31 as nft lists it', () => {
   const text = saved('nftables').replaceAll('0x00004000', '0x80000000')
   const listed = text.replace('meta mark & 0x80000000 != 0x00000000', 'meta mark != 0x00000000/1')
-  expect([listed === text, compare(listed).counts]).toEqual([false, { same: 132, different: 0, notCompared: 0 }])
+  expect([listed === text, compare(listed).counts]).toEqual([false, { same: 218, different: 0, notCompared: 0 }])
 })
 
 it('finds other shares', () => {

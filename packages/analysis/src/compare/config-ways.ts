@@ -21,6 +21,14 @@ import { isKnownScript, serversOf } from './read-nginx-conf.ts'
 export interface ConfigWay {
   readonly way: Way
   readonly doubt: string | undefined
+  /** The `if` blocks of snippets on its way that can end or divert a request, whether or not they took this one. */
+  readonly snippetRules: readonly SnippetRule[]
+}
+
+/** The text may hold a token, so only the variable is printed. */
+interface SnippetRule {
+  readonly variable: string
+  readonly text: string
 }
 
 type Levels = readonly (readonly SourceNode[])[]
@@ -55,7 +63,7 @@ export function configAsker(written: readonly SourceNode[], lua: LuaPort): (requ
       simulatedFilter,
       satisfiesAny,
     }
-    return { way, doubt: doubtOf(trace, levels) }
+    return { way, doubt: doubtOf(trace, levels), snippetRules: snippetRules(levels) }
   }
 }
 
@@ -133,6 +141,18 @@ function authUrl(levels: Levels, path: string | undefined): string {
       return argumentOf([upstream?.children ?? []], 'server') ?? host
     })
     .replace(/^(http:\/\/[^/]+):80\b|^(https:\/\/[^/]+):443\b/, '$1$2')
+}
+
+/** The conditions that the template of ingress-nginx writes by itself. */
+const templateCondition = /^\$(?:block_ua|block_ref|cors = \w+|uri = \/)$/
+
+function snippetRules(levels: Levels): readonly SnippetRule[] {
+  return levels.flat().flatMap(({ name, args, children }) => {
+    if (name !== 'if' || templateCondition.test(args.join(' '))) return []
+    const actions = children.filter((child) => ['return', 'rewrite', 'proxy_pass'].includes(child.name))
+    const variable = args.find((word) => word.startsWith('$')) ?? 'a file'
+    return actions.map((action) => ({ variable, text: JSON.stringify([args, action.name, action.args]) }))
+  })
 }
 
 function doubtOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {

@@ -23,7 +23,7 @@ export interface PacketAnswer {
   readonly fate: Fate
   /** For how long the client stays with its endpoint; 0 without session affinity. */
   readonly affinitySeconds: number
-  /** The source ranges that the packet was checked against. */
+  /** The ranges that its source was checked against: those of a load balancer, and the Pod network. */
   readonly sourceRanges: readonly AddressRange[]
   /** A rule or condition on its way that is not understood. */
   readonly unknown: string | undefined
@@ -69,7 +69,9 @@ export function iptablesSide(whole: Ruleset): ProxySide {
         // The two modes reject with different ICMP messages.
         fate: fateOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
         affinitySeconds: matchesIn(/^KUBE-SV[CL]-/).find((match) => match.kind === 'recent')?.seconds ?? 0,
-        sourceRanges: matchesIn(/^KUBE-FW-/).flatMap((match) => (match.kind === 'source' ? match.cidr : [])),
+        sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
+          match.kind === 'source' ? match.cidr : [],
+        ),
         unknown: outcomes.flatMap(({ assumptions }) => assumptions)[0],
       }
     },
@@ -99,9 +101,11 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       return {
         fate: fateOf(outcomes),
         affinitySeconds: table.sets.get(affinity ?? '')?.timeoutSeconds ?? 0,
-        sourceRanges: rules.flatMap(({ when, action }) =>
-          action.kind === 'verdict' && action.verdict.kind === 'drop' ? when.flatMap(rangesOf) : [],
-        ),
+        sourceRanges: rules.flatMap(({ when, action }) => {
+          const drops = action.kind === 'verdict' && action.verdict.kind === 'drop'
+          // Any other single address is that of an endpoint, which is masqueraded on its way to itself.
+          return when.flatMap(rangesOf).filter(({ first, last }) => drops || first !== last)
+        }),
         unknown: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],
       }
     },
