@@ -1,6 +1,6 @@
 // What a DNS query costs the server. Read the ratios. Load stays on loopback and stops by itself.
 //   pnpm bench:dns [node=PATH] [limit=170] [rows=REGEX]              fixed rates and four Corefiles, beside CoreDNS
-//   pnpm bench:dns chart [node=PATH]                                 both under the CoreDNS chart's 128Mi and 100m
+//   pnpm bench:dns chart [long] [node=PATH] [rows=REGEX]             both under the CoreDNS chart's 128Mi and 100m
 //   pnpm bench:dns stock [node=PATH] [rounds=5] [rows=REGEX]         saturation with kubeadm's Corefile, beside CoreDNS
 //   pnpm bench:dns soak [minutes=10] [limit=170]                     the same loads and overloads under the memory limit
 //   pnpm bench:dns MODE... [ahead] [services=10000] [seconds=2]      single aspects, beside an echo, Knot and Unbound
@@ -18,7 +18,7 @@ import { compareStock, soakStock } from './dns/stock.ts'
 import { stockServices } from './dns/stock-loads.ts'
 
 const words = process.argv.slice(2).filter((word) => word !== '--')
-const chosen = words.filter((word) => !word.includes('=') && word !== 'ahead')
+const chosen = words.filter((word) => !word.includes('=') && word !== 'ahead' && word !== 'long')
 const unknown = chosen.filter(
   (word) => !['rates', 'chart', 'stock', 'soak', 'codec'].includes(word) && !Object.hasOwn(modes, word),
 )
@@ -43,8 +43,9 @@ if (chosen.length === 0 || chosen.includes('rates')) {
   )
 }
 if (chosen.includes('chart')) {
+  const limits = { services: 1000, node, limitMiB: 128, millicores: 100 }
   await withCluster(1000, (scene) =>
-    compareUnderLimits({ ...scene, services: 1000, node, limitMiB: 128, millicores: 100 }),
+    compareUnderLimits({ ...scene, ...limits }, words.includes('long'), new RegExp(setting('rows') ?? '')),
   )
 }
 if (chosen.includes('stock')) {

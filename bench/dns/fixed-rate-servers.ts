@@ -46,6 +46,8 @@ export interface RateResult {
   readonly failed: number
   readonly p50: number
   readonly p99: number
+  /** The share of answers that took more than 10 ms. */
+  readonly slowPercent: number
 }
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))

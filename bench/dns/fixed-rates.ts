@@ -103,36 +103,47 @@ export async function compareRates(scene: RateScene, only: RegExp, command: (lin
   console.log(`\n${notes.join('\n')}\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}.`)
 }
 
-/** Starts both servers under the scene's CPU and memory limits, and prints how they cope with rising rates. */
-export async function compareUnderLimits(scene: RateScene): Promise<void> {
+/**
+ * Starts both servers under the scene's CPU and memory limits, and prints how they cope with rising rates. The long form
+ * stays at the lowest rate for four minutes, in which V8's rare bursts show, and does the same with `autopath`.
+ */
+export async function compareUnderLimits(scene: RateScene, isLong: boolean, only: RegExp): Promise<void> {
   await printHead(scene)
-  const load = (server: RateServer, perSecond: number, seed: number): Promise<RateResult> =>
-    sendLoad(server, { perSecond, seconds: 15 }, seed, scene)
-  const first: RateResult[] = []
-  const loadAtOnce = async (server: RateServer): Promise<void> => void first.push(await load(server, 100, 0))
-  const loadLater = async (servers: readonly RateServer[]): Promise<void> => {
-    const seconds = servers.map(({ startSeconds }) => startSeconds)
-    const [own = 0, peer = 0] = seconds
-    console.log(
-      `Ready after ${pair(seconds, 1)} s under ${scene.millicores}m: ${(own / peer).toFixed(2)} times as long.`,
-    )
-    printLatencies('First 15 s, 100/s', first)
-    for (const [i, perSecond] of [100, 250, 500].entries())
-      printLatencies(
-        `Later, ${perSecond}/s`,
-        await Promise.all(servers.map((server) => load(server, perSecond, i + 1))),
-      )
-    const memory = (key: string): string => pair(servers.map((server) => statusMiB(server, key)))
-    console.log(`Anonymous memory ${memory('RssAnon')} MiB, peak resident memory ${memory('VmHWM')} MiB.`)
+  const platforms: Platform[] = isLong ? ['EKS', 'autopath'] : ['EKS']
+  for (const platform of platforms.filter((name) => only.test(name))) {
+    const mode = platform === 'autopath' ? 'autopath' : 'udp'
+    const firstLoad: RateLoad = { perSecond: 100, seconds: 15, mode }
+    const laterLoads = [100, 250, 500].map((perSecond) => ({ ...firstLoad, perSecond }))
+    if (isLong) laterLoads[0] = { ...firstLoad, seconds: 240 }
+    const first: RateResult[] = []
+    const loadAtOnce = async (server: RateServer): Promise<void> => {
+      first.push(await sendLoad(server, firstLoad, 0, scene))
+    }
+    const loadLater = async (servers: readonly RateServer[]): Promise<void> => {
+      const seconds = servers.map(({ startSeconds }) => startSeconds)
+      const [own = 0, peer = 0] = seconds
+      const ratio = (own / peer).toFixed(2)
+      console.log(`${platform}: Ready after ${pair(seconds, 1)} s under ${scene.millicores}m, ${ratio} times as long.`)
+      printLatencies('First', firstLoad, first)
+      for (const [i, load] of laterLoads.entries())
+        printLatencies('Next', load, await Promise.all(servers.map((server) => sendLoad(server, load, i + 1, scene))))
+      const memory = (key: string): string => pair(servers.map((server) => statusMiB(server, key)))
+      console.log(`Anonymous memory ${memory('RssAnon')} MiB, peak resident memory ${memory('VmHWM')} MiB.`)
+    }
+    await withServers(scene, platform, loadLater, loadAtOnce)
   }
-  await withServers(scene, 'EKS', loadLater, loadAtOnce)
 }
 
-function printLatencies(title: string, results: readonly RateResult[]): void {
+function printLatencies(when: string, { seconds, perSecond }: RateLoad, results: readonly RateResult[]): void {
   const cell = cellsOf(results)
-  console.log(
-    `${title}: p50 ${cell('p50', 2)} ms, p99 ${cell('p99', 1)} ms, ${cell('failed')} failed of ${cell('sent')}`,
-  )
+  const figures = [
+    `p50 ${cell('p50', 2)} ms`,
+    `p99 ${cell('p99', 1)} ms`,
+    `${cell('slowPercent', 2)}% over 10 ms`,
+    `${cell('microseconds')} µs of CPU per query`,
+    `${cell('failed')} failed of ${cell('sent')}`,
+  ]
+  console.log(`${when} ${seconds} s, ${perSecond}/s: ${figures.join(', ')}`)
 }
 
 function cellsOf(results: readonly RateResult[]): (key: keyof RateResult, digits?: number) => string {

@@ -173,6 +173,8 @@ int main(int argc, char **argv) {
     }
   }
   qsort(latencies, sample_count, sizeof *latencies, ascending);
-  printf("{\"sent\":%ld,\"failed\":%ld,\"p50\":%f,\"p99\":%f}\n", sent, failed, latencies[sample_count / 2],
-         latencies[sample_count * 99 / 100]);
+  long slow = 0;
+  for (long i = 0; i < sample_count; i++) slow += latencies[i] > 10;
+  printf("{\"sent\":%ld,\"failed\":%ld,\"p50\":%f,\"p99\":%f,\"slowPercent\":%f}\n", sent, failed,
+         latencies[sample_count / 2], latencies[sample_count * 99 / 100], 100.0 * slow / sample_count);
 }
