@@ -3,7 +3,9 @@
 import './signals.ts'
 import { rmSync, writeFileSync } from 'node:fs'
 import { printFlags } from '@kubewire/daemon-kit'
+import { readText } from '@kubewire/daemon-kit/internal'
 import { pluginRegistry } from '@kubewire/dns-core'
+import { throttledPeriods, watchThrottling } from './cpu-throttling.ts'
 import { createDaemonLog, type DaemonLog } from './daemon-log.ts'
 import { delayOptimization } from './delay-optimization.ts'
 import { loadExtension } from './extension-file.ts'
@@ -45,6 +47,7 @@ async function main(argv: readonly string[]): Promise<void> {
     const running = flags.workers === 1 ? await serveAlone(flags, log) : await startWorkers(flags.workers, log)
     if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
     onRunning(running)
+    watchThrottling(() => throttledPeriods(readText), log)
     // Last, because a supervisor may send a signal as soon as it reads this.
     log.announce(running.startText)
   }

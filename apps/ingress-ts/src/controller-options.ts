@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { cpus, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import type { Metrics } from '@kubewire/daemon-kit'
+import { readText } from '@kubewire/daemon-kit/internal'
 import { parseIp } from '@kubewire/kube-model'
 import {
   type ConfigPaths,
@@ -24,7 +25,6 @@ import { allowedCpus, grantedCpus } from './nginx/granted-cpus.ts'
 import { installedModules } from './nginx/installed-modules.ts'
 import type { NginxFiles } from './nginx/nginx-files.ts'
 import { linkStandardOutput } from './nginx/standard-output.ts'
-import { readText } from './read-text.ts'
 
 /** Flags that decide about the configuration. */
 export function controllerOptions(

@@ -1,8 +1,8 @@
 // nginx keeps its connection gauges in shared memory, where a worker that crashes leaves its connections for good. The kernel
 // knows how many there really are, so the difference is measured after a crash, and taken off from then on.
 
+import { readText } from '@kubewire/daemon-kit/internal'
 import { listensOf } from '../nginx/busy-ports.ts'
-import { readText } from '../read-text.ts'
 
 /** The gauges of nginx's status page. */
 export type Gauges = Readonly<Record<'active' | 'reading' | 'writing' | 'waiting', number>>

@@ -3,7 +3,7 @@
 
 import { readdirSync } from 'node:fs'
 import type { Metrics } from '@kubewire/daemon-kit'
-import { readText } from '../read-text.ts'
+import { readText } from '@kubewire/daemon-kit/internal'
 import type { LeakCorrection } from './leaked-connections.ts'
 import type { ControllerLabels } from './metrics.ts'
 

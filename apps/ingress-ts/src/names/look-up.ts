@@ -3,8 +3,8 @@
 
 import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { readText } from '@kubewire/daemon-kit/internal'
 import { parseSearchList, type SearchList, searchNames } from '@kubewire/nginx-gen/internal'
-import { readText } from '../read-text.ts'
 
 /** The result of a lookup. */
 export interface NameAnswer {

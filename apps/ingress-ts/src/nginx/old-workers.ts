@@ -2,8 +2,8 @@
 
 import { totalmem } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
+import { readText } from '@kubewire/daemon-kit/internal'
 import { type MemoryUse, type OldWorker, oldWorkerBudget, workersToStop } from '@kubewire/nginx-gen/internal'
-import { readText } from '../read-text.ts'
 import { workersOf } from './running-nginx.ts'
 
 interface Reporting {
