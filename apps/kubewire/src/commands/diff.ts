@@ -71,7 +71,7 @@ const mostSuggestions = 10
 function howToAllow(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []
   return [
-    'if these values cannot affect access, first merge these lines under diff.harmlessValues of kubewire.yaml:',
+    'kubewire cannot tell whether these values affect access; if your team is sure that they do not, first merge these lines under diff.harmlessValues of kubewire.yaml:',
     ...paths
       .slice(0, mostSuggestions)
       .map((path) => `    - ${/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path)}`),

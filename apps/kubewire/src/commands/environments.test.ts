@@ -265,13 +265,20 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
   it.each([
     ["an Argo CD chart's version", application, 'chart.version'],
     ['a field of a custom resource', database, 'spec.nodes[*].size'],
-    ['an annotation that is not simulated', snippet, 'nginx.ingress.kubernetes.io/upstream-vhost'],
   ])('prints the line that allows %s', async (_, files, path) => {
     commit({ ...declared(), ...files(1) })
     const [, line] = /^1 .*harmlessValues of kubewire.yaml:\n(.*)\n$/s.exec(await run('diff HEAD .', files(2))) ?? []
     expect(line).toBe(`    - ${path}`)
     commit({ ...declared('', `diff:\n  failOn: [notCompared]\n  harmlessValues:\n${line}`), ...files(1) })
     expect(await run('diff HEAD .', files(2))).toMatch(/^0 .*declared harmless/s)
+  })
+
+  it('offers no line for an annotation that can affect access, but accepts one', async () => {
+    commit({ ...declared(), ...snippet(1) })
+    expect(await run('diff HEAD .', snippet(2))).toMatch(/^1 (?!.*harmlessValues).*upstream-vhost/s)
+    const settings = 'diff: {failOn: [notCompared], harmlessValues: [nginx.ingress.kubernetes.io/upstream-vhost]}'
+    commit({ ...declared('', settings), ...snippet(1) })
+    expect(await run('diff HEAD .', snippet(2))).toMatch(/^0 .*declared harmless/s)
   })
 
   it('is announced by init for remote charts, and only then', async () => {

@@ -99,7 +99,7 @@ function tryRendering(environment: Environment): { readonly line: string; readon
       skipped,
     }
   } catch (error) {
-    if (error instanceof InputError) return { line: `needs an edit: ${error.message}` }
+    if (error instanceof InputError) return { line: `environment ${environment.name} needs an edit: ${error.message}` }
     throw error
   }
 }

@@ -223,6 +223,10 @@ const awkward = {
     ingress('nginx', `~proxy-body-size: ${markup}`) +
     ingress('nginx', '', markup).replace('name: tea', 'name: b') +
     object('v1', markup, ''),
+  'node.yaml': 'apiVersion: v1\nkind: Node\nmetadata: {name: one}',
+  rules: ['nat', 'filter'].map((table) => `*${table}\n:OUTPUT ACCEPT [0:0]\n:KUBE-SERVICES - [0:0]\nCOMMIT\n`).join(''),
+  conf: `http { server { server_name b; location / {
+    set $proxy_upstream_name "<!-- \u001b[31m \u009b"; rewrite_by_lua_file /lua/ngx_rewrite.lua; proxy_pass http://a; } } }`,
   'tests/a.yaml': `about: ${markup}\ncluster: []\nrequests: [{host: a, path: /, expect: {backend: ${markup}}}]`,
 }
 const operands = {
@@ -230,10 +234,14 @@ const operands = {
   'dns explain': 'tea -f @/new',
   'proxy explain': '--from deploy/tea --to svc/tea -f @/new',
   'ingress explain': 'http://a.example.org/ -f @/new',
+  'proxy compare': '--rules @/rules --node one -f @/new -f @/node.yaml',
+  'ingress compare': '--config @/conf -f @/new',
   test: '@/tests',
 }
+// dns compare needs a server, and prints with the same code as the other two.
+const offline = commands.filter(({ name }) => name !== 'dns compare')
 const formats = await Promise.all(
-  commands.map(async ({ name, load }) => {
+  offline.map(async ({ name, load }) => {
     const { help = '' } = (await load()).command.flags.output ?? {}
     return (help.replaceAll(/\(.*?\)|\bor\b/g, '').match(/[\w-]+/g) ?? []).map((format) => [name, format])
   }),

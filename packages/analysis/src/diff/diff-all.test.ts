@@ -293,3 +293,48 @@ describe('printDiff', () => {
     expect(JSON.parse(printDiff(all, 'json'))).toEqual(all)
   })
 })
+
+describe('what a report offers', () => {
+  const configMap = (name, text) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { sshd: text } })
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
+  const web = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
+  const site = (values) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: {
+      name: 'site',
+      annotations: Object.fromEntries(
+        Object.entries(values).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+      ),
+    },
+    spec: { ingressClassName: 'nginx', rules: [{ host: 'a.test', http: { paths } }] },
+  })
+  const ranges = { 'whitelist-source-range': '10.0.0.0/8' }
+  const snippet = { 'configuration-snippet': 'gzip on;' }
+  const sized = (size) => ({ apiVersion: 'x.test/v1', kind: 'Pool', metadata: { name: 'p' }, spec: { size } })
+
+  it("names an application's changed ConfigMap, and does not fail", () => {
+    const result = diff([configMap('ssh-2b4c5d6f7g', 'a')], [configMap('ssh-8h9k2m4t5b', 'b')])
+    expect(result.notCompared).toContain(
+      'the effect of changed ConfigMaps on their applications: 1 (ConfigMap default/ssh)',
+    )
+    expect(result.hasUncomparedChanges).toBe(false)
+  })
+
+  it('proposes no setting of the controller as harmless, and nothing beside a lost protection', () => {
+    expect(
+      diff([web, site({ 'hidden-knob': '1' }), sized(1)], [web, site({ 'hidden-knob': '2' }), sized(2)])
+        .uncomparedValues,
+    ).toEqual(['spec.size'])
+    expect(diff([web, site(ranges), sized(1)], [web, site({}), sized(2)]).uncomparedValues).toBeUndefined()
+  })
+
+  it.each([
+    ['with its Service', [web], {}, true],
+    ['without its Service', [], {}, false],
+    ['with a snippet', [web], snippet, false],
+  ])('gives an explain command only where that can answer: %s', (_, others, more, hasCommand) => {
+    const [{ witness }] = diff([...others, site({ ...ranges, ...more })], [...others, site(more)]).lostProtections
+    expect('command' in witness).toBe(hasCommand)
+  })
+})

@@ -17,7 +17,7 @@ import { environmentPairs } from './environment-pairs.ts'
 import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
 import { type NetworkDiff, sectionNames } from './report/print-diff.ts'
-import { uncomparedOf } from './uncompared/uncompared.ts'
+import { uncomparedOf, untoldConfigMaps } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
 /** Compares the networking of two sets of manifests, and puts changes of access first. */
@@ -114,11 +114,13 @@ function compare(
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   const hasUncomparedChanges = doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges)
-  const values = [...unsimulated.paths, ...uncomparedOf(inputs).paths]
+  // Beside a lost protection, a changed value may be its cause.
+  const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
+  const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared]
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0) || hasUncomparedChanges,
     ...sections,
-    notCompared: [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared],
+    notCompared: [...gaps, ...untoldConfigMaps(inputs, [...gaps, ...sections.changes.map(({ subject }) => subject)])],
     hasUncomparedChanges,
     ...(values.length > 0 && { uncomparedValues: values }),
     doubts,

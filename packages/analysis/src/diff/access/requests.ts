@@ -5,9 +5,11 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import { closerClaimHop, vendorHop } from '../../engine/web-hops.ts'
+import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
+import type { Answer } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import {
   type AskRequest,
@@ -211,7 +213,8 @@ function requestWitness(
   const printed = printRequest(request)
   const { address, isOnPrivateNetwork } = client
   const from = isOnPrivateNetwork && address === outsideAddress ? '10.0.0.1' : address
-  const asked = { client: printClient(client), request: printed.request, explain: [...printed.explain, '--from', from] }
+  const explain = needsAssumptions(inputs[1], now) ? undefined : [...printed.explain, '--from', from]
+  const asked = { client: printClient(client), request: printed.request, explain }
   // Another Ingress may decide for the whole host, and a Secret or a workload for one rule.
   const suspects = (): readonly ObjectRef[] => {
     const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
@@ -220,4 +223,17 @@ function requestWitness(
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
   return witnessOf(inputs, asked, old, now, suspects)
+}
+
+/** `explain` assumes neither a Service that is not in the files, nor a controller that admits snippets. */
+function needsAssumptions({ snapshot }: Input, { backends = [], objects = [] }: Answer): boolean {
+  const lacksService = backends.some(({ service }) => {
+    const [namespace, name = ''] = service.split(/[/ ]/)
+    return snapshot.services.get(name, namespace) === undefined
+  })
+  const hasSnippet = objects.some(({ kind, name, namespace }) => {
+    const ingress = kind === 'Ingress' ? snapshot.ingresses.get(name, namespace) : undefined
+    return Object.keys(ingress?.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))
+  })
+  return lacksService || (hasSnippet && controllerConfigMaps(snapshot).length === 0)
 }

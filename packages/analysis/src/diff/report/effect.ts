@@ -173,7 +173,11 @@ export function printChanges(
 function witnessLines({ witness, question, before, after, environment }: EffectChange): readonly string[] {
   if (witness === undefined) return []
   const { client, request, fields, command } = witness
-  const isSameAnswer = (witness.before === before && witness.after === after) || witness.before === witness.after
+  // One side may know the path that the backend gets, and the other not.
+  const isOneAnswer = [witness.before, witness.after].some(
+    (one, at, both) => one === both[1 - at] || one.startsWith(`${both[1 - at]} as `),
+  )
+  const isSameAnswer = (witness.before === before && witness.after === after) || isOneAnswer
   const asked = question.includes(request) ? `for ${client}` : `${request} from ${client}`
   const lines = [isSameAnswer ? asked : `${asked}: ${witness.before} → ${witness.after}`]
   if (fields.length > 0) lines.push(`changed: ${fields.join(', ')}`)

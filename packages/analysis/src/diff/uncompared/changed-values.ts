@@ -2,6 +2,7 @@
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
+import { mayBeHarmless } from './may-be-harmless.ts'
 
 /** A name, and a digest of each of its values by path. */
 export type Valued = readonly [name: string, values: { readonly [path: string]: string }]
@@ -11,7 +12,7 @@ export interface ChangedValues {
   readonly differing: readonly string[]
   /** Nothing that matters has changed in these. */
   readonly harmless: readonly string[]
-  /** The patterns that would make the changed values of `differing` harmless. */
+  /** The patterns that would make the changed values of `differing` harmless, without those that look like access. */
   readonly paths: readonly string[]
 }
 
@@ -44,7 +45,7 @@ export function changedValues(
         (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
       ),
     ]
-    if (others.length > 0) result.paths.push(...named)
+    if (others.length > 0) result.paths.push(...named.filter(mayBeHarmless))
     const list =
       named.slice(0, mostPaths).join(', ') + (named.length > mostPaths ? ` and ${named.length - mostPaths} more` : '')
     if (paths.length > 0)

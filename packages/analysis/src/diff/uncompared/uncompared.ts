@@ -85,6 +85,24 @@ export function unrenderedChanges([before, after]: readonly [Input['templates'],
   }
 }
 
+/** The line about changed ConfigMaps that no text of `told` names. They configure applications, and fail no gate. */
+export function untoldConfigMaps([before, after]: readonly [Input, Input], told: readonly string[]): readonly string[] {
+  const contents = ({ objects }: Input): ReadonlyMap<string, string> =>
+    new Map(
+      objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [configMapName(one), digestOf(contentOf(one))]),
+    )
+  const old = contents(before)
+  const changed = [...contents(after)].filter(([name, digest]) => (old.get(name) ?? digest) !== digest)
+  const text = told.join('\n')
+  const names = changed.map(([name]) => name).filter((name) => !text.includes(name))
+  return listed('the effect of changed ConfigMaps on their applications', names.sort())
+}
+
+/** Without the hash of the content that kustomize appends. */
+function configMapName(object: KubeObject): string {
+  return nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
+}
+
 /** What a cluster was asked for, and the rest: objects of other kinds, and whatever was not rendered. */
 function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly [asked: Input, rest?: Input] {
   if (wasAskedFor === undefined) return [input]
@@ -104,11 +122,8 @@ const proxyDirective =
 /** The configuration of a product that publishes or guards others, known by a name, an image or its directives. */
 function proxySettings(object: KubeObject): readonly Version[] {
   if (!isReadKind(object) || object.kind === 'Pod') return []
-  // kustomize appends a hash of the content to a name.
   if (object.kind === 'ConfigMap')
-    return configuresProxy(object as ConfigMap)
-      ? [[nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, ''), contentOf(object)]]
-      : []
+    return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
   const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
   const isProxy = proxies.test(object.metadata?.name ?? '')
   const settings = [...containers, ...initContainers]

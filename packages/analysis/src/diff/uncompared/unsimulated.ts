@@ -57,15 +57,12 @@ export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: R
     ...settingsValues(side, attached),
     ...gatewayValues(side.input, coverage),
   ]
-  const { differing, harmless, paths } = changedObjectValues(
-    valuesOf(sides[0]),
-    valuesOf(sides[1]),
-    inputs[0].harmlessValues,
-  )
+  const { differing, harmless } = changedObjectValues(valuesOf(sides[0]), valuesOf(sides[1]), inputs[0].harmlessValues)
   return {
     differing: listed('settings that can affect access, and whose effect is not simulated', differing),
     harmless: listed('settings that are declared harmless', harmless),
-    paths,
+    // None is proposed as harmless: each can affect access.
+    paths: [],
   }
 }
 

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest'
+import { mayBeHarmless } from './may-be-harmless.ts'
+
+it.each([
+  ['values.hub.startTimeout', true],
+  ['values.exporter.imagePullPolicy', true],
+  ['values.redis.auth.enabled', false],
+  ['values.redis.networkPolicy.enabled', false],
+  ['values.prometheus.service.type', false],
+  ['spec.snippets[*].value', false],
+  ['files["kustomization.yaml"].patches[*].patch', false],
+  ['values.controller.config.use-forwarded-headers', false],
+])('%s: %s', (path, expected) => expect(mayBeHarmless(path)).toBe(expected))
