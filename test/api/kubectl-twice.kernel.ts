@@ -175,7 +175,7 @@ function plain(text: string): string {
     .replace(/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g, 'UID')
     .replace(/(resourceVersion"?:\s*)"\d+"/g, '$1VERSION')
     .replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, 'TIME')
-    .replace(/(?<=\s)(?:\d+m)?\d+s(?=\s)/g, 'AGE')
+    .replace(/(?<=\s)(?:\d+m(?:\d+s)?|\d+s)(?=\s)/g, 'AGE')
     .replace(/(CreationTimestamp:\s+).*/g, '$1TIME')
     .replace(/\/tmp\/(?:LIVE|MERGED)-\d+\/|\/tmp\/kubectl-edit-\d+/g, 'FILE')
     .replace(/^(?:---|\+\+\+) .*$/gm, 'FILE')

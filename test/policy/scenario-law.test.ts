@@ -86,10 +86,15 @@ async function scenarios(random) {
   ]
 }
 
+/** Stored scenarios may say 0 for false, and an empty string for an empty list. */
+function spells(written, value) {
+  return written === value || (written === 0 && value === false) || (written === '' && value?.length === 0)
+}
+
 /** The value with one part replaced by something untrue, in every way. */
 function untrue(value) {
   const here = [0, 418, '', 'drop', true, false, null, ['x'], [{ status: 418 }], { x: true }].filter(
-    (one) => one !== value,
+    (one) => !spells(one, value),
   )
   if (typeof value !== 'object') return [...here, [], {}]
   const withPart = (key, part) => (Array.isArray(value) ? value.with(Number(key), part) : { ...value, [key]: part })

@@ -225,11 +225,7 @@ export const commonCases = [
     'ann',
   ],
   ['a proxy and the wrong CA', through('http://<http>', trusting('sibling')), untrusted],
-  [
-    'a proxy and a wrong server name',
-    through('http://<http>', { 'tls-server-name': 'other.invalid' }),
-    /not other/,
-  ],
+  ['a proxy and a wrong server name', through('http://<http>', { 'tls-server-name': 'other.invalid' }), /not other/],
   ['a proxy and no verification', through('http://<http>', insecure), 'ann'],
   [
     "HTTPS_PROXY and the system's CA",

@@ -10,8 +10,18 @@ import { matchGateway } from './gateway-match.ts'
 
 const host = 'pay.own.example'
 const pair = (key, tlsKey = pem.key) => secret(key, { 'tls.crt': pem.certificate, 'tls.key': tlsKey })
-const common = [around[0], ...backend('shop/tea', '10.20.3.4'), ...backend('blog/tea', '10.20.3.5'), pair('shop/good'), pair('blog/good')]
-const https = (...names) => ({ protocol: 'HTTPS', port: 443, tls: { certificateRefs: names.map((name) => ({ name })) } })
+const common = [
+  around[0],
+  ...backend('shop/tea', '10.20.3.4'),
+  ...backend('blog/tea', '10.20.3.5'),
+  pair('shop/good'),
+  pair('blog/good'),
+]
+const https = (...names) => ({
+  protocol: 'HTTPS',
+  port: 443,
+  tls: { certificateRefs: names.map((name) => ({ name })) },
+})
 const tls = { protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }
 const withRefs = (...certificateRefs) => ({ ...https(), tls: { certificateRefs } })
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
@@ -65,7 +75,8 @@ describe.each([
 ])('beside a wildcard for %s', (_, broader, flags) => {
   const edgeWith = (...own) =>
     gateway('shop/edge', [{ ...broader, hostname: '*.own.example' }, ...own.map((one) => ({ ...one, hostname: host }))])
-  const receivers = (objects) => [host, 'x.own.example'].map((name) => receiverOf([...objects, ...routesOf()], flags, name))
+  const receivers = (objects) =>
+    [host, 'x.own.example'].map((name) => receiverOf([...objects, ...routesOf()], flags, name))
 
   it.each([
     ['HTTPS', https('good')],
@@ -95,12 +106,18 @@ const withoutCa = { tls: { frontend: { default: { validation } } } }
 const parameters = { infrastructure: { parametersRef: { group: '', kind: 'ConfigMap', name: 'rules' } } }
 
 it('a listener whose CA is missing keeps its host from a broader TLS listener', () => {
-  const edge = gateway('shop/edge', [{ ...tls, hostname: '*.own.example' }, { ...https('good'), hostname: host }])
+  const edge = gateway('shop/edge', [
+    { ...tls, hostname: '*.own.example' },
+    { ...https('good'), hostname: host },
+  ])
   expect(receiverOf([withSpec(edge, withoutCa), ...routesOf()], ownAddress)).toBeUndefined()
 })
 
 it("a TLS listener under its Gateway's authentication keeps its host from a broader HTTPS listener", () => {
-  const edge = gateway('shop/edge', [{ ...https('good'), hostname: '*.own.example' }, { ...tls, hostname: host }])
+  const edge = gateway('shop/edge', [
+    { ...https('good'), hostname: '*.own.example' },
+    { ...tls, hostname: host },
+  ])
   const rules = configMap('shop/rules', { 'auth-url': 'http://sso.example/check' })
   expect(receiverOf([withSpec(edge, parameters), rules, ...routesOf()], ownAddress)).toBeUndefined()
 })
@@ -128,7 +145,10 @@ describe("beside another namespace's Gateway on the shared address", () => {
   })
 
   it.each(broken)('a newer listener with %s takes no host from an older route', (_, objects, flags = {}) => {
-    const newer = objects.map((one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: '2026-02-01T00:00:00Z' } }))
+    const newer = objects.map((one) => ({
+      ...one,
+      metadata: { ...one.metadata, creationTimestamp: '2026-02-01T00:00:00Z' },
+    }))
     for (const hostname of ['*.own.example', host])
       expect(receiverOf([...newer, theirs(hostname), ...routesOf('blog/edge')], flags)).toBe('blog')
   })
