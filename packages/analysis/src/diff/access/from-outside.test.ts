@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { told } from '../../testing/changes.ts'
-import { configMap, deployment, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
+import { configMap, deployment, gateway, gatewayClass, ingress, object, route, service, to } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const compare = (before, after) => diff([before].flat(), [after].flat())
@@ -363,5 +363,28 @@ describe('a stream route', () => {
   it('is listed before anything else, since no HTTP filter guards it', () => {
     const { exposed } = compare([], [service('a', { type: 'NodePort' }), edge(tcp), stream('TCPRoute')])
     expect(exposed.map(({ subject }) => subject)).toEqual(['Gateway default/edge', 'Service default/a'])
+  })
+})
+
+describe('an open route on the host of a protected Ingress', () => {
+  const guarded = ingress('front', ['/ Prefix web'], { 'whitelist-source-range': '10.0.0.0/8' })
+  const around = (controller) => [
+    deployment('web'),
+    service('web'),
+    gatewayClass('edge', controller),
+    gateway('edge', { gatewayClassName: 'edge' }),
+    route('open', [to('web')]),
+  ]
+  const lost = (before, after) => compare(before, after).lostProtections.map(({ question }) => question)
+
+  it('is a lost protection once the Ingress no longer keeps the host from it', () => {
+    const ours = around('kubewire/ingress-ts')
+    expect(lost([...ours, guarded], ours)).toEqual([expect.stringContaining('source ranges')])
+    expect(lost(ours, [...ours, guarded])).toEqual([])
+  })
+
+  it("is none on another controller's Gateway, which always had its own address", () => {
+    const theirs = around('example.org/other')
+    expect(lost([...theirs, guarded], theirs)).toEqual([])
   })
 })

@@ -4,6 +4,7 @@ import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-mo
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
+import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
 import type { Controller } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
@@ -36,13 +37,16 @@ interface Entrance {
   readonly ways: readonly Way[]
 }
 
-/** Prepares a side for many requests. `otherSide` only says which of the objects that are not served are meant to be. */
+/**
+ * Prepares a side for many requests. `otherSide` says which of the objects that are not served are meant to be, and which
+ * hosts have clients on the address of the Ingresses.
+ */
 export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllControllers }: Scope): AskRequest {
   const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
   const ask = (model: Model, request: SimulatedRequest, gateway?: string): ControllerAnswer =>
     askController(simulated(model), request, gateway)
   const entranceOf = (model: Model, request: SimulatedRequest, answer: ControllerAnswer): Entrance => {
-    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : `class ${model.options.ingressClass}`
+    const name = answer.gateway ? printRef(answer.gateway.port.gateway) : classEntrance(model)
     const asked = { ...side, model: simulated(model), request, isForeign: side.foreign.has(name) }
     return { name, rank: simulatedRank(answer, request.host), ways: simulatedWays(asked, answer) }
   }
@@ -83,12 +87,22 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
     const ofGateways = [
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
     ].flatMap((gateway) => gatewayEntrances(gateway, request))
-    const all = [usualEntrance(request), ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
+    const usual = usualEntrance(request)
+    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
       ({ ways }) => ways.length > 0,
     )
     const best = Math.min(...all.map(({ rank }) => rank))
-    return new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
+    const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
+    // Our Gateway may share the address of the Ingresses. Where no Ingress has the host, their clients then meet its routes.
+    const ofUsual = side.foreign.has(usual.name) ? undefined : entrances.get(usual.name)
+    if (ofUsual !== undefined && hasIngressHost(otherSide.model, request.host))
+      entrances.set(classEntrance(side.model), ofUsual)
+    return entrances
   }
+}
+
+function classEntrance({ options }: Model): string {
+  return `class ${options.ingressClass}`
 }
 
 /** The simulation stops at a missing password. Whether the client has a valid one is decided later. */

@@ -74,7 +74,7 @@ export function clientsAt(address: string, ways: readonly Way[]): readonly Clien
   )
 }
 
-const waysOf = (entrances: Entrances): readonly Way[] => [...entrances.values()].flat()
+const waysOf = (entrances: Entrances): readonly Way[] => [...new Set(entrances.values())].flat()
 const waysOfBoth = ({ old, now }: Sent): readonly Way[] => [...waysOf(old), ...waysOf(now)]
 
 function judgeRequest(
