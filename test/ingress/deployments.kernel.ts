@@ -36,7 +36,8 @@ describe.skipIf(whyNoNetns() !== undefined)('deployments', () => {
     expect(await lab.run('addApplications', 10)).toBe(1)
   })
 
-  it.each(Object.keys({ ...oldWorkerScenarios, ...routeDataScenarios, ...tlsNameScenarios }))('%s', (name) =>
+  // The scenarios of route data come last, because they start another controller, which takes nginx over.
+  it.each(Object.keys({ ...oldWorkerScenarios, ...tlsNameScenarios, ...routeDataScenarios }))('%s', (name) =>
     lab.run(name),
   )
 })
