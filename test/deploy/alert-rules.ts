@@ -62,7 +62,9 @@ function healthySeries(daemon: RunningName, text: string): readonly Series[] {
   const series: Series[] = [{ metric: 'up', labels: target, values: '1x90' }]
   const named = new Set(rulesText.match(/\w+/g))
   const firstOf = new Map<string, string>()
-  for (const [, metric = '', inside = ''] of text.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm)) {
+  // Sorted, because a rule may join two metrics, and the IP family that was synced first comes first in each.
+  const sorted = text.split('\n').sort().join('\n')
+  for (const [, metric = '', inside = ''] of sorted.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm)) {
     if (!named.has(metric) || metric === 'up') continue
     const identity = inside.replace(/,?\ble="[^"]*"/, '')
     if (!firstOf.has(metric)) firstOf.set(metric, identity)
