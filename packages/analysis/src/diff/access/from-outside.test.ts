@@ -1,6 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { told } from '../../testing/changes.ts'
-import { configMap, deployment, gateway, gatewayClass, ingress, object, route, service, to } from '../../testing/objects.ts'
+import {
+  configMap,
+  deployment,
+  gateway,
+  gatewayClass,
+  ingress,
+  object,
+  route,
+  service,
+  to,
+} from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const compare = (before, after) => diff([before].flat(), [after].flat())

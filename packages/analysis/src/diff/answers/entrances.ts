@@ -88,9 +88,7 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
       ...new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? [])),
     ].flatMap((gateway) => gatewayEntrances(gateway, request))
     const usual = usualEntrance(request)
-    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(
-      ({ ways }) => ways.length > 0,
-    )
+    const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(({ ways }) => ways.length > 0)
     const best = Math.min(...all.map(({ rank }) => rank))
     const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
     // Our Gateway may share the address of the Ingresses. Where no Ingress has the host, their clients then meet its routes.
