@@ -173,3 +173,13 @@ it.each(['$uri = /metrics', '$request_method = DELETE', '$http_x_token = hunter2
     expect([shared.different, shared.notCompared]).toEqual([[], []])
   },
 )
+
+it('sees that an allowed address needs no login under satisfy any', () => {
+  const url = 'http://login.example/check'
+  const running = site('satisfy any; allow 10.0.0.0/8; deny all; auth_request /_external-auth-a;', login(url))
+  const withRange = (range) => objects({ satisfy: 'any', 'auth-url': url, 'whitelist-source-range': range })
+  expect(compare(running, withRange('10.0.0.0/8')).different).toEqual([])
+  expect(causes(compare(running, withRange('10.0.0.0/9')).different)).toEqual([
+    'external authentication: ingress-ts is stricter',
+  ])
+})

@@ -123,7 +123,7 @@ function verdictOn(judged: JudgedRequest, input: Input, { translation }: Control
       ...witness,
       kubewire: `${kubewire}: ${printRef(problem.object)} ${problem.path}: ${problem.message}`,
     }
-    const lacksSecret = problem.message.includes('Secret') && !input.objects.some(({ kind }) => kind === 'Secret')
+    const lacksSecret = problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret')
     return lacksSecret
       ? { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness: told }
       : {

@@ -120,7 +120,7 @@ function certificateDemands({ scheme }: SimulatedRequest, levels: Levels): reado
 
 function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny: boolean): readonly Demand[] {
   const checks = steps.filter(({ phase }) => phase === 'access')
-  if (satisfiesAny && checks.some(({ what }) => what.startsWith('allowed'))) return []
+  if (satisfiesAny && checks.some(({ node }) => node?.name === 'allow')) return []
   const checkOf = (...names: readonly string[]) => checks.find(({ node }) => names.includes(node?.name ?? ''))?.node
   const needsPassword = checkOf('auth_basic') !== undefined || (argumentOf(levels, 'auth_digest') ?? 'off') !== 'off'
   const subrequest = checkOf('auth_request', 'access_by_lua_block')
