@@ -58,6 +58,11 @@ it('an inline patch with a URL is not remote', () => {
   expect(read({ patchesStrategicMerge: ['kind: Ingress\nurl: https://example.test'] }).remote).toEqual([])
 })
 
+it('a remote patch keeps a kustomization from rendering, so it is named before a remote resource', () => {
+  const [resource, path] = ['https://example.test/a.yaml', 'https://example.test/patch.yaml']
+  expect(read({ resources: [resource], patches: [{ path }] }).remote).toEqual([path, resource])
+})
+
 const repo = 'https://charts.test'
 
 it.each([

@@ -12,7 +12,7 @@ export interface Kustomization {
   readonly fields: Fields
   /** The local files and directories that any of its fields names, as absolute paths. */
   readonly uses: readonly string[]
-  /** The resources and charts that would be downloaded. */
+  /** The resources and charts that would be downloaded. One that cannot be left out, such as a patch, comes first. */
   readonly remote: readonly string[]
   /** The fields without those; `undefined` if something else is remote too. */
   readonly offline: Fields | undefined
@@ -91,6 +91,8 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
     return { entry, path, name: `chart ${name}`, isRemote: Boolean(repo) && !existsSync(path) }
   })
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)
+  const otherRemotes = paths.filter((path) => isRemote(path) && !remoteResources.includes(path))
+  const remoteCharts = charts.filter((one) => one.isRemote).map(({ name }) => name)
   const kept = [
     ...resourceFields.map((key) => [key, listOf(fields[key]).filter((path) => !isRemote(path))]),
     ['helmCharts', charts.filter((one) => !one.isRemote).map(({ entry }) => entry)],
@@ -102,7 +104,7 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
     uses: [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)].filter((path) =>
       existsSync(path),
     ),
-    remote: [...paths.filter(isRemote), ...charts.filter((one) => one.isRemote).map(({ name }) => name)],
+    remote: [...otherRemotes, ...remoteResources, ...remoteCharts],
     offline:
       paths.filter(isRemote).length > remoteResources.length || (usesPlugins && charts.length > 0)
         ? undefined

@@ -16,6 +16,8 @@ const matching = (lines) => lines.map((line) => expect.stringMatching(line))
 
 const listeners = (listener) => ({ listeners: [{ name: 'a', port: 443, ...listener }] })
 const quic = listeners({ protocol: 'x.test/QUIC' })
+const extensionRef = { group: 'traefik.io', kind: 'Middleware', name: 'a' }
+const filtered = route('x', [{ ...to('tea'), filters: [{ type: 'ExtensionRef', extensionRef }] }])
 const invalid = site({ 'auth-url': 'not a URL' })
 
 it.each([
@@ -31,6 +33,8 @@ it.each([
   ],
   ['an unknown field', edge({ colour: 'red' }), false, [/^Gateway default\/edge spec\.colour.*API server rejects/]],
   ['the same for another controller', gateway('edge', { colour: 'red' }), false, [/colour/]],
+  ["a vendor's filter", [edge(), gateway('second'), filtered], false, [/InvalidKind/]],
+  ["the same on the vendor's Gateway", [gateway('edge'), filtered], false, []],
   ['a limit of ingress-ts', edge(quic), false, [/^Gateway default\/edge .*QUIC/]],
   ['the same for another controller', gateway('edge', quic), false, []],
   [

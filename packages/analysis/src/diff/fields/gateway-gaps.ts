@@ -45,9 +45,18 @@ export function faultEffects(
       })),
     ),
   ]
-  // What ingress-ts does not support says nothing about the Gateway of another controller.
-  const isOwnLimit = (fault: (typeof faults)[number]): boolean =>
-    foreign.has(printRef(fault.object)) && 'reason' in fault && ownLimits.includes(fault.reason ?? '')
+  const routesOfOurs = new Set(
+    gateways
+      .filter(({ ref }) => !foreign.has(printRef(ref)))
+      .flatMap(({ listeners }) => listeners.flatMap((listener) => listener.routes.map(({ ref }) => printRef(ref)))),
+  )
+  // What ingress-ts does not support says nothing about the Gateway of another controller, or its filters and backends.
+  const isOwnLimit = (fault: (typeof faults)[number]): boolean => {
+    if (!('reason' in fault) || foreign.size === 0) return false
+    const name = printRef(fault.object)
+    if (fault.object.kind.endsWith('Route')) return fault.reason === 'InvalidKind' && !routesOfOurs.has(name)
+    return foreign.has(name) && ownLimits.includes(fault.reason ?? '')
+  }
   return faults
     .filter((fault) => !isOwnLimit(fault))
     .map(({ object, path, message, fallback }) => ({
