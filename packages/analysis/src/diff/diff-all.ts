@@ -17,7 +17,8 @@ import { environmentPairs } from './environment-pairs.ts'
 import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
 import { type NetworkDiff, sectionNames } from './report/print-diff.ts'
-import { uncomparedOf, untoldConfigMaps } from './uncompared/uncompared.ts'
+import { applicationChanges } from './uncompared/application-settings.ts'
+import { uncomparedOf } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
 /** Compares the networking of two sets of manifests, and puts changes of access first. */
@@ -111,6 +112,8 @@ function compare(
       ...parts.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
+  const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
+  doubts.push(...applications.differing)
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
   const hasUncomparedChanges = doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges)
@@ -120,7 +123,7 @@ function compare(
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0) || hasUncomparedChanges,
     ...sections,
-    notCompared: [...gaps, ...untoldConfigMaps(inputs, [...gaps, ...sections.changes.map(({ subject }) => subject)])],
+    notCompared: [...gaps, ...applications.harmless],
     hasUncomparedChanges,
     ...(values.length > 0 && { uncomparedValues: values }),
     doubts,

@@ -90,7 +90,12 @@ function endsLike(path: string, pattern: string): boolean {
 }
 
 const networkingKind =
-  /\bkind"?: *["']?(?:Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/
+  /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
+
+/** The kinds of the networking objects in a manifest or template. */
+export function networkingKindsIn(text: string): readonly string[] {
+  return [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
+}
 
 /** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
@@ -98,10 +103,9 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
   for (const [id, uses] of new Map([...old, ...now])) {
     const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
-    if (was !== is && !uses.some(({ hasOutput }) => hasOutput))
-      result[networkingKind.test(`${was}\n${is}`) && essenceOf(was) !== essenceOf(is) ? 'differing' : 'harmless'].push(
-        id,
-      )
+    if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
+    const mayMatter = networkingKindsIn(`${was}\n${is}`).length > 0 && essenceOf(was) !== essenceOf(is)
+    result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
   return result
 }

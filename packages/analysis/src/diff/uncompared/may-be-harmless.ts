@@ -2,7 +2,8 @@
 
 import { annotations, settings } from '@kubewire/nginx-gen'
 
-const accessKeys = new Set([
+/** The annotations and ConfigMap keys of the ingress controller that can affect access. */
+export const accessKeys: ReadonlySet<string> = new Set([
   ...annotations.flatMap(({ names, access }) => (access === 'harmless' ? [] : names)),
   ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key])),
 ])

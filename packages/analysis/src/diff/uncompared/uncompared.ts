@@ -85,21 +85,8 @@ export function unrenderedChanges([before, after]: readonly [Input['templates'],
   }
 }
 
-/** The line about changed ConfigMaps that no text of `told` names. They configure applications, and fail no gate. */
-export function untoldConfigMaps([before, after]: readonly [Input, Input], told: readonly string[]): readonly string[] {
-  const contents = ({ objects }: Input): ReadonlyMap<string, string> =>
-    new Map(
-      objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [configMapName(one), digestOf(contentOf(one))]),
-    )
-  const old = contents(before)
-  const changed = [...contents(after)].filter(([name, digest]) => (old.get(name) ?? digest) !== digest)
-  const text = told.join('\n')
-  const names = changed.map(([name]) => name).filter((name) => !text.includes(name))
-  return listed('the effect of changed ConfigMaps on their applications', names.sort())
-}
-
 /** Without the hash of the content that kustomize appends. */
-function configMapName(object: KubeObject): string {
+export function configMapName(object: KubeObject): string {
   return nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
 }
 
@@ -132,7 +119,8 @@ function proxySettings(object: KubeObject): readonly Version[] {
   return settings.length > 0 ? [[nameOfObject(object), settings]] : []
 }
 
-function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
+/** Whether a ConfigMap is among the settings of proxies and network plugins. */
+export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
   // The ConfigMaps of ingress-nginx are modelled.
   if (/ingress-(?:nginx|ts)/.test(name)) return false
   return (
