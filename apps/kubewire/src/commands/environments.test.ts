@@ -1,6 +1,6 @@
 // kubewire.yaml through the commands, in a git repository with a real helm.
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { isInstalled } from '@kubewire/manifests/internal'
@@ -105,6 +105,19 @@ describe.skipIf(!hasGit || !hasHelm)('a chart', () => {
     )
   })
 
+  it('has its networking templates named by init, unless some values turn them on', async () => {
+    commit(chart)
+    expect(await run('init --dry-run')).toContain('nothing renders them: c/templates/i.yaml.')
+    expect(await run('init --dry-run', publish)).not.toContain('nothing renders')
+  })
+
+  it('may change an excluded template only while it is off', async () => {
+    const environments = 'environments: {a: {sources: [{chart: c, values: [envs/prod.yaml]}]}}'
+    commit({ ...chart, 'kubewire.yaml': `${environments}\nexclude: [c/templates/i.yaml]` })
+    expect(await run('diff HEAD .', optional('ssl-redirect: "true"'))).toMatch(/^0 /)
+    expect(await run('diff HEAD .', publish)).toMatch(/^1 .*Newly reachable/s)
+  })
+
   const inChart = { ...chart, 'c/env/live.yaml': 'public: false', 'c/notes.yaml': 'owner: a' }
 
   it('gets an environment for a values file of any name, by its content', async () => {
@@ -164,6 +177,45 @@ it.skipIf(!hasGit).each([
 ])('diff with %s', async (_, changes, wanted) => {
   commit({ ...declared(), 'k8s/s.yaml': service, ...release('image: {tag: 1}, resources: {}') })
   expect(await run('diff HEAD .', changes)).toMatch(wanted)
+})
+
+describe.skipIf(!hasGit)('the removal of what no environment deployed', () => {
+  const leftovers = {
+    'k8s/s.yaml': service,
+    'old/service.yaml': service,
+    'old/guarded.yaml': `${service}---\n${ingress('auth-url: http://a.test')}`,
+    'old/policy.yaml': 'apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: a}',
+    'old/chart/Chart.yaml': chart['c/Chart.yaml'],
+    'old/chart/env/values.yaml': 'public: false',
+  }
+
+  it.each([
+    ['old/service.yaml', 0],
+    ['old/chart', 0],
+    ['old/guarded.yaml', 1],
+    ['old/policy.yaml', 1],
+    ['old/chart/env/values.yaml', 1],
+  ])('names %s, and exits with %i', async (path, code) => {
+    commit({ ...declared(), ...leftovers })
+    rmSync(path, { recursive: true })
+    expect(await run('diff HEAD .')).toMatch(new RegExp(`^${code} .*${path}`, 's'))
+  })
+
+  it('fails if only the change itself says what is deployed', async () => {
+    commit(leftovers)
+    rmSync('old/service.yaml')
+    expect(await run('diff HEAD .', declared())).toMatch(/^1 .*old\/service/s)
+  })
+})
+
+it.skipIf(!hasGit).each([
+  ['livenessProbe: {timeoutSeconds: 5}, tolerations: [{key: a}]', /^0 /],
+  ['readinessProbe: {httpGet: {port: 81}}', /^1 /],
+])('the file of init decides on the new values %s', async (values, output) => {
+  commit({ 'k8s/s.yaml': service, ...release('') })
+  await run('init')
+  commit({ 'k8s/s.yaml': service, ...release(''), 'kubewire.yaml': readFileSync('kubewire.yaml') })
+  expect(await run('diff HEAD .', release(values))).toMatch(output)
 })
 
 it.skipIf(!hasGit)('rejects flags that cannot apply', async () => {

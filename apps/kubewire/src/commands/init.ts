@@ -1,7 +1,8 @@
 // `kubewire init`: a first kubewire.yaml, from what the repository holds.
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Skipped } from '@kubewire/analysis'
+import type { Input } from '@kubewire/analysis'
+import { networkingKindsIn } from '@kubewire/analysis/internal'
 import {
   configName,
   type Environment,
@@ -36,6 +37,16 @@ diff:
     - maxReplicas
     - resources.limits.*
     - resources.requests.*
+    - '*Probe.*Seconds'
+    - '*Probe.*Threshold'
+    - terminationGracePeriodSeconds
+    - revisionHistoryLimit
+    - priorityClassName
+    - tolerations*
+    - topologySpreadConstraints*
+    - affinity.*Affinity.*
+    - imagePullPolicy
+    - image.pullPolicy
     - imageName
     - instances
     - nodeSets[*].count
@@ -69,18 +80,33 @@ export const command: Command = defineCommand({
     if (values['dry-run']) output.data(text)
     else writeNewFile(file, text)
     let hasRemoteCharts = false
+    const templates: Template[] = []
     for (const one of environmentsOf({ directory, root: repositoryRoot(directory), settings: { environments } })) {
-      const { line, skipped = [] } = tryRendering(one)
+      const { line, skipped = [], templates: own = [] } = tryRendering(one)
+      templates.push(...own)
       noteLines(output, [line])
       hasRemoteCharts ||= skipped.some((part) =>
         Object.keys(part.values ?? {}).some((path) => /\bchart\.(?:spec\.)?version$/.test(path)),
       )
     }
+    noteLines(output, choiceOfTemplates(templates))
     if (hasRemoteCharts) noteLines(output, [choiceOfVersions])
     if (!values['dry-run']) noteLines(output, [`wrote ${file}; review it, then run kubewire lint`])
     return exitCode.fine
   },
 })
+
+type Template = NonNullable<Input['templates']>[number]
+
+function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
+  const rendered = new Set(templates.filter(({ hasOutput }) => hasOutput).map(({ id }) => id))
+  const off = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
+  if (off.length === 0) return []
+  const names = [...new Set(off.map(({ id }) => id))].join(', ')
+  return [
+    `diff fails on each change of these templates, since nothing renders them: ${names}. Either add values that turn them on, or list them under exclude if you do not deploy them`,
+  ]
+}
 
 function writeNewFile(file: string, text: string): void {
   try {
@@ -90,13 +116,14 @@ function writeNewFile(file: string, text: string): void {
   }
 }
 
-function tryRendering(environment: Environment): { readonly line: string; readonly skipped?: readonly Skipped[] } {
+function tryRendering(environment: Environment): { readonly line: string } & Pick<Input, 'skipped' | 'templates'> {
   try {
-    const { objects, skipped = [] } = loadWholeEnvironment(environment)
+    const { objects, skipped = [], templates = [] } = loadWholeEnvironment(environment)
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
     return {
       line: `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`,
       skipped,
+      templates,
     }
   } catch (error) {
     if (error instanceof InputError) return { line: `environment ${environment.name} needs an edit: ${error.message}` }

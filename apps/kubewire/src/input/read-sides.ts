@@ -7,11 +7,8 @@ import {
   isReadKind,
   isUnreadable,
   leafDigests,
-  listed,
-  meaningOf,
   overlayObjects,
   selectInputs,
-  unrenderedChanges,
 } from '@kubewire/analysis/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
@@ -25,6 +22,7 @@ import {
   type Environment,
   environmentsOf,
   excludedBy,
+  type FileIndex,
   indexFiles,
   loadEnvironment,
   type Settings,
@@ -34,6 +32,7 @@ import { noteLines, type Output } from '../output/output.ts'
 import { type ClusterValues, namesCluster } from './cluster-flags.ts'
 import { openSide, type Side } from './git-revision.ts'
 import { environmentOptions, type InputValues, readFiles } from './read-input.ts'
+import { type SideFiles, unreadChanges } from './unread-changes.ts'
 
 /** The flags that say what is compared. */
 export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> {
@@ -153,25 +152,36 @@ interface DeclaredSide {
   readonly isBorrowed: boolean
 }
 
+interface IndexedSide extends SideFiles {
+  readonly side: Side
+  readonly index: FileIndex
+  /** The commits of those that are not checked out. */
+  readonly submodules: string
+  readonly byName: ReadonlyMap<string, Environment>
+  /** Filled as the environments are rendered. */
+  readonly templates: SideFiles['templates'][number][]
+}
+
+function indexSide({ side, config, isBorrowed }: DeclaredSide, chosenEnvironment: string): IndexedSide {
+  const index = indexFiles(config)
+  return {
+    side,
+    index,
+    isBorrowed,
+    submodules: side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join(),
+    byName: new Map(environmentsOf(config).map((one) => [one.name, one])),
+    unread: chosenEnvironment === '' ? index.unused() : [],
+    templates: [],
+  }
+}
+
 async function readEnvironments(
   old: DeclaredSide,
   now: DeclaredSide,
   values: SideValues,
   output: Output,
 ): Promise<Sides> {
-  const sides = [old, now].map(({ side, config }) => {
-    const index = indexFiles(config)
-    const submodules = side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join()
-    const templates: NonNullable<Input['templates']>[number][] = []
-    return {
-      side,
-      index,
-      submodules,
-      byName: new Map(environmentsOf(config).map((one) => [one.name, one])),
-      unread: values.env === '' ? index.unused() : [],
-      templates,
-    }
-  })
+  const sides = [indexSide(old, values.env), indexSide(now, values.env)] as const
   const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
   const names =
     values.env === '' ? all : [all.includes(values.env) ? values.env : chooseEnvironment(now.config, values.env).name]
@@ -201,29 +211,9 @@ async function readEnvironments(
     }
     pairs.push(pairOf(inputs, values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
   }
-  // A file that only one side lists is not changed by that: an environment has begun or ceased to read it.
-  const differs = ({ id }: { readonly id: string }): boolean =>
-    sides[0]?.index.hashOf(id) !== sides[1]?.index.hashOf(id)
-  const valuesFiles = new Set(
-    sides.flatMap(({ unread }) => unread.filter((one) => differs(one) && one.isValues())).map(({ id }) => id),
-  )
-  const [oldTemplates, newTemplates] = sides.map(({ templates, unread }) =>
-    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false }))].filter(
-      (one) => differs(one) && !valuesFiles.has(one.id),
-    ),
-  )
-  const [oldValues = [], newValues = []] = sides.map(({ unread }) =>
-    unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(meaningOf(text))] as const),
-  )
   const settings = old.config.settings.diff
-  const ofTemplates = unrenderedChanges([oldTemplates, newTemplates])
-  const ofValues = changedValues(oldValues, newValues, settings?.harmlessValues)
-  const title = 'changed values files that no environment reads'
-  const rest = {
-    differing: [...changedSettings(old, now), ...ofTemplates.differing, ...listed(title, ofValues.differing)],
-    harmless: [...ofTemplates.harmless, ...listed(`${title}, with harmless changes`, ofValues.harmless)],
-    paths: ofValues.paths,
-  }
+  const unread = unreadChanges(...sides, settings)
+  const rest = { ...unread, differing: [...changedSettings(old, now), ...unread.differing] }
   return { pairs, rest, settings }
 }
 
