@@ -3,57 +3,68 @@
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import {
-  kubewireLua,
-  lookupIn,
+  explainRequest,
   type Model,
+  modelLua,
   renderConfig,
-  renderRouted,
-  type SourceNode,
+  type SimulatedRequest,
   simulateSource,
   sourceTree,
   type Trace,
   translateIngresses,
 } from '@kubewire/nginx-gen'
+import { askIngresses, type Decision, decideRequest } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
-import { createRandom, randomObjects, randomRequests, type WorldRequest } from './random-world.ts'
+import { createRandom, randomObjects, randomRequests } from './random-world.ts'
 
-const seeds = Array.from({ length: 100 }, (_, at) => at + 1)
+const firstSeed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
+const seeds = Array.from({ length: 100 }, (_, at) => firstSeed + at)
 
 it('the router answers what servers answer, for random clusters and requests', () => {
-  let routedHosts = 0
+  let routedRequests = 0
   for (const seed of seeds) {
     const random = createRandom(seed)
     const objects = randomObjects(random)
-    const { value: model } = translateIngresses(snapshotOf(objects), { routeData: true, watchWithoutClass: true })
-    const routed = renderRouted(model)
-    routedHosts += routed.hosts.filter(({ kind }) => kind === 'routed').length
-    const asServers = createAsker(sourceTree(renderConfig(model)), model, undefined)
-    const asData = createAsker(sourceTree(routed.tree), model, lookupIn(routed.table))
+    const translate = (routeData: boolean): Model =>
+      translateIngresses(snapshotOf(objects), { routeData, watchWithoutClass: true }).value
+    // The tools choose a `default-backend` when they translate, and the daemon at each request.
+    const [model, ofTools] = [translate(true), translate(false)]
+    const servers = sourceTree(renderConfig(model))
     const cluster = describe(objects)
-    for (const request of randomRequests(random, 60)) {
-      if (request.bodySize > 0) continue
-      expect(said(asData(request)), `seed ${seed}: ${JSON.stringify(request)} to ${cluster}`).toEqual(
-        said(asServers(request)),
-      )
+    for (const drawn of randomRequests(random, 60)) {
+      if (drawn.bodySize > 0) continue
+      const request: SimulatedRequest = { ...drawn, clientAddress: random(2) === 0 ? '127.0.0.1' : '192.0.2.99' }
+      const label = `seed ${seed}: ${JSON.stringify(request)} to ${cluster}`
+      const asServers = simulateSource(servers, request, { lua: modelLua(model) })
+      const { trace, decision } = askIngresses(model, request)
+      if (trace.steps.some(({ fact }) => fact === 'enters-class')) routedRequests++
+      expect(said(trace), label).toEqual(said(asServers))
+      expect(place(trace), label).toEqual(place(asServers))
+      expect(decided(decision), label).toEqual(decided(decideRequest(model, request, asServers)))
+      expect(decided(askIngresses(ofTools, request).decision), label).toEqual(decided(decision))
     }
   }
-  expect(routedHosts).toBeGreaterThan(seeds.length)
+  expect(routedRequests).toBeGreaterThan(30 * seeds.length)
 }, 240_000)
 
-type Asker = (request: WorldRequest) => Trace
+function decided({ server, location, targets: _targets, backends, ...outcome }: Decision): unknown {
+  return {
+    ...outcome,
+    host: server?.host,
+    path: location?.route.rulePath,
+    backends: backends.map(({ backend }) => backend.name),
+  }
+}
 
-function createAsker(
-  tree: readonly SourceNode[],
-  model: Model,
-  routes: ReturnType<typeof lookupIn> | undefined,
-): Asker {
-  const counts = new Map(model.backends.map(({ name, endpoints }) => [name, endpoints.length]))
-  const lua = kubewireLua({
-    hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
-    endpointCount: (name) => counts.get(name),
-    ...(routes === undefined ? {} : { routes }),
-  })
-  return ({ host, path, method, headers }) => simulateSource(tree, { host, path, method, headers }, { lua })
+// What an explanation names.
+function place(trace: Trace): unknown {
+  const { origin, steps = [] } = explainRequest(trace)
+  return {
+    origin,
+    unknown: trace.unknownVariables,
+    steps: steps.filter(({ where }) => where === 'server' || where === 'location'),
+    location: trace.location.map(({ args }) => args),
+  }
 }
 
 // What a client and a backend see, and what logs and metrics say.

@@ -88,7 +88,7 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   const unasked = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []
-  return [...runIngressCase(file, await makePairs(certificates)), ...unasked]
+  return [...runIngressCase(file, await makePairs(certificates), 'data'), ...unasked]
 }
 
 const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })

@@ -9,6 +9,7 @@ import {
   type SimulatedRequest,
   sourceTree,
 } from '@kubewire/nginx-gen'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
 import type { AskRequest } from '../diff/answers/entrances.ts'
 import { type JudgedRequest, judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
@@ -17,7 +18,6 @@ import { type HostQuestions, sampleRequests, serverSamples } from '../diff/quest
 import { type Controller, findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { askIngresses } from '../layers/ask-controller.ts'
 import { type Compared, type Comparison, comparisonOf, type Dump, same } from './comparison.ts'
 import { type ConfigWay, configAsker, listenPort } from './config-ways.ts'
 import { configSamples, readNginxConf, upstreamLua } from './read-nginx-conf.ts'

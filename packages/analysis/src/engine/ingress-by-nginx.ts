@@ -2,12 +2,11 @@
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
-import { askIngresses } from '../layers/ask-controller.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
-import { simulateIngress } from '../layers/simulate-ingress.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { WebRequest } from './entrance.ts'
 import { missingTlsSecret } from './handshake.ts'
@@ -168,7 +167,7 @@ const withoutOwnership = oncePer(
 function displacedHop(controller: Controller, request: SimulatedRequest): Hop | undefined {
   const lost = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || lost.length === 0) return undefined
-  const { variables } = simulateIngress(withoutOwnership(controller), request)
+  const { variables } = askIngresses(withoutOwnership(controller), request).trace
   const problem = lost.find(
     ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
   )

@@ -1,23 +1,13 @@
-// The ingress model of a snapshot and its configuration, made once for all rules; Ingresses without a class are taken too.
+// The ingress model of a snapshot, made once for all rules; Ingresses without a class are taken too.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import {
-  kubewireLua,
-  type Model,
-  type RequestOutcome,
-  renderConfig,
-  type SimulatedRequest,
-  type SourceNode,
-  simulateSource,
-  sourceTree,
-  type Translation,
-} from '@kubewire/nginx-gen'
+import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { namesUnderAliases } from '@kubewire/nginx-gen/internal'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
 import { translateInput } from '../input/ingress-input.ts'
+import { oncePer } from '../input/knows.ts'
 
 const translations = new WeakMap<ClusterSnapshot, Translation>()
-const configurations = new WeakMap<Model, readonly SourceNode[]>()
 
 /** The snapshots whose Ingresses belong to other controllers, so that only the specification applies to them. */
 export const ofOtherControllers: WeakSet<ClusterSnapshot> = new WeakSet()
@@ -44,12 +34,10 @@ export function translationOf(snapshot: ClusterSnapshot): Translation {
 /** What becomes of a request, supposed that every Service has an endpoint: missing ones are another rule's matter. */
 export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
   const { value: model } = translationOf(snapshot)
-  const nodes = configurations.get(model) ?? sourceTree(renderConfig(model))
-  configurations.set(model, nodes)
-  const lua = kubewireLua({
-    hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
-    isUnderAlias: (host) => namesUnderAliases(model).includes(host),
-    endpointCount: () => 1,
-  })
-  return simulateSource(nodes, request, { lua }).outcome
+  return askIngresses(withEndpoints(model), request).trace.outcome
 }
+
+const withEndpoints = oncePer((model: Model): Model => {
+  const endpoints = [{ address: '192.0.2.1', port: 80 }]
+  return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }
+})

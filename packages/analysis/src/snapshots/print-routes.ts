@@ -14,7 +14,7 @@ import {
 import { type GatewayRoute, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
-import { decideRequest } from '@kubewire/nginx-gen/internal'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
 import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type Rule, rulesIn } from '../engine/ingress-rules.ts'
@@ -31,7 +31,6 @@ import { placeholder } from '../input/repository-files.ts'
 import { resolveOtherGateways, specFaults } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
 import { requestOf } from '../layers/ask-request.ts'
-import { simulateIngress } from '../layers/simulate-ingress.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
 
@@ -120,7 +119,7 @@ function isDenied({ translation: { value: model, problems } }: Controller, [firs
   )
   if (own.length === 0) return false
   const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
-  return decideRequest(model, request, simulateIngress(model, request), own).kind === 'denied'
+  return askIngresses(model, request, own).decision.kind === 'denied'
 }
 
 /** One line for each field that is set, and for each item of a list of objects. */

@@ -1,8 +1,7 @@
 // One HTTP request through the nginx configuration of manifests.
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
-import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { decideRequest } from '@kubewire/nginx-gen/internal'
+import { askController } from '@kubewire/nginx-gen/internal'
 import { explainOtherController } from '../engine/other-controller.ts'
 import { sceneOf } from '../engine/scene.ts'
 import { ArgumentError } from '../errors.ts'
@@ -11,7 +10,6 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { explainAnswer, requestOf } from '../layers/ask-request.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
-import { simulateIngress } from '../layers/simulate-ingress.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
 import { noEndpointReason } from './hints/no-endpoint-reason.ts'
@@ -49,12 +47,12 @@ export function explainIngress(
   )
   const { snapshot, translation } = findController(input, options)
   const { value: model, problems } = translation
-  const traced = simulateGateway(model, request, asked.gateway || undefined)
+  const { gateway: traced, branches } = askController(model, request, asked.gateway || undefined)
   if (asked.gateway && traced === undefined)
     throw new ArgumentError(
       `no handled Gateway ${asked.gateway} (namespace/name) has a valid listener for ${asked.url}`,
     )
-  const trace = traced?.branches[0].trace ?? simulateIngress(model, request)
+  const [{ trace, decision }] = branches
   const explanation =
     traced === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, traced)
   const other = traced === undefined ? explainOtherController(input, model, request, options) : undefined
@@ -68,7 +66,6 @@ export function explainIngress(
       notes: [...client.notes, ...other.notes],
     }
   }
-  const decision = decideRequest(model, request, trace)
   const [target] = decision.targets
   const isUnseen =
     !input.isCluster && decision.kind === 'no-endpoints' && target && target.backend.service === undefined

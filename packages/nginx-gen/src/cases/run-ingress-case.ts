@@ -5,26 +5,27 @@ import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { admitIngress } from '../control/admission/admit-ingress.ts'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
-import { renderRouted } from '../generate/routing/render-routed.ts'
-import { lookupIn } from '../generate/routing/table.ts'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import { printConfig } from '../language/syntax/print.ts'
-import { withRouteData } from '../read/flags/form.ts'
 import { controllerOptionsOfArgs } from '../read/flags/from-flags.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { imageModules } from '../read/flags/image-modules.ts'
 import type { Model } from '../read/model/model.ts'
-import { routedLua } from '../simulate/model-lua.ts'
+import { simulateIngress } from '../simulate/ingress.ts'
+import { modelLua } from '../simulate/model-lua.ts'
+import type { SimulatedRequest } from '../simulate/request.ts'
+import { simulateSource } from '../simulate/run.ts'
 import { sourceTree } from '../simulate/source-tree.ts'
+import type { Trace } from '../simulate/trace.ts'
 import { createObjectCompleter } from './complete-objects.ts'
 import { checkConfigFacts } from './config-facts.ts'
 import { fillPlaceholders } from './fill-placeholders.ts'
 import { holds } from './fits.ts'
 import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec, StepSpec } from './ingress-case.ts'
-import { type SimulatedWorld, simulateProbe } from './simulate-probe.ts'
+import { checkRequest } from './simulate-probe.ts'
 import { createStepModels } from './step-models.ts'
 
 /**
@@ -46,12 +47,14 @@ export function runIngressCase(
   if (data.safety !== undefined) results.push(...hostileAlone(objects, data))
   if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
   const ask = (requests: readonly RequestSpec[], built: Rendered, prefix: string): ProbeResult[] => {
-    const world = { ...askedOf(built, routes), model: built.model, backends: data.backends ?? [] }
+    const trace = createTracer(built, routes)
+    const world = { model: built.model, backends: data.backends ?? [] }
     return requests.map((spec, at) =>
-      simulateProbe(
+      checkRequest(
         requestName(spec, `${prefix}requests[${at}]`),
         fillPlaceholders(spec, { certificates, n: 0 }),
         world,
+        trace,
       ),
     )
   }
@@ -71,10 +74,10 @@ export function runIngressCase(
   return results
 }
 
-function askedOf({ tree, model }: Rendered, routes: 'static' | 'data'): Pick<SimulatedWorld, 'tree' | 'lua'> {
-  if (routes === 'static') return { tree: sourceTree(tree) }
-  const routed = renderRouted({ ...model, options: withRouteData(model.options) })
-  return { tree: sourceTree(routed.tree), lua: routedLua(model, lookupIn(routed.table)) }
+function createTracer({ tree, model }: Rendered, routes: 'static' | 'data'): (request: SimulatedRequest) => Trace {
+  if (routes === 'data') return (request) => simulateIngress(model, request)
+  const nodes = sourceTree(tree)
+  return (request) => simulateSource(nodes, request, { lua: modelLua(model) })
 }
 
 function skip(probe: string, detail: string): ProbeResult {

@@ -6,10 +6,10 @@ import { expectProblem } from '@kubewire/kube-model/internal'
 import { mayHitMatchLimit } from '../language/values/pattern.ts'
 import { defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
+import { askController } from '../simulate/ask-controller.ts'
 import type { ServingBackend } from '../simulate/canary.ts'
-import { type Decision, decideRequest } from '../simulate/decide.ts'
+import type { Decision } from '../simulate/decide.ts'
 import { printOutcome } from '../simulate/explain.ts'
-import { simulateGateway } from '../simulate/gateway.ts'
 import type { LuaPort } from '../simulate/lua-port.ts'
 import { modelLua } from '../simulate/model-lua.ts'
 import { isInspected } from '../simulate/modsecurity.ts'
@@ -30,8 +30,21 @@ export interface SimulatedWorld {
   readonly backends: readonly BackendSpec[]
 }
 
+type Served = Pick<SimulatedWorld, 'model' | 'backends'>
+
 /** One request in process. */
 export function simulateProbe(probe: string, spec: RequestSpec, world: SimulatedWorld): ProbeResult {
+  const lua = world.lua ?? modelLua(world.model)
+  return checkRequest(probe, spec, world, (request) => simulateSource(world.tree, request, { lua }))
+}
+
+/** The same for any form of the configuration. `traceIngresses` gets the requests that no Gateway takes. */
+export function checkRequest(
+  probe: string,
+  spec: RequestSpec,
+  world: Served,
+  traceIngresses: (request: SimulatedRequest) => Trace,
+): ProbeResult {
   const problem = expectProblem(spec.expect, expectKeys)
   if (problem !== undefined) return { probe, outcome: 'failed', detail: problem }
   const reason = whyNot(spec)
@@ -49,14 +62,9 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
     ...(spec.scheme === undefined ? {} : { scheme: spec.scheme }),
     ...(spec.client === undefined ? {} : { clientAddress: spec.client }),
   }
-  const gateway = simulateGateway(model, {
-    ...request,
-    port: Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80)),
-  })
-  const traced = gateway?.branches ?? [
-    { probability: 1, trace: simulateSource(world.tree, request, { lua: world.lua ?? modelLua(model) }) },
-  ]
-  const branches = traced.map((one) => ({ ...one, decision: decideRequest(model, request, one.trace) }))
+  // A listener has the port of the URL, and the Ingresses have nginx's own.
+  const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
+  const { gateway, branches } = askController(model, { ...request, port }, undefined, () => traceIngresses(request))
   const open = gateway?.isUncertain
     ? 'a regex cannot be simulated'
     : branches
@@ -109,7 +117,7 @@ function checkOutcome(
   { expect = {} }: RequestSpec,
   serving: readonly ServingBackend[],
   outcome: RequestOutcome,
-  world: SimulatedWorld,
+  world: Served,
   { failures, unevaluated }: Findings,
 ): void {
   if (outcome.kind !== 'proxy') failures.push(...complaintsOf(expect, outcome, world))
@@ -128,7 +136,7 @@ function checkOutcome(
 function checkDistribution(
   { expect = {}, repeat = 1 }: RequestSpec,
   serving: readonly ServingBackend[],
-  world: SimulatedWorld,
+  world: Served,
   { failures, unevaluated }: Findings,
 ): void {
   for (const [name, [least, most]] of Object.entries(expect.distribution ?? {})) {
@@ -169,7 +177,7 @@ function whyUndecided(decision: Decision, { outcome }: Trace): string | undefine
 }
 
 // What the tree alone does not decide.
-function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld): string | undefined {
+function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
   const isLimited = trace.location.some(({ children }) =>
@@ -195,7 +203,7 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: SimulatedWorld):
   return undefined
 }
 
-function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: SimulatedWorld): string[] {
+function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Served): string[] {
   const complaints: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
   const wanted = expect.status
@@ -229,7 +237,7 @@ function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Simula
 
 // An echo answers 200; other servers are left to the real run. A scenario without backends of its own takes every
 // endpoint for an echo.
-function echoStatus(outcome: RequestOutcome, world: SimulatedWorld): number | undefined {
+function echoStatus(outcome: RequestOutcome, world: Served): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
   const backend = world.model.backends.find(({ name }) => name === outcome.upstream)
   if (outcome.upstream === defaultBackendName && backend?.service === undefined) return 404
@@ -237,7 +245,7 @@ function echoStatus(outcome: RequestOutcome, world: SimulatedWorld): number | un
 }
 
 // What a backend may be called: its echo servers, the Service (`shop/tea`, `shop/tea:http`), the upstream itself.
-function namesOf(upstream: string, world: SimulatedWorld): readonly string[] {
+function namesOf(upstream: string, world: Served): readonly string[] {
   const { service, port } = world.model.backends.find((one) => one.name === upstream) ?? {}
   const key = service === undefined ? [] : [`${service.namespace}/${service.name}`]
   return [
@@ -248,7 +256,7 @@ function namesOf(upstream: string, world: SimulatedWorld): readonly string[] {
   ]
 }
 
-function echoNames(upstream: string, { model, backends }: SimulatedWorld): readonly string[] {
+function echoNames(upstream: string, { model, backends }: Served): readonly string[] {
   const endpoints = model.backends.find((one) => one.name === upstream)?.endpoints ?? []
   if (backends.length === 0) return endpoints.map(({ address }) => address)
   return endpoints.flatMap(({ address, port }) =>

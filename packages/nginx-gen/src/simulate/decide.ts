@@ -122,7 +122,8 @@ const serverIndex = oncePerObject(({ servers, wwwRedirects }: Model) => ({
   redirected: new Set(wwwRedirects.map(({ from }) => from)),
 }))
 
-function serverFor(model: Model, host: string): Server | undefined {
+/** The server of the model that has a host; `undefined` for a host that only redirects. */
+export function serverFor(model: Model, host: string): Server | undefined {
   const { byName, patterns, redirected } = serverIndex(model)
   if (redirected.has(host)) return undefined
   return (

@@ -12,13 +12,11 @@ import type { MatchEntry, TargetEntry } from '../generate/routing/gateway-entry.
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
 import { hasIngressHost } from '../generate/routing/gateway-problems.ts'
 import { matchRoute, variablesOf } from '../generate/routing/match.ts'
-import { renderRouted } from '../generate/routing/render-routed.ts'
 import { earlyAnswers } from '../generate/routing/settings-class.ts'
 import { solverPaths } from '../generate/routing/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { serveTarget } from '../generate/routing/target-features.ts'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
-import { withRouteData } from '../read/flags/form.ts'
 import { type GatewayModel, type GatewayPort, socketName } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
@@ -30,7 +28,7 @@ import { modelLua } from './model-lua.ts'
 import { type FullRequest, fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
 import { applyRouteData } from './route-data.ts'
 import { simulateSource } from './run.ts'
-import { sourceTree } from './source-tree.ts'
+import { runningConfig } from './running-config.ts'
 import type { Trace } from './trace.ts'
 
 /** What a Gateway does with a request. */
@@ -57,11 +55,9 @@ export interface GatewayBranch {
   readonly isExempt?: boolean
 }
 
-const renderedOf = oncePerObject((model: Model) => {
-  const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
-  const routes = new Map(model.gateway?.resolution.routes.map((route) => [printRef(route.ref), route]))
-  return { nodes: sourceTree(tree), table, routes }
-})
+const routesByName = oncePerObject(
+  (gateway: GatewayModel) => new Map(gateway.resolution.routes.map((route) => [printRef(route.ref), route])),
+)
 
 /**
  * Traces a request; `undefined` if an Ingress takes it, or if no listener does.
@@ -76,7 +72,8 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const host = hostName(full.host)
   const meetsIngresses = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
   if (target === undefined || (meetsIngresses && isForIngress(model, host, target.uri))) return undefined
-  const { table, routes } = renderedOf(model)
+  const { table } = runningConfig(model)
+  const routes = routesByName(model.gateway)
   const asked = { ...full, ...target, host }
   const [best, ...rest] = candidates(model.gateway, table, asked, gateway).filter(
     ({ port }) => !isPassedThrough(model, port, host),
@@ -182,11 +179,11 @@ function traceTarget(
     )
     const variables = { [earlyAnswers.slash]: '', [earlyAnswers.tooLarge]: '', ...set, pass_port: String(port.port) }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
-    applyRouteData(target.data, lookupIn(renderedOf(model).table), state)
+    applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options
   const local = port.localPort ?? (port.scheme === 'http' ? httpPort : httpsPort)
-  const trace = { ...simulateSource(renderedOf(model).nodes, { ...request, port: local }, { lua }), isGateway: true }
+  const trace = { ...simulateSource(runningConfig(model).nodes, { ...request, port: local }, { lua }), isGateway: true }
   return target?.action === undefined ? trace : finishAction(target.action, fullRequest(request), trace)
 }

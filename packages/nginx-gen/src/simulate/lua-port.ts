@@ -2,6 +2,7 @@
 // nginx's rules do not say what Lua does; whoever wrote the code must.
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
+import { earlyAnswers } from '../generate/routing/settings-class.ts'
 import { backendLabel, defaultBackendName, qualifiedBackendName } from '../read/model/backend.ts'
 import { hostName } from './request.ts'
 import { applyRouteData } from './route-data.ts'
@@ -45,7 +46,7 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
   return (code, state) => {
     const { values } = state
     // `simulateGateway` traces the requests that a Gateway takes.
-    if (/^kubewire\.route(_shared)?\(\)$/.test(code.trim())) return enterRoute(facts.routes ?? (() => undefined), state)
+    if (isRouterCall(code)) return enterRoute(facts.routes ?? (() => undefined), state)
     if (code.trim() === 'kubewire.count_hop()' && facts.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
       values.set('proxy_upstream_name', defaultBackendName)
     if (code.trim() !== 'kubewire.rewrite()') return undefined
@@ -68,6 +69,11 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
   }
 }
 
+/** Whether Lua code calls the router of Ingresses. On an address that Gateways share, the call has arguments. */
+export function isRouterCall(code: string): boolean {
+  return /^kubewire\.route(_shared)?\([\w,]*\)$/.test(code.trim())
+}
+
 /** What the router reads of a request. */
 export function routedRequest(state: RequestState): RoutedRequest {
   return {
@@ -83,7 +89,11 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   const match = matchRoute(lookup, routedRequest(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
-  for (const [name, value] of Object.entries(match.set)) state.values.set(name, value)
+  // nginx checks the body size and the trailing slash before a location sets its variables, and so does the router.
+  const isEarly = Object.values(earlyAnswers).some((name) => name in match.set)
+  for (const name of Object.values(earlyAnswers)) state.values.set(name, '')
+  for (const [name, value] of Object.entries(match.set))
+    if (!isEarly || name.startsWith('route_')) state.values.set(name, value)
   if (!applyRouteData(match.set['route_data'], lookup, state))
     return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }

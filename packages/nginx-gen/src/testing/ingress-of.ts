@@ -3,16 +3,12 @@
 import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { objectsUnderTest } from '@kubewire/kube-model/internal'
-import { renderConfig } from '../generate/nginx-conf/render.ts'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { simulateGateway } from '../simulate/gateway.ts'
-import { modelLua } from '../simulate/model-lua.ts'
+import { askController } from '../simulate/ask-controller.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
-import { simulateSource } from '../simulate/run.ts'
-import { sourceTree } from '../simulate/source-tree.ts'
 import type { Trace } from '../simulate/trace.ts'
 import { otherClaim } from './other-claims.ts'
 import { readRequest } from './read-request.ts'
@@ -54,8 +50,6 @@ export function ingressOf(
     gateway: offlineGatewayOptions,
     ...options,
   })
-  const tree = sourceTree(renderConfig(model))
-  const lua = modelLua(model)
   return {
     model,
     problems: [...problems, ...inferred.problems],
@@ -71,8 +65,6 @@ export function ingressOf(
         : otherClaim(inferred.snapshot, model, [...accepted, ...refused], name, isServed)
       return claim && `${claim} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
     },
-    request: (request) =>
-      simulateGateway(model, readRequest(request))?.branches[0].trace ??
-      simulateSource(tree, readRequest(request), { lua }),
+    request: (request) => askController(model, readRequest(request)).branches[0].trace,
   }
 }

@@ -3,11 +3,10 @@
 import { printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { Backend } from '../read/model/backend.ts'
-import { decideRequest, isBuiltInBackend } from '../simulate/decide.ts'
+import { askController, type Branch } from '../simulate/ask-controller.ts'
+import { isBuiltInBackend } from '../simulate/decide.ts'
 import { explainRequest } from '../simulate/explain.ts'
-import { simulateGateway } from '../simulate/gateway.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
-import type { Trace } from '../simulate/trace.ts'
 import type { IngressUnderTest } from './ingress-of.ts'
 import { answersOf, readRequest } from './read-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
@@ -21,16 +20,14 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(asked)}`)
   const wanted = readAnswer(front, answer)
-  const first = front.request(request)
-  const routed = simulateGateway(front.model, request)
-  const traces = routed?.branches.map(({ trace }) => trace) ?? [first]
+  const { gateway: routed, branches } = askController(front.model, request, undefined, () => front.request(request))
+  const [{ trace: first, decision }] = branches
   const isServed = routed ? routed.rules.length > 0 : Boolean(first.variables['ingress_name'])
-  const decision = decideRequest(front.model, request, first)
   const doubt =
     routed?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
       ? 'a regular expression could not be evaluated'
-      : traces.map((trace) => front.doubt?.(request, trace, isServed)).find(Boolean)
-  const found = traces.flatMap((trace) => spellings(front, request, trace))
+      : branches.map(({ trace }) => front.doubt?.(request, trace, isServed)).find(Boolean)
+  const found = branches.flatMap((branch) => spellings(front, branch))
   const pass = found.some((names) => names.includes(wanted))
   // What this controller does with a request that it has a rule for holds whoever else serves the host.
   const hasRule = isServed || decision.kind !== 'denied' || (decision.by !== 'no-rule' && decision.by !== 'listener')
@@ -94,9 +91,9 @@ function namesOf({ name, service, port, servicePort }: Backend): readonly string
 }
 
 /** For each backend that may get the request, all the ways to name it. */
-function spellings(front: IngressUnderTest, request: SimulatedRequest, trace: Trace): readonly (readonly string[])[] {
+function spellings(front: IngressUnderTest, { trace, decision }: Branch): readonly (readonly string[])[] {
   const { outcome } = trace
-  const { backends: serving } = decideRequest(front.model, request, trace)
+  const { backends: serving } = decision
   if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)

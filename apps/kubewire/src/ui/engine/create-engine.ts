@@ -27,7 +27,6 @@ import {
   servedPaths,
   servedRules,
   servedStreams,
-  simulateIngress,
   startClusterDns,
 } from '@kubewire/analysis/internal'
 import { buildRuleset, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
@@ -44,8 +43,8 @@ import {
 } from '@kubewire/kube-model'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { appliedObjects, assumedPods, manifestSnapshot } from '@kubewire/kube-model/infer'
-import { renderConfig, type SourceNode, sourceTree, type Translation } from '@kubewire/nginx-gen'
-import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import type { Translation } from '@kubewire/nginx-gen'
+import { askController } from '@kubewire/nginx-gen/internal'
 import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { connectionPath } from '../path/connection-path.ts'
 import { hopPath } from '../path/hop-path.ts'
@@ -96,7 +95,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const read = [...document.problems.filter((problem) => !isUnread(problem)), ...assumptions]
   const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
   const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
-  const ingress = once(() => readIngress(input, flags))
+  const ingress = once(() => findController(input, flags.ingressOptions).translation)
   const rulesets = new Map<string, Ruleset>()
 
   const askConnection = (asked: ConnectionAsked): PathAnswer => {
@@ -119,15 +118,14 @@ export function createEngine(document: ClusterDocument): Engine {
   }
   const askUrl = (asked: UrlAsked): PathAnswer => {
     const request = requestOf([asked.method, asked.url], asked.headers, '192.0.2.99')
-    const { translation, nodes } = ingress()
-    const { value: model } = translation
-    const traced = simulateGateway(model, request)
+    const { value: model } = ingress()
+    const { gateway: traced, branches } = askController(model, request)
     const other = traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
     if (other !== undefined) return hopPath('', asked.url, other)
     const answer =
       traced === undefined
-        ? urlPath(nodes, model, request, simulateIngress(model, request, nodes), index())
-        : gatewayPath(model, request, traced, index())
+        ? urlPath(model, request, branches[0], index())
+        : gatewayPath(model, request, traced, branches, index())
     return {
       ...answer,
       remarks: [...routeHints(snapshot, model, request, traced).map(({ what }) => what), ...answer.remarks],
@@ -161,7 +159,7 @@ export function createEngine(document: ClusterDocument): Engine {
   }
   const routed = (): readonly [ReturnType<typeof servedRules>, ReturnType<typeof servedStreams>] => {
     if (routesOf(snapshot).length === 0) return [[], []]
-    const { value: model } = ingress().translation
+    const { value: model } = ingress()
     const { resolution, assumed } = resolveOtherGateways(snapshot, model.gateway?.resolution)
     return [
       [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })],
@@ -197,28 +195,18 @@ export function createEngine(document: ClusterDocument): Engine {
   }
 }
 
-interface ReadIngress {
-  readonly translation: Translation
-  readonly nodes: readonly SourceNode[]
-}
-
-function readIngress(input: Input, flags: DocumentFlags): ReadIngress {
-  const { translation } = findController(input, flags.ingressOptions)
-  return { translation, nodes: sourceTree(renderConfig(translation.value)) }
-}
-
 function generatorProblems(
   snapshot: ClusterSnapshot,
   flags: DocumentFlags,
   dns: () => ClusterDns,
-  ingress: () => ReadIngress,
+  ingress: () => Translation,
 ): readonly Problem[] {
   const families: readonly IpFamily[] = [4, 6]
   const values = { clusterCidrs: flags['cluster-cidr'], masqueradeAll: flags['masquerade-all'], node: '' }
   const ofProxy = families.flatMap(
     (family) => buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).problems,
   )
-  const ofIngress = snapshot.ingresses.size === 0 ? [] : ingress().translation.problems
+  const ofIngress = snapshot.ingresses.size === 0 ? [] : ingress().problems
   return [...corefileProblems(dns), ...ofProxy, ...ofIngress]
 }
 

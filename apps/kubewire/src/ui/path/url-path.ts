@@ -12,7 +12,13 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
-import { type Decision, decideRequest, isBuiltInBackend } from '@kubewire/nginx-gen/internal'
+import {
+  type Branch,
+  type ControllerAnswer,
+  type Decision,
+  hostBlock,
+  isBuiltInBackend,
+} from '@kubewire/nginx-gen/internal'
 import { collapsePath } from './collapse-path.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type CardLine, type PathAnswer, plainCard, type Tone, type Wire } from './path.ts'
@@ -24,17 +30,15 @@ interface Drawing {
 
 /** Who serves a request, block by block. */
 export function urlPath(
-  nodes: readonly SourceNode[],
   model: Model,
   request: SimulatedRequest,
-  trace: Trace,
+  { trace, decision }: Branch,
   index: ObjectIndex,
 ): PathAnswer {
   const explanation = explainAnswer(request, trace, model)
   const drawing: Drawing = { cards: [questionCard(request)], wires: [] }
-  const server = drawServers(drawing, nodes, trace)
+  const server = drawServers(drawing, serversAround(model, trace, decision), trace)
   const location = drawLocations(drawing, trace, server)
-  const decision = decideRequest(model, request, trace)
   if (decision.backends.length > 0) drawBackends(drawing, decision.backends, location, index)
   else drawAnswer(drawing, trace, location)
   return { ...summary(trace, decision), path: collapsePath(drawing), explanation }
@@ -45,9 +49,10 @@ export function gatewayPath(
   model: Model,
   request: SimulatedRequest,
   traced: GatewayTrace,
+  branches: ControllerAnswer['branches'],
   index: ObjectIndex,
 ): PathAnswer {
-  const { listener, rules, branches } = traced
+  const { listener, rules } = traced
   const explanation = explainGateway(model, request, traced)
   const drawing: Drawing = {
     cards: [questionCard(request)],
@@ -85,14 +90,14 @@ export function gatewayPath(
   if (answered !== undefined) drawAnswer(drawing, answered.trace, from)
   const serving = [...shares.values()].flatMap((group) => {
     const probability = group.reduce((sum, one) => sum + one.probability, 0)
-    return decideRequest(model, request, (group[0] ?? branches[0]).trace).backends.map(({ backend }) => ({
+    return (group[0] ?? branches[0]).decision.backends.map(({ backend }) => ({
       backend,
       probability,
     }))
   })
   drawBackends(drawing, serving, from, index)
-  const { trace } = answered ?? branches[0]
-  const { tone, remarks } = summary(trace, decideRequest(model, request, trace))
+  const { trace, decision } = answered ?? branches[0]
+  const { tone, remarks } = summary(trace, decision)
   return {
     headline: explanation.what.replace(/^./, (first) => first.toUpperCase()),
     tone,
@@ -113,18 +118,19 @@ function questionCard({ scheme = 'http', method = 'GET', host, path = '/' }: Sim
   return { ...plainCard, id: 'question', kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
 }
 
-/** The chosen server and its neighbours in the file; the id of the chosen one. */
-function drawServers(drawing: Drawing, nodes: readonly SourceNode[], trace: Trace): string {
-  if (trace.server === undefined) return 'question'
-  const http = nodes.find(({ name }) => name === 'http')?.children ?? []
-  // Servers of nginx's own sockets are nobody's to ask.
-  const servers = http.filter(
-    (node) =>
-      node.name === 'server' &&
-      node.children.some(({ name, args }) => name === 'listen' && /^\d+$/.test(args[0] ?? '')),
+/** The chosen server between its neighbours. A host that only redirects has none. */
+function serversAround(model: Model, { server: chosen }: Trace, { server }: Decision): readonly SourceNode[] {
+  if (chosen === undefined) return []
+  if (server === undefined) return [chosen]
+  return neighbours(model.servers, model.servers.indexOf(server), 3).flatMap(([, other]) =>
+    other === server ? chosen : (hostBlock(model, other.host)?.server ?? []),
   )
+}
+
+/** Returns the id of the chosen one. */
+function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Trace): string {
   let chosen = 'question'
-  for (const [at, server] of neighbours(servers, servers.indexOf(trace.server), 3)) {
+  for (const [at, server] of servers.entries()) {
     const isLit = server === trace.server
     const id = `server ${at}`
     if (isLit) chosen = id
@@ -297,7 +303,7 @@ function namesOf(server: SourceNode): readonly string[] {
 
 function stepLines(trace: Trace): readonly CardLine[] {
   return trace.steps
-    .filter(({ phase }) => phase !== 'server' && phase !== 'location')
+    .filter(({ phase, fact }) => phase !== 'server' && phase !== 'location' && fact !== 'enters-class')
     .map(({ phase, what, why }) => ({
       text: `${phase}: ${what}`,
       isLit: true,

@@ -12,9 +12,9 @@ import {
 import { classOf } from '@kubewire/kube-model/infer'
 import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import { type GatewayTrace, protectionsOf } from '@kubewire/nginx-gen/gateway'
+import type { Branch, ControllerAnswer } from '@kubewire/nginx-gen/internal'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
-import type { Branch, ControllerAnswer } from '../../layers/ask-controller.ts'
 import { flattenValue } from '../report/flatten-value.ts'
 import { type Answer, type AnsweringRule, type Guard, notServed, type Way } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
@@ -181,6 +181,7 @@ function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Ta
       how: `${printRef(winner.route)} on ${printRef(port.gateway)}${place.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(winner.route)} spec.rules[${winner.rule.index}]`,
       isRoute: true,
+      index: winner.rule.index,
       isUncertain: traced.isUncertain || (isForeign && (hasRivalRegex || isUnsupported)),
     },
     certificates: { mode: validation === undefined ? 'off' : validation.isOptional ? 'optional_no_ca' : 'on' },

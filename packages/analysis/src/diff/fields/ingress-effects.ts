@@ -3,12 +3,11 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
-import { decideRequest } from '@kubewire/nginx-gen/internal'
+import { askIngresses } from '@kubewire/nginx-gen/internal'
 import type { Controller } from '../../input/find-controller.ts'
 import { unknownTargets } from '../../input/slices-of.ts'
 import { printAnswer } from '../../layers/ask-request.ts'
 import { explainDataPlane } from '../../layers/ingress-backend.ts'
-import { simulateIngress } from '../../layers/simulate-ingress.ts'
 import type { Effect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
@@ -74,8 +73,8 @@ function requestEffects(model: Model): readonly Effect[] {
     return schemes.flatMap((scheme) =>
       [...paths].map((path): Effect => {
         const request = { scheme, host: name, path }
-        const trace = simulateIngress(model, request)
-        const { backends: serving } = decideRequest(model, request, trace)
+        const { trace, decision } = askIngresses(model, request)
+        const { backends: serving } = decision
         // The certificate is that of the host, whatever the path.
         const behind = explainDataPlane(model, serving, { ...request, scheme: 'http' })
         return {

@@ -62,6 +62,8 @@ export function variablesOf(
   request: RoutedRequest,
 ): { readonly [name: string]: string } {
   const set: { [name: string]: string } = { route_host: entry.name }
+  const [label = ''] = request.host.split('.', 1)
+  if (entry.name === `*${request.host.slice(label.length)}`) set['subdomain'] = label
   for (let at = 0; at < route.set.length; at += 2) set[route.set[at] ?? ''] = route.set[at + 1] ?? ''
   if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)

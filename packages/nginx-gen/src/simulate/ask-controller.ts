@@ -1,10 +1,12 @@
 // One request through ingress-ts or ingress-nginx: to the Gateway that takes it, or else to the Ingresses.
 
 import type { Problem } from '@kubewire/kube-model'
-import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { type GatewayBranch, type GatewayTrace, simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { type Decision, decideRequest } from '@kubewire/nginx-gen/internal'
-import { simulateIngress } from './simulate-ingress.ts'
+import type { Model } from '../read/model/model.ts'
+import { type Decision, decideRequest } from './decide.ts'
+import { type GatewayBranch, type GatewayTrace, simulateGateway } from './gateway.ts'
+import { simulateIngress } from './ingress.ts'
+import type { SimulatedRequest } from './request.ts'
+import type { Trace } from './trace.ts'
 
 /** What happens to one share of the requests. */
 export interface Branch extends GatewayBranch {
@@ -19,10 +21,20 @@ export interface ControllerAnswer {
   readonly branches: readonly [Branch, ...Branch[]]
 }
 
-/** @param gateway - `namespace/name` of the Gateway whose address the client uses; default: chosen by the host */
-export function askController(model: Model, request: SimulatedRequest, gateway?: string): ControllerAnswer {
+/**
+ * Simulates a request, and decides what becomes of it.
+ *
+ * @param gateway - `namespace/name` of the Gateway whose address the client uses; default: chosen by the host
+ * @param traceIngresses - for a caller that brings its own configuration of the Ingresses
+ */
+export function askController(
+  model: Model,
+  request: SimulatedRequest,
+  gateway?: string,
+  traceIngresses: () => Trace = () => simulateIngress(model, request),
+): ControllerAnswer {
   const traced = simulateGateway(model, request, gateway)
-  if (traced === undefined) return { gateway: undefined, branches: [askIngresses(model, request)] }
+  if (traced === undefined) return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
   const decided = (branch: GatewayBranch): Branch => ({
     ...branch,
     decision: decideRequest(model, request, branch.trace),
@@ -37,7 +49,10 @@ export function askController(model: Model, request: SimulatedRequest, gateway?:
  * @param problems - those of the translation, which say why a location denies
  */
 export function askIngresses(model: Model, request: SimulatedRequest, problems?: readonly Problem[]): Branch {
-  const trace = simulateIngress(model, request)
+  return ingressBranch(model, request, simulateIngress(model, request), problems)
+}
+
+function ingressBranch(model: Model, request: SimulatedRequest, trace: Trace, problems?: readonly Problem[]): Branch {
   const decision = decideRequest(model, request, trace, problems)
   return { probability: 1, trace, decision, features: decision.location?.features }
 }

@@ -1,0 +1,62 @@
+import { ingress } from '@kubewire/kube-model/testing'
+import { expect, it } from 'vitest'
+import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
+import { type ShopOptions, shop } from '../testing/shop.ts'
+import { askController } from './ask-controller.ts'
+import { explainRequest } from './explain.ts'
+import { argumentInForce } from './host-block.ts'
+import type { SimulatedRequest } from './request.ts'
+
+function ask(options: ShopOptions, request: Partial<SimulatedRequest> = {}) {
+  const { value: model } = shop(options).translation
+  return { model, ...askController(model, { host: 'tea.example', ...request }).branches[0] }
+}
+
+const gateway = {
+  apiVersion: 'gateway.networking.k8s.io/v1',
+  kind: 'Gateway',
+  metadata: { namespace: 'shop', name: 'edge' },
+  spec: { gatewayClassName: 'edge', listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }] },
+}
+const withGateway = { objects: [gateway], options: { gateway: { ...offlineGatewayOptions, assumedClasses: ['edge'] } } }
+
+it.each<[string, ShopOptions, boolean]>([
+  ['a host of the routing table', {}, true],
+  ['a host on an address that a Gateway shares', withGateway, true],
+  ['a host with a server block', { annotations: { 'ssl-ciphers': 'HIGH' } }, false],
+  ['a controller without Lua', { options: { balancing: 'static' } }, false],
+])('names the path and the Ingress for %s', (_name, options, isRouted) => {
+  const { model, trace, decision } = ask({ ...options, path: '/cups' }, { path: '/cups/1' })
+  expect(decision.kind).toBe('proxied')
+  expect(trace.steps.some(({ fact }) => fact === 'enters-class')).toBe(isRouted)
+  expect(trace.location.map(({ args }) => args)).toEqual([['/cups/']])
+  expect(explainRequest(trace).origin).toMatchObject([{ name: 'front' }])
+  expect(argumentInForce(model, trace, 'proxy_read_timeout')).toBe('60s')
+})
+
+it('fills in the subdomain of a wildcard host', () => {
+  const options = { host: '*.example', annotations: { 'rewrite-target': '/$subdomain' } }
+  expect(ask(options).trace.outcome).toMatchObject({ path: '/tea' })
+})
+
+it('redirects to the closing slash before any rule applies', () => {
+  const { decision } = ask({ path: '/cups/' }, { path: '/cups' })
+  expect(decision).toMatchObject({ kind: 'redirected', location: undefined, targets: [] })
+})
+
+it('names the host of a malformed request', () => {
+  const { trace } = ask({}, { path: '/../x' })
+  expect(trace).toMatchObject({ outcome: { status: 400 }, server: undefined, steps: [{ what: 'server tea.example' }] })
+})
+
+it.each([{ 'use-regex': 'true' }, { 'rewrite-target': '/$uri/$1' }])(
+  'doubts only the host of a regex that it cannot evaluate, with %j',
+  (annotations) => {
+    const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
+    const objects = [ingress('shop/other', { defaultBackend, rules: [{ host: 'milk.example' }] })]
+    const options = { path: '/([a-z]+-?)+$', pathType: 'ImplementationSpecific', annotations, objects }
+    const path = `/${'a'.repeat(60)}_`
+    expect(ask(options, { path }).decision).toMatchObject({ kind: 'unknown', by: 'regex' })
+    expect(ask(options, { host: 'milk.example', path }).decision.kind).toBe('proxied')
+  },
+)

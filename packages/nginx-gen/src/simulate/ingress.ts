@@ -1,0 +1,77 @@
+// A request to an Ingress, through the table and the configuration that nginx would get.
+
+import type { Model } from '../read/model/model.ts'
+import { oncePerObject } from '../read/model/once-per-object.ts'
+import { hostBlock } from './host-block.ts'
+import { isRouterCall, type LuaPort } from './lua-port.ts'
+import { matchLocation } from './match-location.ts'
+import type { ServerMatch } from './match-server.ts'
+import type { SimulatedRequest } from './request.ts'
+import { simulateSource } from './run.ts'
+import { runningConfig } from './running-config.ts'
+import type { SourceNode } from './source-tree.ts'
+import type { Trace, TraceStep } from './trace.ts'
+import { unknownPatternSteps } from './unknown-patterns.ts'
+
+/**
+ * Traces a request. The router's server and a settings class are shared by many hosts, and name no Ingress. So `server` and
+ * `location` of the trace are those of the host's own block, as callers of `explainIngress` and `ingressOf` expect.
+ */
+export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
+  const running = runningConfig(model)
+  // An error page may send the request through the router again, with another URI.
+  const routedUris: string[] = []
+  const lua: LuaPort = (code, state) => {
+    if (isRouterCall(code)) routedUris.push(state.uri)
+    return running.lua(code, state)
+  }
+  const trace = simulateSource(running.nodes, request, { lua })
+  const server = trace.steps.find(({ phase }) => phase === 'server')?.node
+  if (server === undefined || !hasRouter(server)) return trace
+  const block = hostBlock(model, request.host, trace.variables['route_host'])
+  return block === undefined ? trace : withLocations(withServer(trace, block, request), block.server, routedUris)
+}
+
+const hasRouter = oncePerObject((server: SourceNode) => server.children.some(callsRouter))
+
+function callsRouter(location: SourceNode | undefined): boolean {
+  return location?.children.some(({ code }) => code !== undefined && isRouterCall(code)) ?? false
+}
+
+/** The router's server has the regexes of other hosts' settings, and lacks those of this host's paths. */
+function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { path = '/' }: SimulatedRequest): Trace {
+  const steps = trace.steps.flatMap((step): readonly TraceStep[] => {
+    if (step.fact === 'unknown-regex') return []
+    if (step.phase !== 'server' || step.node?.name !== 'server') return [step]
+    return [
+      { phase: 'server', node: server, what: `server ${serverName}`, why },
+      ...unknownPatternSteps(server, path.split('?')[0] ?? ''),
+    ]
+  })
+  // The trace of a malformed request has no server.
+  return { ...trace, server: trace.server && server, steps }
+}
+
+/** Names the location of each route in place of the router's `location /`. */
+function withLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
+  const uris = [...routedUris]
+  const steps: TraceStep[] = []
+  let location: readonly SourceNode[] = []
+  for (const [at, step] of trace.steps.entries()) {
+    if (step.phase !== 'location' || !callsRouter(step.node)) {
+      steps.push(step)
+      continue
+    }
+    const uri = uris.shift() ?? ''
+    // The redirect of a whole host, such as `app-root`, belongs to no path.
+    const isRouted = trace.steps[at + 1]?.fact === 'enters-class'
+    const match = isRouted ? matchLocation(server.children, uri) : undefined
+    const node = match?.path.at(-1)
+    if (match === undefined || node === undefined) continue
+    location = match.path
+    steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
+  }
+  const [last] = trace.location
+  const isShared = callsRouter(last) || last?.args[0]?.startsWith('@class-')
+  return { ...trace, steps, location: isShared ? location : trace.location }
+}
