@@ -1,5 +1,6 @@
 // Entry of kube-proxy-ts: flags, configuration, and then `serve` until a signal.
 
+import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import './signals.ts'
 import { writeFile } from 'node:fs/promises'
 import { setFlagsFromString } from 'node:v8'
@@ -16,10 +17,9 @@ import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
 import { writeSysctls } from './kernel/platform.ts'
-import { needsRouteLocalnet, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
+import { routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
 import { serve } from './serve.ts'
-import { whyUnsupported } from './start-checks.ts'
 import { type ConfigFile, readConfigFile } from './watch-config.ts'
 
 // The first sync is over before optimized code pays off: with Node 20's default budget it takes twice the CPU.

@@ -1,42 +1,11 @@
-// This node as the API server knows it: its object, and what a change of it means.
+// This node as the API server knows it: its informer, and the wait for it at start.
 // Source: kube-proxy 1.37 pkg/proxy/node.go.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, type Informer } from '@kubewire/informer'
 import { Nodes } from '@kubewire/informer/resources'
 import { nodeAddresses } from '@kubewire/iptables-gen/config'
-import { deepEqual, type Node, objectKey, zoneLabel } from '@kubewire/kube-model'
-
-/** Why the process must end and be started again. */
-export type NodeFault = 'node-deleted' | 'node-ips-changed' | 'pod-cidrs-changed'
-
-/** Each fault, to follow the Node's name in the log. */
-export const nodeFaultMessages: Readonly<Record<NodeFault, string>> = {
-  'node-deleted': 'was deleted',
-  'node-ips-changed': 'has new IP addresses',
-  'pod-cidrs-changed': 'has new Pod CIDRs',
-}
-
-/** What the proxy was set up from. A node that differs later ends the process, so that it is set up anew. */
-export interface NodeBasis {
-  readonly isKnown: boolean
-  readonly ips: readonly string[]
-  readonly podCidrs: readonly string[]
-}
-
-/** What a node, or its absence, gives to be set up from. */
-export function nodeBasis(node: Node | undefined): NodeBasis {
-  const ips = nodeAddresses(node).map((ip) => ip.text)
-  return { isKnown: node !== undefined, ips, podCidrs: node?.spec?.podCIDRs ?? [] }
-}
-
-/** Why the proxy cannot go on with the node as it is now. Addresses that come late count too. */
-export function nodeFault(basis: NodeBasis, node: Node | undefined, usesPodCidrs: boolean): NodeFault | undefined {
-  if (node === undefined) return basis.isKnown ? 'node-deleted' : undefined
-  const now = nodeBasis(node)
-  if (!deepEqual(now.ips, basis.ips)) return 'node-ips-changed'
-  return usesPodCidrs && !deepEqual(now.podCidrs, basis.podCidrs) ? 'pod-cidrs-changed' : undefined
-}
+import { type Node, objectKey, zoneLabel } from '@kubewire/kube-model'
 
 /** The one label that rules depend on. */
 export function zoneOf(node: Node | undefined): string | undefined {

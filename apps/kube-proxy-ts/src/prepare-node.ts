@@ -1,13 +1,12 @@
 // Before the first rule: checks the configuration against the Node and the kernel, and writes the kernel's settings.
 
 import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
-import { ipvsChanges } from '@kubewire/iptables-gen/internal'
+import { checkStart, ipvsChanges, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'
 import type { Node } from '@kubewire/kube-model'
 import { hasIpvsInterface } from './kernel/ipvs-cleanup.ts'
 import { type UsableFamily, usableFamilies, writeSysctls } from './kernel/platform.ts'
-import { needsRouteLocalnet, readSysctl, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
+import { readSysctl, routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
 import type { ServeOptions } from './shared.ts'
-import { checkStart } from './start-checks.ts'
 
 /** What the rules depend on, beside the cluster's objects. */
 export interface PreparedNode {

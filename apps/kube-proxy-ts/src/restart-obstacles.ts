@@ -1,11 +1,11 @@
 // Whether the proxy could start with another configuration, found out without changing the node.
 
 import { connectCluster, createLog } from '@kubewire/daemon-kit'
-import { detectNodeIps, nodeAddresses, type ProxyConfiguration } from '@kubewire/iptables-gen/config'
-import { deepEqual, type Node, printProblem } from '@kubewire/kube-model'
+import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
+import { checkStart, untriedChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
+import { type Node, printProblem } from '@kubewire/kube-model'
 import { usableFamilies } from './kernel/platform.ts'
 import { clusterOptions, type ServeOptions } from './shared.ts'
-import { checkStart, whyUnsupported } from './start-checks.ts'
 
 type Running = Pick<ServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 
@@ -29,12 +29,4 @@ export async function restartObstacles(
   if (configuration.detectLocalMode === 'NodeCIDR' && podCidrs.length === 0) return ['the Node has no Pod CIDR']
   const { primaryFamily } = nodeIps
   return checkStart({ configuration, podCidrs, primaryFamily, families: families.map(({ family }) => family) }).fatal
-}
-
-/** Changed fields that end a start if the kernel rejects them, and that cannot be tried without applying them. */
-function untriedChanges(before: ProxyConfiguration, after: ProxyConfiguration): readonly (keyof ProxyConfiguration)[] {
-  const addresses = ['bindAddressHardFail', 'healthzBindAddress', 'metricsBindAddress'] as const
-  return (['conntrack', ...(after.bindAddressHardFail ? addresses : [])] as const).filter(
-    (field) => !deepEqual(before[field], after[field]),
-  )
 }

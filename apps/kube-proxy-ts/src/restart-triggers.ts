@@ -1,7 +1,7 @@
 // What the proxy cannot follow while it runs. It ends instead, and its supervisor starts it anew.
 
+import { type NodeBasis, nodeFault, nodeFaultMessages } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'
-import { type NodeBasis, nodeFault, nodeFaultMessages } from './node.ts'
 import { restartObstacles } from './restart-obstacles.ts'
 import type { Shared } from './shared.ts'
 import { watchConfig } from './watch-config.ts'

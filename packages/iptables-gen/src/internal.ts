@@ -2,6 +2,10 @@
 
 export { type IpvsChange, ipvsChanges } from './config/ipvs-changes.ts'
 export { loopbackWarnings } from './config/loopback-warnings.ts'
+export { type NodeBasis, nodeBasis, nodeFault, nodeFaultMessages, untriedChanges } from './config/restart-reasons.ts'
+export { splitHostPort } from './config/split-host-port.ts'
+export { checkStart, whyUnsupported } from './config/start-checks.ts'
+export { conntrackSettings, countCpus, needsRouteLocalnet, planSysctls, wantedHashSize } from './config/sysctls.ts'
 export { servesNodePorts } from './proxy/stale-flows.ts'
 export { createUdpFlowTracker, type UdpFlowTracker } from './proxy/udp-flow-tracker.ts'
 export { soleDestination } from './simulate/candidate-rules.ts'

@@ -1,10 +1,11 @@
 import { Server } from 'node:net'
 import { createLog, fakeClock } from '@kubewire/daemon-kit'
 import { withDefaults } from '@kubewire/iptables-gen/config'
+import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createProxyMetrics } from '../metrics.ts'
 import { initialHealth } from './proxy-health.ts'
-import { listenUntilBound, serveHealth, serveMetrics, splitHostPort } from './servers.ts'
+import { listenUntilBound, serveHealth, serveMetrics } from './servers.ts'
 
 const options = (address: string) => ({
   configuration: withDefaults(

@@ -3,6 +3,7 @@
 import { type Clock, type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { configurationData } from '@kubewire/iptables-gen/config'
+import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import type { ProxyMetrics } from '../metrics.ts'
 import { type HealthAnswer, healthAnswer, type ProxyHealth } from './proxy-health.ts'
 import { flagzReply, type ProcessFacts, statuszReply } from './zpages.ts'
@@ -20,12 +21,6 @@ export interface ServersOptions {
   /** The rules of every family have been installed at least once. */
   readonly hasSynced: () => boolean
   readonly isNodeEligible: () => boolean
-}
-
-/** Splits `IP:port`; the text was checked before. */
-export function splitHostPort(text: string): { readonly address: string; readonly port: number } {
-  const colon = text.lastIndexOf(':')
-  return { address: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }
 }
 
 /** Starts the health server; rejects when the address cannot be bound. */

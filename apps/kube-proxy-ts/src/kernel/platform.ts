@@ -5,12 +5,13 @@ import { availableParallelism, release } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { NodeIps, ProxyConfiguration } from '@kubewire/iptables-gen/config'
+import { conntrackSettings, countCpus, planSysctls, wantedHashSize } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type Iptables } from './iptables.ts'
 import { hintedVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
 import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
-import { conntrackSettings, countCpus, planSysctls, readSysctl, wantedHashSize, writeSysctl } from './sysctls.ts'
+import { readSysctl, writeSysctl } from './sysctls.ts'
 
 /** A family whose rules can be written, and by what. */
 export type UsableFamily =

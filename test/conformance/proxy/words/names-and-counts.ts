@@ -9,8 +9,8 @@ import {
   serviceChains,
 } from '@kubewire/iptables-gen'
 import { detectNodeIps, nodeAddresses, withDefaults } from '@kubewire/iptables-gen/config'
+import { conntrackSettings } from '@kubewire/iptables-gen/internal'
 import { type Ip, type KubeObject, parseCidr, parseGoDuration, parseIp, snapshotOf } from '@kubewire/kube-model'
-import { conntrackSettings } from '../../../../apps/kube-proxy-ts/src/kernel/sysctls.ts'
 import type { Checks } from './check.ts'
 import { pick } from './check.ts'
 

@@ -1,6 +1,7 @@
-import type { FieldValue } from '@kubewire/iptables-gen/config'
-import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
+import { withDefaults } from './defaults.ts'
+import type { FieldValue } from './fields.ts'
+import { detectNodeIps } from './node-ips.ts'
 import { conntrackSettings, countCpus, needsRouteLocalnet, planSysctls, wantedHashSize } from './sysctls.ts'
 
 const settings = (values: Readonly<Record<string, FieldValue>>, cpus: number) =>

@@ -1,6 +1,6 @@
-import type { FieldValue } from '@kubewire/iptables-gen/config'
-import { withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it } from 'vitest'
+import { withDefaults } from './defaults.ts'
+import type { FieldValue } from './fields.ts'
 import { checkStart } from './start-checks.ts'
 
 const check = (

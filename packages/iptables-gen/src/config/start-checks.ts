@@ -1,9 +1,9 @@
 // What is said about the configuration at start, when node and kernel are known: warnings, and what makes it useless.
 // Source: kube-proxy 1.37 cmd/kube-proxy/app/server.go, checkBadConfig and checkBadIPConfig.
 
-import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { type IpFamily, parseCidrSloppy, parseIpSloppy } from '@kubewire/kube-model'
-import { splitHostPort } from './health/servers.ts'
+import type { ProxyConfiguration } from './defaults.ts'
+import { splitHostPort } from './split-host-port.ts'
 
 /** What the checks look at. */
 export interface StartFacts {
