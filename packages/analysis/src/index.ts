@@ -1,18 +1,39 @@
 // From manifests to an answer in one call, as the kubewire command line gives it.
 
-export { type AuditResult, audit } from './audit/audit.ts'
-export type { AuditEntry } from './audit/audit-entry.ts'
-export { printAudit } from './audit/print-audit.ts'
-export { type DiffResult, diffDns, diffIngress, diffProxy } from './diff/diff.ts'
-export { diff } from './diff/diff-all.ts'
-export { type EffectChange, printChanges, type Witness } from './diff/report/effect.ts'
-export { type NetworkDiff, printDiff } from './diff/report/print-diff.ts'
+// Why a connection works or fails
+
+export { explain } from './explain/explain.ts'
 export type { Arrival, Assumption, Cause, Diagnosis, Hop, Verdict } from './engine/hop.ts'
 export { printDiagnosis } from './engine/print-diagnosis.ts'
 export type { Question } from './engine/read-question.ts'
 export type { ExplainOptions } from './engine/scene.ts'
-export { ArgumentError, InputError } from './errors.ts'
-export { explain } from './explain/explain.ts'
+
+// What a change affects
+
+export { diff } from './diff/diff-all.ts'
+export { type DiffResult, diffDns, diffIngress, diffProxy } from './diff/diff.ts'
+export { type EffectChange, printChanges, type Witness } from './diff/report/effect.ts'
+export { type NetworkDiff, printDiff } from './diff/report/print-diff.ts'
+
+// What is misconfigured, and what a migration changes
+
+export { type LintOptions, type LintResult, lint } from './lint/lint.ts'
+export { type FindingsFormat, printFindings } from './lint/print-findings.ts'
+export type { RuleFinding } from './lint/rule-finding.ts'
+export { type AuditResult, audit } from './audit/audit.ts'
+export type { AuditEntry } from './audit/audit-entry.ts'
+export { printAudit } from './audit/print-audit.ts'
+
+// One query, packet or request through one layer
+
+export { type DnsLookup, explainDns } from './trace/explain-dns.ts'
+export { explainIngress, type HttpRequest } from './trace/explain-ingress.ts'
+export { type Connection, explainProxy } from './trace/explain-proxy.ts'
+export type { Explained } from './trace/explained.ts'
+export type { NodeDetails } from './trace/trace-on-node.ts'
+
+// Input and errors
+
 export type { Corefile } from './input/cluster-dns.ts'
 export type { IngressOptions } from './input/ingress-input.ts'
 export type { Input, Skipped } from './input/input.ts'
@@ -20,11 +41,4 @@ export type { ProxySettings } from './input/proxy-input.ts'
 export { type CheckedObject, type ReadOptions, readManifests } from './input/read-manifests.ts'
 export type { ManifestFile } from './input/repository-files.ts'
 export { clusterInput, type Source } from './input/to-input.ts'
-export { type LintOptions, type LintResult, lint } from './lint/lint.ts'
-export { type FindingsFormat, printFindings } from './lint/print-findings.ts'
-export type { RuleFinding } from './lint/rule-finding.ts'
-export { type DnsLookup, explainDns } from './trace/explain-dns.ts'
-export { explainIngress, type HttpRequest } from './trace/explain-ingress.ts'
-export { type Connection, explainProxy } from './trace/explain-proxy.ts'
-export type { Explained } from './trace/explained.ts'
-export type { NodeDetails } from './trace/trace-on-node.ts'
+export { ArgumentError, InputError } from './errors.ts'
