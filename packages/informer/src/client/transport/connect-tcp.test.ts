@@ -5,7 +5,8 @@ beforeEach(() => vi.useFakeTimers())
 afterEach(() => vi.useRealTimers())
 
 /** Each address answers after so many ms, fails after a negative number, or does neither. */
-async function race(plan, signal = new AbortController().signal) {
+async function race(plan, abortWhileTrying) {
+  const caller = new AbortController()
   const startMs = Date.now()
   const log = []
   const note = (text) => log.push(`${Date.now() - startMs} ${text}`)
@@ -16,10 +17,11 @@ async function race(plan, signal = new AbortController().signal) {
         note(`stop ${address}`)
         reject('stopped')
       })
+      if (address === abortWhileTrying) caller.abort()
       const ms = plan[address]
       if (ms !== undefined) setTimeout(ms > 0 ? resolve : reject, Math.abs(ms), address)
     })
-  raceAddresses(Object.keys(plan), attempt, signal).then(
+  raceAddresses(Object.keys(plan), attempt, caller.signal).then(
     (address) => note(`connected ${address}`),
     (error) => note(`failed ${error}`),
   )
@@ -37,7 +39,5 @@ it.each([
 ])('%s', async (_name, plan, expected) => expect(await race(plan)).toBe(expected))
 
 it('tries no further address once it is aborted', async () => {
-  const stop = new AbortController()
-  setTimeout(() => stop.abort(), 100)
-  expect(await race({ a: undefined, b: 10 }, stop.signal)).toBe('0 try a, 100 stop a, 100 failed stopped')
+  expect(await race({ a: undefined, b: 10 }, 'a')).toBe('0 try a, 0 stop a, 0 failed stopped')
 })
