@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import http from 'node:http'
 import https from 'node:https'
+import { createSecureContext } from 'node:tls'
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { makePair } from '../../deploy/canaries.ts'
 import { type Seeded, seeded } from '../../differential/seeded.ts'
@@ -36,20 +37,23 @@ function seededRequest(random: Seeded) {
 
 /** The backend that each request reaches; empty if it reaches none. */
 async function send(requests: readonly ReturnType<typeof seededRequest>[], certificate: object): Promise<string[]> {
-  const agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true }) }
+  // Without a context of its own, an agent builds one for every connection.
+  const tlsAgent = (options: object): https.Agent =>
+    new https.Agent({ keepAlive: true, rejectUnauthorized: false, secureContext: createSecureContext(options) })
+  const agents = { plain: new http.Agent({ keepAlive: true }), anonymous: tlsAgent({}), known: tlsAgent(certificate) }
   const reached: string[] = []
-  for (const { scheme, host, path, from, hasCertificate, headers } of requests) {
-    const tls = {
-      protocol: 'https:',
-      port: 443,
-      servername: host,
-      rejectUnauthorized: false,
-      ...(hasCertificate && certificate),
+  const sendAllFrom = async (localAddress: string): Promise<void> => {
+    for (const [at, { scheme, host, path, from, hasCertificate, headers }] of requests.entries()) {
+      if (from !== localAddress) continue
+      const socket =
+        scheme === 'https'
+          ? { protocol: 'https:', port: 443, servername: host, agent: hasCertificate ? agents.known : agents.anonymous }
+          : { port: 80, agent: agents.plain }
+      const answer = await ask({ ...socket, path, localAddress, headers: { host, ...headers } })
+      reached[at] = / backend (\w+)$/.exec(answer)?.[1] ?? ''
     }
-    const common = { agent: agents[scheme], path, localAddress: from, headers: { host, ...headers } }
-    const answer = await ask({ ...common, ...(scheme === 'https' ? tls : { port: 80 }) })
-    reached.push(/ backend (\w+)$/.exec(answer)?.[1] ?? '')
   }
+  await Promise.all([...new Set(requests.map(({ from }) => from))].map(sendAllFrom))
   for (const agent of Object.values(agents)) agent.destroy()
   return reached
 }
