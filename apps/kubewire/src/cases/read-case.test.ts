@@ -101,7 +101,7 @@ it.each([
 it.each([
   [flow('{ip: a, kind: pods}', 80), /found "pods"/],
   ['config: {nodeName: a}\nchains: [{table: nat, chain: A}]', /something to compare/],
-  ["requests: [{repeat: '', expect: {status: 404}}]", /repeat: expected a number, found ""/],
+  ['requests: [{repeat: x, expect: {status: 404}}]', /repeat: expected a number, found "x"/],
   ["requests: [{repeat: '1.5', expect: {status: 404}}]", /expected a whole number/],
   ['requests: [{method: [GET, PUT], expect: {status: 404}}]', /expected a string, found a list/],
   ['requests: [{rawPath: maybe, expect: {status: 404}}]', /expected true or false/],

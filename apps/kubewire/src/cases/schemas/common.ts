@@ -1,7 +1,7 @@
 // What the schemas of all scenarios share.
-import { mapping, sequenceOf } from '@kubewire/manifests/internal'
+import { sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { text } from './values.ts'
+import { settings, text, withoutBlanks } from './values.ts'
 
 /** Keys that are not read. */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
@@ -19,13 +19,13 @@ export const fileKeys = {
   about: v.unknown(),
   manifests: v.array(v.string(), 'a list of files and directories'),
   environment: text,
-  cluster: sequenceOf(manifest),
+  cluster: withoutBlanks(sequenceOf(manifest)),
 }
 
 /** The keys with which a step changes the cluster. */
 export const changeKeys = {
-  apply: sequenceOf(manifest),
-  delete: sequenceOf(mapping({ kind: text, name: text }, { apiVersion: text, namespace: text })),
+  apply: withoutBlanks(sequenceOf(manifest)),
+  delete: withoutBlanks(sequenceOf(settings({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
 }
 
 /** Whether a value is more than empty lists and mappings. */

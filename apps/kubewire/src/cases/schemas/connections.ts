@@ -2,7 +2,7 @@
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { fileKeys } from './common.ts'
-import { flag, text, textsByName } from './values.ts'
+import { flag, settings, settingsByName, text } from './values.ts'
 
 const expected = mapping(
   { verdict: v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown') },
@@ -11,16 +11,20 @@ const expected = mapping(
 )
 
 /** A file. */
-export const connectionsSchema = mapping(
+export const connectionsSchema = settings(
   {},
   {
     ...fileKeys,
     complete: flag,
     connections: sequenceOf(
-      mapping({ to: text, expect: expected }, { note: v.unknown(), from: text, method: text, headers: textsByName }),
+      settings(
+        { to: text, expect: expected },
+        { note: v.unknown(), from: text, method: text, headers: settingsByName },
+      ),
     ),
     isolated: sequenceOf(mapping({ to: text }, { note: v.unknown(), from: text }, { rejectsNull: true })),
   },
+  { assertions: ['connections', 'isolated'] },
 )
 
 /** Its content. */

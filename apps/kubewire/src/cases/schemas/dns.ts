@@ -3,7 +3,21 @@ import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys } from './common.ts'
-import { count, flag, text, texts, textsByName, word } from './values.ts'
+import {
+  count,
+  flag,
+  isBlank,
+  isEmpty,
+  orBlank,
+  presenceFlag,
+  respelt,
+  settings,
+  settingsByName,
+  settingTexts,
+  text,
+  texts,
+  word,
+} from './values.ts'
 
 const reply = mapping(
   {},
@@ -14,22 +28,28 @@ const reply = mapping(
     answer: texts,
     authority: texts,
     additional: texts,
-    ordered: v.pipe(
-      v.nullable(flag),
-      v.transform((isOrdered) => isOrdered ?? false),
-    ),
+    ordered: respelt((value) => (isEmpty(value) ? false : value), flag),
     answerCount: count,
-    serial: v.picklist(['increased', 'same']),
+    serial: respelt((value) => (value === true || isBlank(value) ? 'increased' : value), word(['increased', 'same'])),
   },
   { rejectsNull: true },
 )
 
+/** A blank is not the default: stored scenarios rely on its answer being whole, as over TCP. */
+const transport = respelt((value) => (isBlank(value) ? 'tcp' : value), word(['udp', 'tcp']))
+
+/** The key alone adds an OPT record. */
+const edns = respelt(
+  (value) => (value === true || isBlank(value) ? {} : value),
+  settings({}, { udpSize: respelt((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count }),
+)
+
 const queries = sequenceOf(
-  mapping(
+  settings(
     { q: text, expect: assertion(reply, (one) => Object.keys(one).some((key) => key !== 'ordered')) },
     {
-      transport: word(['udp', 'tcp']),
-      edns: mapping({}, { udpSize: count, do: flag, version: count }),
+      transport,
+      edns,
       client: text,
       unsure: flag,
       note: v.unknown(),
@@ -38,17 +58,20 @@ const queries = sequenceOf(
 )
 
 /** A file. */
-export const dnsSchema = mapping(
+export const dnsSchema = settings(
   {},
   {
     ...fileKeys,
     unsure: v.unknown(),
     corefile: text,
-    files: textsByName,
-    env: textsByName,
-    serverAddresses: texts,
-    noApiServer: flag,
+    files: settingsByName,
+    env: settingsByName,
+    serverAddresses: settingTexts,
+    noApiServer: presenceFlag,
     queries,
-    steps: sequenceOf(mapping({}, { ...changeKeys, about: v.unknown(), queries })),
+    steps: sequenceOf(
+      orBlank(settings({}, { ...changeKeys, about: v.unknown(), queries }, { assertions: ['queries'] })),
+    ),
   },
+  { assertions: ['queries'] },
 ) satisfies v.GenericSchema<unknown, Partial<DnsCase>>

@@ -1,13 +1,42 @@
 // Scenarios of `requests`. See test/conformance/cases/ingress/README.md.
 
-import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
+import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys, hasContent } from './common.ts'
-import { count, flag, number, text, texts, textsByName, word } from './values.ts'
+import {
+  count,
+  flag,
+  isBlank,
+  isEmpty,
+  number,
+  orBlank,
+  presenceFlag,
+  respelt,
+  settings,
+  settingsByName,
+  settingTexts,
+  text,
+  texts,
+  textsByName,
+  withoutBlanks,
+  word,
+} from './values.ts'
 
-const statuses = v.union([count, sequenceOf(count)], 'a status or a list of them')
-const ranges = mappingOf(v.strictTuple([number, number], '[least, most]'))
+const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
+const statuses = v.union([count, withoutBlanks(sequenceOf(count))], 'a status or a list of them')
+const bound = respelt((value) => (isBlank(value) ? 0 : value), number)
+/** `[5]` is at least 5. */
+const range = respelt(
+  (value) => (Array.isArray(value) && value.length === 1 ? [...value, Number.MAX_SAFE_INTEGER] : value),
+  v.strictTuple([bound, bound], '[least, most]'),
+)
+const ranges = mappingOf(range)
+
+const upstream = respelt(
+  (value) => (value === true || isEmpty(value) ? {} : value),
+  mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
+)
 
 const response = mapping(
   {},
@@ -19,7 +48,7 @@ const response = mapping(
     responseHeaders: textsByName,
     headers: textsByName,
     absentHeaders: texts,
-    upstream: mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
+    upstream,
     upstreamLacks: textsByName,
     seen: sequenceOf(
       mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: flag }),
@@ -45,8 +74,8 @@ const response = mapping(
     ),
     tlsSubject: text,
     httpVersion: text,
-    bodyLacks: texts,
-    locationLacks: texts,
+    bodyLacks: textOrTexts,
+    locationLacks: textOrTexts,
     reply: text,
     refused: flag,
   },
@@ -60,17 +89,17 @@ const expected = assertion(
 )
 
 const requests = sequenceOf(
-  mapping(
+  settings(
     { expect: expected },
     {
       method: text,
       scheme: word(['http', 'https']),
       host: text,
       path: text,
-      headers: textsByName,
+      headers: settingsByName,
       body: text,
       bodySize: count,
-      client: text,
+      client: respelt((value) => (isEmpty(value) ? '' : value), text),
       repeat: v.pipe(count, v.minValue(1)),
       jar: text,
       sni: text,
@@ -93,23 +122,24 @@ const config = mapping(
     absentDirectives: texts,
     serverOrder: texts,
     valid: flag,
-    maxBytes: count,
+    maxBytes: number,
   },
 )
 
 const admission = v.union(
   [
     sequenceOf(
-      mapping(
+      settings(
         {},
         {
           object: mappingOf(v.unknown()),
-          reject: v.union([flag, v.literal('either')]),
+          reject: v.union([presenceFlag, v.literal('either')]),
           reason: text,
           rawBody: text,
           rawBodySize: count,
           httpStatus: statuses,
         },
+        { assertions: ['object', 'httpStatus'] },
       ),
     ),
     mapping({ object: text }, { reject: flag, reason: text }),
@@ -118,31 +148,47 @@ const admission = v.union(
 )
 
 /** A file. */
-export const ingressSchema = mapping(
+export const ingressSchema = settings(
   {},
   {
     ...fileKeys,
     deviation: v.unknown(),
     platform: v.unknown(),
-    flags: texts,
-    configMap: textsByName,
-    env: textsByName,
-    certificates: sequenceOf(
-      mapping({ name: text }, { cn: text, dns: texts, days: number, org: text, ca: flag, issuer: text, client: flag }),
+    flags: settingTexts,
+    configMap: settingsByName,
+    env: settingsByName,
+    certificates: withoutBlanks(
+      sequenceOf(
+        settings(
+          { name: text },
+          { cn: text, dns: settingTexts, days: number, org: text, ca: flag, issuer: text, client: flag },
+        ),
+      ),
     ),
-    backends: sequenceOf(
-      mapping(
-        { name: text, address: text, port: count },
-        { role: word(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
+    backends: withoutBlanks(
+      sequenceOf(
+        settings(
+          { name: text, address: text, port: count },
+          { role: word(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
+        ),
       ),
     ),
     requests,
-    steps: sequenceOf(mapping({}, { ...changeKeys, configMap: textsByName, reload: flag, requests })),
+    steps: sequenceOf(
+      orBlank(
+        settings(
+          {},
+          { ...changeKeys, configMap: orBlank(settingsByName), reload: flag, requests },
+          { assertions: ['reload', 'requests'] },
+        ),
+      ),
+    ),
     config: assertion(config),
     admission,
     metrics: sequenceOf(mapping({}, { has: text, subset: flag, type: text, absent: text })),
     status: sequenceOf(mapping({ kind: text, name: text, loadBalancer: sequenceOf(v.unknown()) }, { namespace: text })),
     flagErrors: sequenceOf(mapping({ flags: texts, message: text }, {})),
-    safety: mapping({}, { outcome: text, apiServerAccepts: flag }),
+    safety: orBlank(settings({}, { outcome: text, apiServerAccepts: flag })),
   },
+  { assertions: ['requests', 'config', 'admission', 'metrics', 'status', 'flagErrors'] },
 ) satisfies v.GenericSchema<unknown, IngressCase>

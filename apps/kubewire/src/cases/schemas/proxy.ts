@@ -4,22 +4,40 @@ import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { assertion, changeKeys, fileKeys, hasContent, remarks } from './common.ts'
-import { count, flag, listOf, text, texts, textsByName, word } from './values.ts'
+import {
+  count,
+  flag,
+  isBlank,
+  isEmpty,
+  listOf,
+  orBlank,
+  respelt,
+  settings,
+  settingTexts,
+  text,
+  texts,
+  textsByName,
+  withDefaults,
+  withoutBlanks,
+  word,
+} from './values.ts'
 
 const family = v.picklist(['IPv4', 'IPv6'])
+/** As a value; `family` is for keys. */
+const ruleFamily = respelt((value) => (isBlank(value) ? 'IPv4' : value), word(family.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
   v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
 )
-const saved = mappingOf(mappingOf(mappingOf(v.nullable(texts)), table), family)
+const saved = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), family)
 const tables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
 
 /** Another word, such as `outside`, has always meant `external`. One that is close to the other two is a mistake. */
 const clientKind = v.pipe(
   text,
   v.transform((kind): unknown =>
-    nearestWord(kind.toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
+    nearestWord(kind.trim().toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
   ),
   word(['node', 'pod', 'external']),
 )
@@ -27,19 +45,22 @@ const clientKind = v.pipe(
 const flow = mapping(
   {
     from: v.pipe(
-      mapping({ ip: text }, { kind: clientKind, iface: text }),
+      settings({ ip: text }, { kind: clientKind, iface: text }),
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
     // Without a verdict, it asserts `accept`.
-    expect: mapping(
-      {},
-      {
-        verdict: v.picklist(['accept', 'drop', 'reject']),
-        dnat: texts,
-        masquerade: v.union([flag, assertion(mappingOf(flag))], 'true, false or a mapping of endpoints'),
-      },
-      { rejectsNull: true },
+    expect: respelt(
+      (value) => (value !== null && isEmpty(value) ? {} : value),
+      mapping(
+        {},
+        {
+          verdict: respelt((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
+          dnat: texts,
+          masquerade: v.union([flag, assertion(mappingOf(flag))], 'true, false or a mapping of endpoints'),
+        },
+        { rejectsNull: true },
+      ),
     ),
   },
   remarks,
@@ -52,16 +73,16 @@ const stateKeys = {
   chains: sequenceOf(
     v.pipe(
       assertion(
-        mapping({ table, chain: text }, { ...remarks, family, rules: texts, saved: texts }),
+        mapping({ table, chain: text }, { ...remarks, family: ruleFamily, rules: texts, saved: texts }),
         ({ rules, saved }) => (rules ?? saved) !== undefined,
       ),
       v.transform((chain) => ({ rules: [], ...chain })),
     ),
   ),
-  rules: sequenceOf(mapping({ table, rule: text }, { ...remarks, family, saved: text })),
+  rules: sequenceOf(settings({ table, rule: text }, { ...remarks, family: ruleFamily, saved: text })),
   absent: sequenceOf(
     assertion(
-      mapping({ table }, { ...remarks, family, chain: text, contains: text, rule: text }),
+      mapping({ table }, { ...remarks, family: ruleFamily, chain: text, contains: text, rule: text }),
       ({ chain, contains, rule }) => hasContent([chain, contains, rule]),
     ),
   ),
@@ -70,7 +91,7 @@ const stateKeys = {
   noLocalEndpoints: mapping({}, { internal: count, external: count }),
   requests: sequenceOf(
     v.pipe(
-      mapping(
+      settings(
         { port: count, expect: mapping({ status: count, headers: textsByName, json: v.unknown(), text }, {}) },
         { ...remarks, path: text },
       ),
@@ -81,17 +102,18 @@ const stateKeys = {
   tables,
 }
 
-const sync = mapping(
+const sync = settings(
   {},
   {
     ...remarks,
     mode: text,
-    chainsWritten: texts,
+    chainsWritten: settingTexts,
     chainsWrittenCount: count,
-    chainsDeleted: texts,
+    chainsDeleted: settingTexts,
     rulesLastSync: mappingOf(count, table),
     rulesTotal: mappingOf(count, table),
   },
+  { assertions: ['rulesTotal'] },
 )
 const trackedKeys = {
   id: count,
@@ -103,37 +125,43 @@ const trackedKeys = {
   replySrc: text,
   replyPort: count,
 }
+const seededSourceKeys = { src: text, srcPort: count }
 const seededKeys = {
   protocol,
-  src: text,
-  srcPort: count,
   origDst: text,
   origDstPort: count,
   replySrc: text,
   replySrcPort: count,
 }
 
-const step = mapping(
+const flowKeys = { ...trackedKeys, ...seededKeys, ...seededSourceKeys }
+
+/** Without `op`, it asserts that the flow which it names is deleted. */
+const conntrackFate = assertion(
+  settings({}, { op: word(['keep', 'delete']), ...remarks, ...flowKeys }, { assertions: Object.keys(flowKeys) }),
+  ({ op, id, origDst }) => hasContent([op, id, origDst]),
+)
+
+const step = settings(
   {},
   {
     ...stateKeys,
     ...changeKeys,
-    note: text,
+    note: respelt((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
     forceFullSync: flag,
     sync,
     sync6: sync,
     restoreContains: texts,
     restoreLacks: texts,
     largeClusterMode: flag,
-    conntrackTable: sequenceOf(mapping(trackedKeys, remarks)),
-    seed: sequenceOf(mapping(seededKeys, remarks)),
-    conntrack: sequenceOf(
-      mapping({ op: v.picklist(['keep', 'delete']) }, { ...remarks, ...trackedKeys, ...seededKeys }),
-    ),
+    conntrackTable: sequenceOf(withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(trackedKeys, remarks))),
+    seed: withoutBlanks(sequenceOf(settings(seededKeys, { ...remarks, ...seededSourceKeys }))),
+    conntrack: sequenceOf(conntrackFate),
     remaining: listOf(count),
-    savedChanges: saved,
-    tableChanges: tables,
+    savedChanges: orBlank(saved),
+    tableChanges: orBlank(tables),
   },
+  { assertions: [...Object.keys(stateKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
 )
 
 /** The other fields of KubeProxyConfiguration, which kube-proxy's own rules check. */
@@ -165,21 +193,22 @@ const configurationKeys = v.entriesFromList(
   v.unknown(),
 )
 
-const config = mapping(
+const config = settings(
   {},
   {
     nodeName: text,
     nodeIPs: texts,
-    localAddresses: texts,
+    localAddresses: settingTexts,
     clusterCIDR: text,
     mode: text,
-    env: mapping({}, { nfacct: flag, tcpBeLiberal: flag }),
+    env: settings({}, { nfacct: flag, tcpBeLiberal: flag }),
     ...configurationKeys,
   },
 )
 
 /** A file. */
-export const proxySchema = mapping(
+export const proxySchema = settings(
   { config },
-  { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, family), steps: sequenceOf(step) },
+  { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, family), steps: sequenceOf(orBlank(step)) },
+  { assertions: [...Object.keys(stateKeys), 'ruleset'] },
 ) satisfies v.GenericSchema<unknown, ProxyCase>
