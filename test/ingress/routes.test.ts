@@ -37,7 +37,7 @@ it('the router answers what servers answer, for random clusters and requests', (
       const label = `seed ${seed}: ${JSON.stringify(request)} to ${cluster}`
       const asServers = simulateSource(servers, request, { lua: modelLua(model) })
       const { trace, decision } = askIngresses(model, request)
-      if (trace.steps.some(({ fact }) => fact === 'enters-class')) routedRequests++
+      if ('route_host' in trace.variables) routedRequests++
       expect(said(trace), label).toEqual(said(asServers))
       expect(place(trace), label).toEqual(place(asServers))
       expect(decided(decision), label).toEqual(decided(decideRequest(model, request, asServers)))

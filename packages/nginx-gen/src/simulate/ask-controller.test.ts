@@ -28,7 +28,8 @@ it.each<[string, ShopOptions, boolean]>([
 ])('names the path and the Ingress for %s', (_name, options, isRouted) => {
   const { model, trace, decision } = ask({ ...options, path: '/cups' }, { path: '/cups/1' })
   expect(decision.kind).toBe('proxied')
-  expect(trace.steps.some(({ fact }) => fact === 'enters-class')).toBe(isRouted)
+  expect('route_host' in trace.variables).toBe(isRouted)
+  expect(trace.steps.map(({ phase }) => phase)).toEqual(['server', 'location', 'content'])
   expect(trace.location.map(({ args }) => args)).toEqual([['/cups/']])
   expect(explainRequest(trace).origin).toMatchObject([{ name: 'front' }])
   expect(argumentInForce(model, trace, 'proxy_read_timeout')).toBe('60s')

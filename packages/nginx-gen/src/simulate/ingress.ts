@@ -52,12 +52,13 @@ function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { pa
   return { ...trace, server: trace.server && server, steps }
 }
 
-/** Names the location of each route in place of the router's `location /`. */
+/** Names the location of each route in place of the router's `location /` and its jump to a settings class. */
 function withLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
   const uris = [...routedUris]
   const steps: TraceStep[] = []
   let location: readonly SourceNode[] = []
   for (const [at, step] of trace.steps.entries()) {
+    if (step.fact === 'enters-class') continue
     if (step.phase !== 'location' || !callsRouter(step.node)) {
       steps.push(step)
       continue

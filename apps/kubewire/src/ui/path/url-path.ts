@@ -303,7 +303,7 @@ function namesOf(server: SourceNode): readonly string[] {
 
 function stepLines(trace: Trace): readonly CardLine[] {
   return trace.steps
-    .filter(({ phase, fact }) => phase !== 'server' && phase !== 'location' && fact !== 'enters-class')
+    .filter(({ phase }) => phase !== 'server' && phase !== 'location')
     .map(({ phase, what, why }) => ({
       text: `${phase}: ${what}`,
       isLit: true,
