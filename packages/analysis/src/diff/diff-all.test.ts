@@ -57,13 +57,13 @@ describe('sections', () => {
       'lost authentication',
       site(sso),
       site(),
-      ['lostProtections: host shop.test external authentication on GET http://shop.test/'],
+      ['lostProtections: host shop.test /: nginx.ingress.kubernetes.io/auth-url'],
     ],
     [
       'authentication that is lost in a move to a route, once',
       site(sso),
       routed,
-      ['lostProtections: host shop.test external authentication on GET http://shop.test/'],
+      ['lostProtections: lost protections external authentication on GET http://shop.test/'],
     ],
     [
       'ranges of a load balancer that are lost in the same move',

@@ -77,7 +77,7 @@ describe('a Service', () => {
       'that loses a security group',
       balancer({}, { 'x.test/security-groups': 'office' }),
       balancer(),
-      [`lostProtections: ${lb}: x.test/security-groups | office → does not apply`],
+      [`lostProtections: ${lb}: x.test/security-groups | office → none`],
     ],
   ])('%s', (_, before, after, wanted) => {
     expect(lines(before, after)).toEqual(wanted)
@@ -161,8 +161,8 @@ describe('an Ingress', () => {
   const office = { 'haproxy.org/allow-list': '10.0.0.1' }
   const middlewares = (list) => web({ 'traefik.ingress.kubernetes.io/router.middlewares': list })
   const site = 'host shop.test | /'
-  const lostTls = ['lostProtections: host shop.test | TLS on GET https://shop.test/ | configured → does not apply']
-  const lost = (what, answers) => [`lostProtections: host shop.test | ${what} on GET http://shop.test/ | ${answers}`]
+  const lostTls = ['lostProtections: host shop.test | /: TLS | configured → none']
+  const lost = (what, answers) => [`lostProtections: host shop.test | /: ${what} | ${answers}`]
 
   it.each([
     ['that is new', [], web(), [`exposed: ${site} | – → Ingress x, class haproxy`]],
@@ -201,13 +201,13 @@ describe('an Ingress', () => {
       'that loses authentication',
       web({ ...auth, 'haproxy.org/auth-realm': 'a', 'haproxy.org/timeout': '1' }),
       web(),
-      lost('haproxy.org/auth-type', 'basic → does not apply'),
+      lost('haproxy.org/auth-type', 'basic → none'),
     ],
     [
       'that turns it off',
       web(auth),
       web({ 'haproxy.org/auth-type': 'none' }),
-      lost('haproxy.org/auth-type', 'basic → does not apply'),
+      lost('haproxy.org/auth-type', 'basic → none'),
     ],
     ['that keeps it', web(auth), web(auth), []],
     ['that gets it', web(), web(auth), []],
@@ -215,7 +215,7 @@ describe('an Ingress', () => {
       'that loses one of its middlewares',
       middlewares('sso, gzip'),
       middlewares('gzip'),
-      lost('traefik.ingress.kubernetes.io/router.middlewares sso', 'applies → does not apply'),
+      lost('traefik.ingress.kubernetes.io/router.middlewares sso', 'applies → none'),
     ],
     [
       'that admits one address more',
@@ -251,8 +251,10 @@ describe('a route', () => {
   const withParameters = (data) => site({}, {}, data)
   const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'tls' }] } }
   const http = { name: 'http', protocol: 'HTTP', port: 80 }
-  const lost = (what) => [
-    expect.stringContaining(`lostProtections: host shop.test | ${what} on GET http://shop.test/ |`),
+  const onRule = (what) => expect.stringContaining(`lostProtections: host shop.test | /: ${what} |`)
+  const lost = (what, written = what) => [
+    expect.stringContaining(`lostProtections: lost protections | ${what} on GET http://shop.test/ |`),
+    onRule(written),
   ]
   const both = (ofBalancer, ofNginx) =>
     withParameters({ 'load-balancer-source-ranges': ofBalancer, 'allowlist-source-range': ofNginx })
@@ -276,13 +278,13 @@ describe('a route', () => {
       "that loses a vendor's filter",
       filtered({ type: 'ExtensionRef', extensionRef: { group: 'x.test', kind: 'Auth', name: 'a' } }),
       site(),
-      lost('filter Auth a'),
+      [onRule('filter Auth a')],
     ],
     [
       'that loses ExternalAuth',
       filtered({ type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef: { name: 'sso', port: 80 } } }),
       site(),
-      lost('external authentication'),
+      lost('external authentication', 'filter ExternalAuth'),
     ],
     ['that loses a header filter', filtered({ type: 'RequestHeaderModifier', requestHeaderModifier: {} }), site(), []],
     ['that gets a listener without TLS', site({ listeners: [https] }), site({ listeners: [http, https] }), lost('TLS')],
@@ -291,13 +293,13 @@ describe('a route', () => {
       'whose Gateway loses authentication',
       withParameters({ 'auth-url': 'http://sso' }),
       site(),
-      lost('external authentication'),
+      lost('external authentication', 'auth-url of the Gateway'),
     ],
     [
       'whose Gateway no longer denies a range',
       withParameters({ 'denylist-source-range': '10.0.0.0/8' }),
       site(),
-      lost('source ranges'),
+      [...lost('source ranges'), onRule("the Gateway's denial of 10.0.0.0/8")],
     ],
     [
       "whose Gateway loses nginx's ranges",
@@ -316,13 +318,13 @@ describe('a route', () => {
       'whose lists overlap in more',
       both('10.0.0.1,10.0.0.2', '10.0.0.1,10.0.0.3'),
       both('10.0.0.0/24', '10.0.0.1,10.0.0.3'),
-      lost('source ranges'),
+      [onRule('source ranges')],
     ],
     [
       'whose lists had nothing in common',
       both('10.0.0.1', '10.0.0.2'),
       both('10.0.0.2', '10.0.0.2'),
-      lost('source ranges'),
+      [onRule('source ranges')],
     ],
     [
       'whose narrower list gets wider',

@@ -41,7 +41,7 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
           subject,
           question: protection === undefined ? what : `${what}: ${protection}`,
           ...(from !== undefined && { before: from }),
-          ...(to !== undefined && { after: to }),
+          ...(to !== undefined && { after: finding.isGone ? 'none' : to }),
           witness: witnessOf(inputs, { client: printClient(client), request: what, explain }, old, now),
         }
         return { section, change }

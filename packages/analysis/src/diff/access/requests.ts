@@ -19,7 +19,7 @@ import {
   specifiedGateways,
   unservedObjects,
 } from '../answers/entrances.ts'
-import type { Side } from '../answers/sides.ts'
+import { isConversion, type Side } from '../answers/sides.ts'
 import { type JudgedRequest, judgeHost } from '../judgement/judge-requests.ts'
 import { printRequest, witnessOf } from '../judgement/witness.ts'
 import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
@@ -36,6 +36,7 @@ import {
 import { differingObjects, workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 import type { Entry } from './entry.ts'
+import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
 
 type Sides = readonly [old: Side, now: Side]
 
@@ -116,14 +117,20 @@ function isPreflight({ request }: JudgedRequest): boolean {
 /** The entries of `diff`: one for each rule that is exposed or cut, and for each protection that it loses. */
 export function requestEntries(inputs: readonly [Input, Input], all: readonly JudgedRequest[]): readonly Entry[] {
   const { scene } = workloadsOf(inputs[1])
+  const converts = isConversion(inputs)
+  const lostProtections = (judged: JudgedRequest): readonly EffectChange[] => {
+    const witness = requestWitness(inputs, judged)
+    if (!isOfSimulatedRoute(judged)) return lostOnRule(inputs, judged, witness)
+    // A conversion removes every annotation, so only the request says what is lost.
+    return [lostOnRequest(judged, witness), ...(converts ? [] : lostOnRule(inputs, judged, witness))]
+  }
   const entries = all.flatMap((judged): readonly Entry[] => {
     const { hostname, request, old, now, finding } = judged
     const { section, protection } = finding
     if (section === 'changes' || isPreflight(judged)) return []
     const subject = `host ${hostname}`
-    if (section === 'lostProtections') return [{ section, change: { ...lostProtection(inputs, judged), subject } }]
-    const rule = section === 'exposed' ? now.rule : old.rule
-    const path = (rule?.path ?? '/').replace(/(.)\/$/, '$1')
+    if (section === 'lostProtections') return lostProtections(judged).map((change) => ({ section, change }))
+    const path = pathOf(section === 'exposed' ? now.rule : old.rule)
     const isSameRule = old.rule?.how === now.rule?.how
     const sideText = (answer: typeof old): string | undefined => (isSameRule ? answer.text : answer.rule?.how)
     const [before, after] = protection === undefined ? [sideText(old), sideText(now)] : [finding.before, finding.after]
@@ -162,7 +169,7 @@ export function requestChanges(
     if (!routedHosts.has(hostname)) {
       // The settings of two Ingresses are compared field by field.
       if (old.text !== now.text) ofIngresses.push({ subject, question, before: old.text, after: now.text })
-    } else if (finding.section === 'lostProtections') lost.push(lostProtection(inputs, judged))
+    } else if (finding.section === 'lostProtections') lost.push(lostOnRequest(judged, requestWitness(inputs, judged)))
     else {
       const isOpen = old.rule?.isUncertain || now.rule?.isUncertain
       ofRoutes.push({
@@ -179,27 +186,6 @@ export function requestChanges(
   const once = (changes: readonly EffectChange[]): readonly EffectChange[] =>
     firstOfEach(changes, ({ subject, question, before, after }) => [subject, question, before, after])
   return { lost: once(lost), ofRoutes: once(ofRoutes), ofIngresses: once(ofIngresses) }
-}
-
-function lostProtection(inputs: readonly [Input, Input], judged: JudgedRequest): EffectChange {
-  const { protection, before, after, show } = judged.finding
-  const { request, url, curl } = printRequest(judged.request)
-  const fromAddress = protection === 'source ranges' ? `${curl}  # from ${judged.client.address}` : curl
-  return {
-    subject: 'lost protections',
-    verdict: 'lost-protection',
-    question: `${protection} on ${request}`,
-    before,
-    after,
-    curl: show?.(curl) ?? fromAddress,
-    because: sourcesOf(judged),
-    url,
-    witness: requestWitness(inputs, judged),
-  }
-}
-
-function sourcesOf({ old, now }: JudgedRequest): readonly string[] {
-  return [...new Set([old, now].flatMap(({ rule }) => rule?.source ?? []))]
 }
 
 const ingressesByHostname = oncePer(({ snapshot }: Input) =>

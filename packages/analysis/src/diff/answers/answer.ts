@@ -35,6 +35,8 @@ export interface AnsweringRule {
   /** Such as `HTTPRoute shop/web spec.rules[0]`. */
   readonly source?: string
   readonly isRoute?: boolean
+  /** For a route: its position in `spec.rules`. */
+  readonly index?: number
   /** It serves HTTPS only with the controller's default certificate, which nobody has asked for. */
   readonly lacksCertificate?: boolean
   /** Only the specification says what its controller does. */

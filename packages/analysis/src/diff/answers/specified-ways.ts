@@ -134,6 +134,7 @@ export function routeWay(
     how: `${printRef(route)} on ${printRef(gateway.ref)}${place.isInternal ? ' (internal)' : ''}`,
     source: `${printRef(route)} spec.rules[${index}]`,
     isRoute: true,
+    index,
     isBySpecification: true,
   }
   const common = { route, isInternal: place.isInternal, filters: [...place.filters, { allowed, denied }] }
@@ -163,6 +164,12 @@ export function vendorFilterGuards(input: Input, route: ObjectRef, index: number
   return filtersOf(input, route, index).flatMap(({ extensionRef }) =>
     extensionRef ? { name: `filter ${extensionRef.kind} ${extensionRef.name}` } : [],
   )
+}
+
+/** The same with the rule's ExternalAuth filter. */
+export function filterGuards(input: Input, route: ObjectRef, index: number): readonly Guard[] {
+  const hasExternalAuth = filtersOf(input, route, index).some(({ externalAuth }) => externalAuth !== undefined)
+  return [...vendorFilterGuards(input, route, index), ...(hasExternalAuth ? [{ name: 'filter ExternalAuth' }] : [])]
 }
 
 function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {

@@ -11,6 +11,8 @@ export interface Finding {
   readonly protection?: string | undefined
   readonly before: string
   readonly after: string
+  /** The new side lacks the guard altogether. */
+  readonly isGone?: boolean
   /** Only headers, settings or new guards differ. */
   readonly isDetail?: boolean
   readonly show?: Guard['show']
@@ -96,6 +98,7 @@ function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'secti
     protection: guard.name,
     before: guard.text ?? 'applies',
     after: guardLike(guard, now)?.text ?? 'does not apply',
+    isGone: guardLike(guard, now) === undefined,
     show: guard.show,
   }))
 }
