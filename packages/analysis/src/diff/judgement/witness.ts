@@ -3,12 +3,13 @@
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
-import { digestOf, leafDigests } from '../../input/digest.ts'
+import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
 import type { Answer } from '../answers/answer.ts'
 import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import type { Witness } from '../report/effect.ts'
+import { differingPaths } from '../uncompared/changed-values.ts'
 
 /** A question in words, and as the arguments of `kubewire explain` if that can ask it. */
 export interface Asked {
@@ -75,12 +76,7 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
       const [was, is] = inputs.map((input) => objectsByName(input).get(name))
       if (was === undefined || is === undefined) return `${name} (${was ? 'removed' : 'added'})`
       const [old, now] = [leafDigests(relevantPart(was)), leafDigests(relevantPart(is))]
-      const isEmpty = (path: string): boolean => [old[path], now[path]].includes(digestOf({}))
-      const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
-      // A mapping that gets its first key has changed in that key.
-      return paths
-        .filter((path) => !isEmpty(path) || !paths.some((other) => other !== path && other.startsWith(path)))
-        .map((path) => `${name} ${path}`)
+      return differingPaths(old, now).map((path) => `${name} ${path}`)
     })
 }
 

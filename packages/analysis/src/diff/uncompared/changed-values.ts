@@ -65,14 +65,16 @@ function changedPaths(before: readonly Valued[], after: readonly Valued[]): read
       return at < 0
     })
   if (was.length !== is.length) return ['']
-  const paths = was.flatMap((values, at) =>
-    Object.keys({ ...values, ...is[at] }).filter((path) => values[path] !== is[at]?.[path]),
-  )
-  // `resources: {}` that gets a key has changed in that key.
+  return [...new Set(was.flatMap((values, at) => differingPaths(values, is[at] ?? {})))].sort()
+}
+
+/** The paths whose digests differ. `resources: {}` that gets a key has changed in that key. */
+export function differingPaths(old: Valued[1], now: Valued[1]): readonly string[] {
+  const paths = Object.keys({ ...old, ...now }).filter((path) => old[path] !== now[path])
   const isFilled = (path: string): boolean =>
-    [...was, ...is].some((values) => values[path] === emptyMapping) &&
-    paths.some((other) => other.startsWith(`${path}.`))
-  return [...new Set(paths)].filter((path) => !isFilled(path)).sort()
+    [old[path], now[path]].includes(emptyMapping) &&
+    paths.some((other) => other.startsWith(`${path}.`) || other.startsWith(`${path}["`))
+  return paths.filter((path) => !isFilled(path))
 }
 
 const emptyMapping = digestOf({})

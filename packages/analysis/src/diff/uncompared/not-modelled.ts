@@ -1,23 +1,24 @@
 // Changes that no model shows: load balancer settings, which the cloud reads, and the objects of other products.
 
-import { groupBy, type KubeObject, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { type KubeObject, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
 import { type Effect, leafEffects } from '../report/effect.ts'
+import { changedValues, type Valued } from './changed-values.ts'
 
 /** A name with one of its definitions. */
 export type Version = readonly [name: string, content: unknown]
 
 /** Each name whose definitions differ, as `name (added)`. */
 export function changedNames(before: readonly Version[], after: readonly Version[]): readonly string[] {
-  const [old, now] = [groupBy(before, ([name]) => name), groupBy(after, ([name]) => name)]
-  const digests = (versions: readonly Version[] = []): string => versions.map(digestOf).sort().join()
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .filter((name) => digests(old.get(name)) !== digests(now.get(name)))
-    .sort()
-    .map((name) => `${name} (${!old.has(name) ? 'added' : now.has(name) ? 'changed' : 'removed'})`)
+  return changedValues(before.map(asOneValue), after.map(asOneValue)).differing
+}
+
+/** A definition that is compared as a whole. */
+export function asOneValue([name, content]: Version): Valued {
+  return [name, { '': digestOf(content) }]
 }
 
 /** An object without its status and bookkeeping. */

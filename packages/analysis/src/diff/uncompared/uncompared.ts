@@ -2,13 +2,13 @@
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../../input/api-versions.ts'
-import { digestOf, leafDigests } from '../../input/digest.ts'
+import { leafDigests } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { type ChangedValues, changedTemplates, changedValues, listed, type Valued } from './changed-values.ts'
-import { contentOf, type Version } from './not-modelled.ts'
+import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
 
 /** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
@@ -22,8 +22,6 @@ const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObje
   'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
   'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole).map(asOneValue),
 }
-
-const asOneValue = ([name, content]: Version): Valued => [name, { '': digestOf(content) }]
 
 const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
 
