@@ -1,13 +1,13 @@
 // The programs of the fixed-rate benchmark: both servers with their images' defaults, the echo servers, and the load.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../test/dns/daemon-world.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
-import { writeImageFiles } from '../../tools/build/image-files.mjs'
 import { threadMicroseconds } from './cpu.ts'
+import { imageCommand } from './image-command.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { type Platform, platformCorefile } from './platform-corefiles.ts'
 
@@ -52,9 +52,6 @@ export interface RateResult {
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
-const dockerfile = readFileSync(fileOf('../../deploy/coredns-ts/Dockerfile'), 'utf8')
-const v8Flags = dockerfile.match(/(?<=KUBEWIRE_V8_FLAGS=)\S+/) ?? []
-
 /** Compiles the C programs into a directory. */
 export async function compilePrograms(dir: string): Promise<void> {
   for (const name of ['pod-load', 'echo', 'echo-tcp']) {
@@ -76,13 +73,11 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : [node, ...v8Flags, await imageMain(dir)]
-  // The image has no extra certificates, which Node would parse at its start.
-  const env = { NODE_OPTIONS: await imageOptions(node), NODE_EXTRA_CA_CERTS: undefined }
+  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : await imageCommand(node, dir)
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]
   const startMs = performance.now()
-  const program = startProgram({ program: file, args, env })
+  const program = startProgram({ program: file, args })
   const get = (path: string, at: number): Promise<boolean> =>
     fetch(`http://127.0.0.1:${ports[at + 1]}/${path}`)
       .then(async (response) => (await response.text()) !== '' && response.ok)
@@ -97,19 +92,6 @@ export async function startServer(
     .waitUntil(async () => program.output().includes('CoreDNS-') && (await get('ready', 1)), 120_000)
     .catch((error: unknown) => stop().then(() => Promise.reject(error)))
   return { port, program, startSeconds: (performance.now() - startMs) / 1000, stop }
-}
-
-async function imageMain(dir: string): Promise<string> {
-  const files = join(dir, 'image')
-  if (!existsSync(files)) await writeImageFiles('coredns-ts', files)
-  return join(files, 'main.js')
-}
-
-/** NODE_OPTIONS of the image, without those that an older Node.js lacks. */
-async function imageOptions(node: string): Promise<string> {
-  const options = /NODE_OPTIONS="(.*?)"/.exec(dockerfile)?.[1] ?? ''
-  const allowed = 'process.argv[1].split(" ").filter((one) => process.allowedNodeEnvironmentFlags.has(one)).join(" ")'
-  return (await mustRun({ program: node, args: ['-p', allowed, '--', options] })).trim()
 }
 
 /** Starts the C program that only sends queries back. */

@@ -6,10 +6,10 @@ import { freePorts } from '../../test/dns/daemon-world.ts'
 import { startMockUpstream } from '../../test/dns/mock-upstream.ts'
 import { stockCorefile } from '../../test/dns/stock-corefile.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
-import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
 import { median } from '../proxy/median.ts'
 import { threadMicroseconds } from './cpu.ts'
+import { imageCommand } from './image-command.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
 import { overloads, type StockLoad, stockLoads, stockUpstream } from './stock-loads.ts'
 
@@ -23,9 +23,6 @@ export interface StockScene {
   readonly limitMiB: number
 }
 
-/** As in the container image. */
-const imageOptions = ['--max-semi-space-size=4']
-
 interface Server {
   readonly port: number
   readonly program: RunningProgram
@@ -33,7 +30,7 @@ interface Server {
 
 /** Prints a row for each load whose name matches. Loads share the servers, so memory adds up as it does in a cluster. */
 export async function compareStock(scene: StockScene, rounds: number, only: RegExp): Promise<void> {
-  const commands = [[scene.node, ...imageOptions, await bundleDaemon('coredns-ts')], [originalBinary('coredns')]]
+  const commands = [await imageCommand(scene.node, scene.dir), [originalBinary('coredns')]]
   const loads = stockLoads.filter(({ name }) => only.test(name))
   const version = (await mustRun({ program: scene.node, args: ['-v'] })).trim()
   console.log(`kubeadm's Corefile, Node ${version}, limit ${scene.limitMiB} MiB. Pairs are coredns-ts / CoreDNS.`)
@@ -52,24 +49,19 @@ export async function compareStock(scene: StockScene, rounds: number, only: RegE
 export async function soakStock(scene: StockScene, minutes: number): Promise<void> {
   const directives = stockLoads.map(({ directive = '' }) => directive).join('\n')
   const loads = [...stockLoads, ...overloads]
-  await withServers(
-    scene,
-    [[scene.node, ...imageOptions, await bundleDaemon('coredns-ts')]],
-    directives,
-    async ([server]) => {
-      const endMs = Date.now() + minutes * 60_000
-      while (server !== undefined && Date.now() < endMs) {
-        for (const load of loads) {
-          const { sent, bad } = await runLoad(
-            server,
-            { ...load, flags: `-Q 15000 ${load.flags ?? ''}` },
-            writeQueries(scene, load),
-          )
-          console.log(`${load.name}: ${sent} queries, ${bad} lost or wrong, peak RSS ${peakMiB(server)} MiB`)
-        }
+  await withServers(scene, [await imageCommand(scene.node, scene.dir)], directives, async ([server]) => {
+    const endMs = Date.now() + minutes * 60_000
+    while (server !== undefined && Date.now() < endMs) {
+      for (const load of loads) {
+        const { sent, bad } = await runLoad(
+          server,
+          { ...load, flags: `-Q 15000 ${load.flags ?? ''}` },
+          writeQueries(scene, load),
+        )
+        console.log(`${load.name}: ${sent} queries, ${bad} lost or wrong, peak RSS ${peakMiB(server)} MiB`)
       }
-    },
-  )
+    }
+  })
   console.log(`passed: still serving after ${minutes} minutes under ${scene.limitMiB} MiB`)
 }
 

@@ -1,10 +1,11 @@
 // Each daemon's main job on another Node, with the options that its Dockerfile sets.
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { nodeProgram } from '../../tools/setup/newer-nodes.mjs'
 import { useNode } from '../harness/daemon.ts'
+import { imageVariable } from '../harness/image-variable.ts'
 
 const mainJobs = {
   'coredns-ts': '../dns/daemon.kernel.ts',
@@ -29,10 +30,4 @@ export function describeMainJobs(major: number): void {
         await import(testFile)
       })
   })
-}
-
-function imageVariable(daemon: string, name: string): string | undefined {
-  const dockerfile = readFileSync(new URL(`../../deploy/${daemon}/Dockerfile`, import.meta.url), 'utf8')
-  const [, quoted, plain] = new RegExp(`^ENV .*\\b${name}=(?:"(.*?)"|(\\S+))`, 'm').exec(dockerfile) ?? []
-  return quoted ?? plain
 }
