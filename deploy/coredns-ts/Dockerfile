@@ -34,8 +34,9 @@ FROM scratch
 COPY --from=runtime /rootfs/ /
 COPY --from=build /out/ /opt/coredns-ts/
 ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4"
-# Eight seconds after the start, V8 would compact the heap: under a limit of 100m, most of a second without answers.
-ENV KUBEWIRE_V8_FLAGS=--no-memory-reducer-for-small-heaps
+# Under a limit of 100m, a full garbage collection delays answers for most of a second. By default V8 makes three while
+# the heap is still small, and then one every 100 seconds to give memory back.
+ENV KUBEWIRE_V8_FLAGS="--no-memory-reducer --initial-old-space-size=48"
 USER 65534:65534
 EXPOSE 53/udp 53/tcp
 ENTRYPOINT ["/coredns"]

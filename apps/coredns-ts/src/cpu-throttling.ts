@@ -1,21 +1,9 @@
-// Tells the operator when the CPU limit keeps delaying answers. Source: Linux cgroup-v2.rst and sched-bwc.rst, cpu.stat.
+// Tells the operator when the CPU limit keeps delaying answers.
 
 import type { Log } from '@kubewire/daemon-kit'
 
 /** Every start is throttled under a small limit, so one minute says nothing. */
 const minutesInARow = 3
-
-/** How many periods this process's cgroup has been throttled in; `undefined` if that cannot be read. */
-export function throttledPeriods(readText: (path: string) => string): number | undefined {
-  const membership = readText('/proc/self/cgroup')
-  const v1Path = /^\d+:(?:[^:\n]*,)?cpu(?:,[^:\n]*)?:(.*)$/m.exec(membership)?.[1]
-  const root = v1Path === undefined ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu'
-  const path = v1Path ?? /^0::(.*)$/m.exec(membership)?.[1] ?? ''
-  // A container without a cgroup namespace reads the host's path here, but has its own cgroup mounted as the root.
-  const statistics = readText(`${root}${path}/cpu.stat`) || readText(`${root}/cpu.stat`)
-  const count = /^nr_throttled (\d+)$/m.exec(statistics)?.[1]
-  return count === undefined ? undefined : Number(count)
-}
 
 /** Logs one warning once the count of throttled periods has risen in each of three minutes in a row. */
 export function watchThrottling(readCount: () => number | undefined, log: Pick<Log, 'warn'>): void {

@@ -2,17 +2,18 @@
 
 import './signals.ts'
 import { rmSync, writeFileSync } from 'node:fs'
+import { setFlagsFromString } from 'node:v8'
 import { printFlags } from '@kubewire/daemon-kit'
 import { readText } from '@kubewire/daemon-kit/internal'
 import { pluginRegistry } from '@kubewire/dns-core'
-import { throttledPeriods, watchThrottling } from './cpu-throttling.ts'
+import { cpuLimitMillicores, throttledPeriods } from './cpu-cgroup.ts'
+import { watchThrottling } from './cpu-throttling.ts'
 import { createDaemonLog, type DaemonLog } from './daemon-log.ts'
-import { delayOptimization } from './delay-optimization.ts'
 import { loadExtension } from './extension-file.ts'
 import { type CorednsFlags, flagTable, readFlags } from './flags.ts'
 import { handleSignals, type Running } from './handle-signals.ts'
-import { limitHeapGrowth } from './process-memory.ts'
 import { type Serving, serve } from './serve.ts'
+import { chooseV8Flags } from './v8-flags.ts'
 import { versionText } from './version.ts'
 import { type Group, joinGroup } from './workers/join-group.ts'
 import { runWorkers, workerNumberVariable } from './workers/run-workers.ts'
@@ -63,10 +64,7 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
       ...flags,
       log,
       fatal,
-      onLoaded() {
-        limitHeapGrowth()
-        delayOptimization()
-      },
+      onLoaded: tuneV8,
       ...(group === undefined ? {} : { group }),
     })
     const { startText, reload, boundary } = serving
@@ -80,6 +78,16 @@ async function serveAlone(flags: CorednsFlags, log: DaemonLog, group?: Group): P
     log.flush()
     fail(message)
   }
+}
+
+function tuneV8(): void {
+  const flags = chooseV8Flags({
+    nodeMajor: Number.parseInt(process.versions.node, 10),
+    cpuLimitMillicores: cpuLimitMillicores(readText),
+    // NODE_OPTIONS allows none of these flags.
+    ownFlags: process.execArgv,
+  })
+  for (const flag of flags) setFlagsFromString(flag)
 }
 
 /** 3 when closing failed, as for the original. */

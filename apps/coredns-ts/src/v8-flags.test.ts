@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest'
+import { chooseV8Flags } from './v8-flags.ts'
+
+const choose = (runtime) => chooseV8Flags({ nodeMajor: 24, cpuLimitMillicores: 100, ownFlags: [], ...runtime })
+
+test.each([
+  [100, true],
+  [250, true],
+  [251, false],
+  [undefined, false],
+])('under a limit of %s millicores, avoids long optimizations: %s', (cpuLimitMillicores, isAvoided) => {
+  const flags = choose({ cpuLimitMillicores })
+  expect([flags.includes('--no-turbofan'), flags.includes('--no-maglev-inlining')]).toEqual([isAvoided, isAvoided])
+})
+
+test.each([20, 22])('leaves Node %i its only optimizing compiler', (nodeMajor) => {
+  expect(choose({ nodeMajor })).toEqual(['--heap-growing-percent=40'])
+})
+
+test.each([
+  ['--turbofan', '--no-turbofan'],
+  ['--opt', '--no-turbofan'],
+  ['--max-opt=3', '--no-turbofan'],
+  ['--maglev_inlining', '--no-maglev-inlining'],
+  ['--heap-growing-percent=100', '--heap-growing-percent=40'],
+])("lets the user's %s win, and keeps the other flags", (own, replaced) => {
+  const kept = choose({ ownFlags: [own] })
+  expect(choose({}).filter((flag) => !kept.includes(flag))).toEqual([replaced])
+})
