@@ -108,7 +108,11 @@ function chartOfValues(
     .sort((a, b) => b.fit - a.fit)
   const [best, second] = fitting
   const named = fitting.find(({ chart }) => name.includes(basename(resolve(chart))))
-  return (named ?? (best?.fit === second?.fit ? undefined : best))?.chart
+  if (named !== undefined) return named.chart
+  if (best === undefined || best.fit === second?.fit) return undefined
+  // Where each application has a directory, one with values alone is for a remote chart.
+  const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
+  return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
 }
 
 /** Each is named by the shortest end of its path that no other has. */

@@ -65,6 +65,8 @@ const namesController = (images: unknown): boolean => stringsOf(images).some((on
 const altersRelease = (action: unknown): boolean =>
   fieldsOf(action)['preserveValues'] === true || fieldsOf(action)['disableHooks'] === true
 
+const networkingKind = /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/
+
 /** When a field that is listed as harmless is not. */
 const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => boolean } = {
   ...Object.fromEntries(
@@ -78,9 +80,12 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
   // With this option, a sync keeps the cluster's values of the ignored fields.
   ignoreDifferences: (rules, spec) =>
     hasSyncOption(spec, 'RespectIgnoreDifferences') &&
-    listOf(rules).some((rule) =>
-      /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/.test(String(fieldsOf(rule)['kind'])),
-    ),
+    listOf(rules).some((rule) => networkingKind.test(String(fieldsOf(rule)['kind']))),
+}
+
+/** Whether the unread fields of a release cast doubt on its objects of a kind. */
+export function mayAlter(unread: readonly string[], kind: string): boolean {
+  return networkingKind.test(kind) || unread.some((path) => path !== 'spec.ignoreDifferences')
 }
 
 /** The paths of the fields that are set and neither handled nor harmless, and the spec without the harmless ones. */

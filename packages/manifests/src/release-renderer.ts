@@ -2,14 +2,15 @@
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf } from '@kubewire/analysis/internal'
-import type { Problem } from '@kubewire/kube-model'
+import { digestOf, leafDigests } from '@kubewire/analysis/internal'
+import { groupBy, type KubeObject, type Problem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { absentDependencies } from './chart-dependencies.ts'
 import { substituted } from './flux.ts'
 import { isInside } from './kustomizations.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
+import { mayAlter } from './release-fields.ts'
 import { type DueRelease, ReleaseQueue } from './release-queue.ts'
 import {
   chartPart,
@@ -178,6 +179,7 @@ export class ReleaseRenderer {
         reason: 'field',
         why: `${unread.join(' and ')} ${unread.length > 1 ? 'are' : 'is'} not evaluated`,
         digest: digestOf([release.relevant, path && files.map(({ text }) => text)]),
+        values: doubtedValues(release, path === undefined ? [] : objects),
         alters: [...new Set(objects.map(({ metadata }) => metadata?.namespace ?? namespace))],
       })
     }
@@ -255,6 +257,16 @@ export class ReleaseRenderer {
     this.#queue.add(file, origin)
     return file
   }
+}
+
+/** What a diff compares of a release with unread fields: its spec as a whole, and the objects that they may alter. */
+function doubtedValues(
+  { relevant, unread = [] }: Release,
+  objects: readonly KubeObject[],
+): NonNullable<Skipped['values']> {
+  const doubted = objects.filter(({ kind = '' }) => mayAlter(unread, kind))
+  const byName = groupBy(doubted, ({ kind, metadata }) => `${kind}/${metadata?.name}`)
+  return { '': digestOf(relevant), ...leafDigests(Object.fromEntries(byName)) }
 }
 
 /** Without the namespace and the rest of the spec, which a release's own rendering may change. */

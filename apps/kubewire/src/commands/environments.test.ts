@@ -333,6 +333,25 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
     expect(await run('diff HEAD .', snippet(2))).toMatch(/^0 .*declared harmless/s)
   })
 
+  const ignoring = 'ignoreDifferences: [{kind: Service}], syncPolicy: {syncOptions: [RespectIgnoreDifferences=true]}'
+  it.each([
+    [ignoring, 'ConfigMap', 'title', 0],
+    [ignoring, 'Service', 'title', 1],
+    ['future: 1', 'ConfigMap', 'title', 1],
+    ['future: 1', 'ConfigMap', 'build', 0],
+  ])('of an Application with "%s", whose %s gets another %s, has exit code %i', async (field, kind, label, code) => {
+    const deploying = (more) => ({
+      'k8s/a.yaml': `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: app}, ${more}}`,
+    })
+    const text = kind === 'Service' ? service : 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: web}\n'
+    const labelled = (value) => ({ 'app/a.yaml': text.replace('web', `web, labels: {${label}: ${value}}`) })
+    const settings = declared('', 'diff: {failOn: [notCompared], harmlessValues: [build]}')
+    commit({ ...settings, ...deploying(field), ...labelled('a') })
+    expect(await run('diff HEAD .', labelled('b'))).toMatch(new RegExp(`^${code} `))
+    const otherField = field.replace('1', '2').replace('Service', 'Ingress')
+    expect(await run('diff HEAD .', { ...labelled('a'), ...deploying(otherField) })).toMatch(/^1 /)
+  })
+
   it('is announced by init for remote charts, and only then', async () => {
     commit(database(1))
     expect(await run('init --dry-run', { 'k8s/s.yaml': service })).not.toContain('some charts are remote')
@@ -354,3 +373,9 @@ it.skipIf(!hasGit)(
     expect(await run('lint --baseline known.json', { 'a.yaml': broken })).toMatch(/^0 /)
   },
 )
+
+it.skipIf(!hasGit)("init does not give a chart the values of a neighbour's remote chart", async () => {
+  commit({ ...chart, 'wiki/values.yaml': 'public: true' })
+  expect(await run('init --dry-run')).toContain('wiki/values.yaml')
+  expect(await run('init --dry-run', { 'd/Chart.yaml': chart['c/Chart.yaml'] })).not.toContain('wiki/values.yaml')
+})

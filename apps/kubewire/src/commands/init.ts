@@ -55,6 +55,9 @@ diff:
     - persistence.size
     # A new version of a chart that is not rendered may change its networking, so it fails. To trust new versions:
     # - chart.version
+    - sops.*
+    # A Secret that SOPS has encrypted may hold a login or a chart's values, so a change fails. To trust its content:
+    # - stringData.*
 
 lint:
   failOn: error
