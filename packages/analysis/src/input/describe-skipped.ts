@@ -20,15 +20,13 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
 
 /** One line for each reason, with the count and the first `limit` names. */
 export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonly string[] {
-  return [...groupBy(skipped, ({ reason }) => reason)].map(
-    ([reason, items]) =>
-      `${descriptions[reason]}: ${listNames(
-        items.map(({ name, why }, at) =>
-          why === undefined || (at > 0 && limit <= 3) ? name : `${name}: ${shortened(why)}`,
-        ),
-        limit,
-      )}`,
-  )
+  return [...groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
+    const names = items.map(({ name, why }) => {
+      const isExplained = limit > 3 || name === items[0]?.name
+      return isExplained && why !== undefined ? `${name}: ${shortened(why)}` : name
+    })
+    return `${descriptions[reason]}: ${listNames(names, limit)}`
+  })
 }
 
 /** kubectl and helm put the cause last. */

@@ -16,7 +16,7 @@ export function isVendorNetworking(object: KubeObject): boolean {
 
 // Any other custom resource may make an operator create Services, routes or policies.
 const harmlessGroups =
-  /(?:^|\.)k8s\.io$|cert-manager\.io$|external-secrets\.io$|^(?:image|notification)\.toolkit\.fluxcd\.io$|^keda\.sh$|^monitoring\.googleapis\.com$|^volsync\.|^velero\.io$|^bitnami\.com$|^kustomize\.config\./
+  /(?:^|\.)k8s\.io$|cert-manager\.io$|external-secrets\.io$|^(?:image|notification)\.toolkit\.fluxcd\.io$|^keda\.sh$|^monitoring\.googleapis\.com$|^volsync\.|^velero\.io$|^bitnami\.com$|^secrets\.|^k8s\.bitwarden\.com$|^onepassword\.com$|^kustomize\.config\./
 const harmlessKinds =
   /^(?:(?:Service|Pod)Monitor|PrometheusRule|Probe|ScrapeConfig|AlertmanagerConfig|Grafana(?:Dashboard|Datasource|Folder)|AppProject)$/
 

@@ -14,6 +14,7 @@ it.each([
   ['sshd_config', 'AllowUsers ?\nAllowUsers b\n', 'sshd_config.AllowUsers'],
   ['grafana.ini', '[auth.anonymous]\nenabled = ?\n', 'grafana.ini.auth.anonymous.enabled'],
   ['app.yaml', 'auth:\n  enabled: ?\n', 'app.yaml.auth.enabled'],
+  ['a.toml', '[log]\n[[oidc.rules]]\nclaim = ?\n', 'a.toml.oidc.rules.claim'],
   ['allowlist', 'a\n?\n', 'allowlist'],
 ])('a setting of access in %s is not compared, unless it is declared harmless', (key, text, path) => {
   const result = compare(key, text)

@@ -37,7 +37,7 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 }
 
 const accessWords =
-  /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
+  /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
 
 /** The keys of the ingress controller are left to its simulation. */
 function accessSettings({ data }: ConfigMap): Valued[1] {
@@ -50,7 +50,7 @@ function accessSettings({ data }: ConfigMap): Valued[1] {
   )
 }
 
-/** One key holds a value, a YAML or JSON file, or lines that each begin with a name, perhaps in INI sections. */
+/** One key holds a value, a YAML or JSON file, or lines that each begin with a name, perhaps in INI or TOML sections. */
 function settingsIn(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
   const meaning = /\.(?:ya?ml|json)$/.test(key) ? meaningOf(text) : text
   if (typeof meaning !== 'string')
@@ -59,7 +59,7 @@ function settingsIn(key: string, text: string): readonly (readonly [path: string
   const digests = new Map<string, string>()
   let section = key
   for (const line of text.split('\n').map((one) => one.trim())) {
-    const [, heading, name] = /^\[([\w.-]+)\]$|^([\w.-]+)[\s:=]/.exec(line) ?? []
+    const [, heading, name] = /^\[\[?([\w.-]+)\]\]?$|^([\w.-]+)[\s:=]/.exec(line) ?? []
     if (heading !== undefined) section = `${key}.${heading}`
     if (line === '' || /^[#;]/.test(line) || heading !== undefined) continue
     const path = name === undefined ? section : `${section}.${name}`

@@ -1,11 +1,10 @@
 // What no model covers is compared value by value, so that a report can name the values and a team can excuse some.
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
-import type { Input } from '../../input/input.ts'
 import { mayBeHarmless } from './may-be-harmless.ts'
 
-/** A name, and a digest of each of its values by path. */
-export type Valued = readonly [name: string, values: { readonly [path: string]: string }]
+/** A name, and a digest of each of its values by path. No value of what decides access is proposed as harmless. */
+export type Valued = readonly [name: string, values: { readonly [path: string]: string }, decidesAccess?: boolean]
 
 /** Each as `name (changed) [path, path]`. */
 export interface ChangedValues {
@@ -45,7 +44,8 @@ export function changedValues(
         (others.length > 0 ? others : paths).filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')),
       ),
     ]
-    if (others.length > 0) result.paths.push(...named.filter(mayBeHarmless))
+    const decidesAccess = is.some(([, , decides]) => decides)
+    if (others.length > 0 && !decidesAccess) result.paths.push(...named.filter(mayBeHarmless))
     const list =
       named.slice(0, mostPaths).join(', ') + (named.length > mostPaths ? ` and ${named.length - mostPaths} more` : '')
     if (paths.length > 0)
@@ -89,32 +89,4 @@ function endsLike(path: string, pattern: string): boolean {
     rest = rest.slice(at + piece.length)
   }
   return rest.endsWith(last)
-}
-
-const networkingKind =
-  /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
-
-/** The kinds of the networking objects in a manifest or template. */
-export function networkingKindsIn(text: string): readonly string[] {
-  return [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
-}
-
-/** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
-export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
-  const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
-  const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
-  for (const [id, uses] of new Map([...old, ...now])) {
-    const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
-    if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
-    const mayMatter = networkingKindsIn(`${was}\n${is}`).length > 0 && essenceOf(was) !== essenceOf(is)
-    result[mayMatter ? 'differing' : 'harmless'].push(id)
-  }
-  return result
-}
-
-function essenceOf(template = ''): string {
-  return template
-    .split('\n')
-    .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))
-    .join('\n')
 }

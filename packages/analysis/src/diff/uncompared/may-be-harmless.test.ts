@@ -7,6 +7,8 @@ it.each([
   ['values.redis.auth.enabled', false],
   ['values.redis.networkPolicy.enabled', false],
   ['values.prometheus.service.type', false],
+  ['values.from[*].ipBlock.except[*]', false],
+  ['values.websecure.middlewares[*]', false],
   ['spec.snippets[*].value', false],
   ['files["kustomization.yaml"].patches[*].patch', false],
   ['values.controller.config.use-forwarded-headers', false],

@@ -9,7 +9,7 @@ export const accessKeys: ReadonlySet<string> = new Set([
 ])
 
 const accessWords =
-  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\bports?\b/i
+  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\bports?\b/i
 
 /** False if the path names a setting that affects access, or has a word that suggests one. */
 export function mayBeHarmless(path: string): boolean {

@@ -219,6 +219,18 @@ it('does not call an object new if the cluster was not asked for its kind', () =
   ])
 })
 
+it.each([
+  ['security.istio.io/v1 AuthorizationPolicy', []],
+  ['db.test/v1 Cluster', ['spec.paths[*]']],
+])('proposes as harmless, of the values of a %s: %j', (type, paths) => {
+  expect(uncomparedChanges(['/a', '/*'].map((path) => inputOf(custom(type, { paths: [path] })))).paths).toEqual(paths)
+})
+
+it.each(['k8s.bitwarden.com/v1 BitwardenSecret', 'secrets.hashicorp.com/v1beta1 VaultStaticSecret'])(
+  'leaves the %s of a secret store alone',
+  (type) => expect(differing((n) => custom(type, { n }))).toEqual([]),
+)
+
 function differences(inputs) {
   return uncomparedChanges(inputs).differing
 }

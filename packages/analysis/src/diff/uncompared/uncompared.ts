@@ -7,14 +7,18 @@ import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
-import { type ChangedValues, changedTemplates, changedValues, listed, type Valued } from './changed-values.ts'
+import { changedTemplates } from './changed-templates.ts'
+import { type ChangedValues, changedValues, listed, type Valued } from './changed-values.ts'
+import { proxies, proxyDirective } from './known-proxies.ts'
 import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
 
 /** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
 const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
   'objects of other APIs': ({ objects }) =>
-    objects.filter(isOfOtherApi).map((one) => [nameOfObject(one), leafDigests(contentOf(one))]),
+    objects
+      .filter(isOfOtherApi)
+      .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap(({ name, id = name, digest, values }): readonly Valued[] =>
       digest === undefined ? [] : [[id, values ?? { '': digest }]],
@@ -96,13 +100,6 @@ function splitByAsked(input: Input, wasAskedFor: Input['wasAskedFor']): readonly
     { ...input, objects: input.objects.filter((object) => !wasAskedFor(object)) },
   ]
 }
-
-const proxies =
-  /traefik|cloudflare|tunnel|envoy|haproxy|istio|linkerd|oauth2?-proxy|authelia|cilium|calico|metallb|kong|caddy|contour|tailscale|ingress|rbac-proxy/
-
-/** A line that is typical of the configuration of nginx, Apache, Caddy, HAProxy, Envoy or oauth2-proxy. */
-const proxyDirective =
-  /^[ \t]*(?:server[ \t]*\{|location [^\n{]*\{|(?:allow|deny) (?:all|[\d.:a-f/]+);|(?:proxy_pass|auth_basic|auth_request|ProxyPass|reverse_proxy|forward_auth|basic_?auth|use_backend|default_backend|http-request) |<(?:VirtualHost|Location|Directory) |(?:filter_chains|virtual_hosts):|(?:skip_auth_\w+|email_domains) *=)/m
 
 /** The configuration of a product that publishes or guards others, known by a name, an image or its directives. */
 function proxySettings(object: KubeObject): readonly Version[] {

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest'
+import { changedTemplates } from './changed-templates.ts'
+
+it.each([
+  ['helm.cattle.io/v1', 'HelmChartConfig', 'a', '', true],
+  ['security.istio.io/v1', 'PeerAuthentication', '{{ .Release.Name }}', '', true],
+  ['v1', 'ConfigMap', 'ingress-nginx-controller', '', true],
+  ['v1', 'ConfigMap', 'a', '    deny all;', true],
+  ['apps/v1', 'Deployment', 'oauth2-proxy', '', true],
+  ['apps/v1', 'Deployment', 'shop', '', false],
+  ['v1', 'ServiceAccount', 'traefik', '', false],
+  ['monitoring.coreos.com/v1', 'PrometheusRule', 'a', '', false],
+])('an unrendered %s %s called %s with "%s" may matter: %s', (apiVersion, kind, name, rest, matters) => {
+  const first = 'apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n'
+  const second = `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata:\n  name: ${name}\n${rest}\n`
+  const side = (text) => [{ id: 'a.yaml', text, hasOutput: false }]
+  for (const after of [second, `${first}---\n${second}`])
+    expect(changedTemplates(side(first), side(after))[matters ? 'differing' : 'harmless']).toEqual(['a.yaml'])
+})

@@ -1,0 +1,46 @@
+// Templates and manifests that nothing renders. They may not parse, so they are judged by their text.
+import { groupBy } from '@kubewire/kube-model'
+import type { Input } from '../../input/input.ts'
+import { isOfOtherApi } from '../../input/vendor-objects.ts'
+import type { ChangedValues } from './changed-values.ts'
+import { proxies, proxyDirective } from './known-proxies.ts'
+
+const networkingKind =
+  /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
+
+/** The kinds of the objects in a manifest or template that may affect networking. */
+export function networkingKindsIn(text: string): readonly string[] {
+  const known = [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
+  return [...known, ...text.split(/^---/m).flatMap((document) => unmodelledKind(document) ?? [])]
+}
+
+/** The kind of a custom resource, or of a proxy or its settings. A change of those would count if they were rendered. */
+function unmodelledKind(document: string): string | undefined {
+  const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(document)?.[1] ?? ''
+  const kind = /^kind: *["']?(\w+)/m.exec(document)?.[1]
+  const name = /^metadata:.*?\bname:([^\n]*)/ms.exec(document)?.[1]
+  if (kind === undefined || name === undefined) return undefined
+  const mayHoldSettings = ['ConfigMap', 'Deployment', 'DaemonSet', 'StatefulSet'].includes(kind)
+  const isOfProxy = mayHoldSettings && (proxies.test(name) || proxyDirective.test(document))
+  return isOfProxy || isOfOtherApi({ apiVersion, kind, metadata: { name } }) ? kind : undefined
+}
+
+/** The templates that differ, and of which no rendering of the new side has any output. A change is harmless without networking objects, or if it is only of comments and images. */
+export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
+  const [old, now] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
+  const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
+  for (const [id, uses] of new Map([...old, ...now])) {
+    const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
+    if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
+    const mayMatter = networkingKindsIn(`${was}\n---\n${is}`).length > 0 && essenceOf(was) !== essenceOf(is)
+    result[mayMatter ? 'differing' : 'harmless'].push(id)
+  }
+  return result
+}
+
+function essenceOf(template = ''): string {
+  return template
+    .split('\n')
+    .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))
+    .join('\n')
+}
