@@ -1,6 +1,5 @@
 // Entry of kube-proxy-ts: flags, configuration, and then `serve` until a signal.
 
-import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import './signals.ts'
 import { writeFile } from 'node:fs/promises'
 import { setFlagsFromString } from 'node:v8'
@@ -12,6 +11,7 @@ import {
   type ProxyConfiguration,
   printConfiguration,
 } from '@kubewire/iptables-gen/config'
+import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { printProblem } from '@kubewire/kube-model'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
