@@ -395,6 +395,18 @@ describe('an open route on the host of a protected Ingress', () => {
     expect(lost(ours, [...ours, guarded])).toEqual([])
   })
 
+  it.each([
+    ['*.shop.test', ['a.shop.test']],
+    [undefined, undefined],
+  ])('is one too if the Ingress has the host %s, and the route %s', (host, hostnames) => {
+    const broad = { ...guarded, spec: { ...guarded.spec, rules: [{ ...guarded.spec.rules[0], host }] } }
+    const ours = around('kubewire/ingress-ts').map((one) =>
+      one.kind === 'HTTPRoute' ? { ...one, spec: { ...one.spec, hostnames } } : one,
+    )
+    expect(lost([...ours, broad], ours)).toContainEqual(expect.stringContaining('source ranges'))
+    expect(lost(ours, [...ours, broad])).toEqual([])
+  })
+
   it("is none on another controller's Gateway, which always had its own address", () => {
     const theirs = around('example.org/other')
     expect(lost([...theirs, guarded], theirs)).toEqual([])

@@ -62,6 +62,12 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
   const specifiedClasses = createClassAsker(side, meantToBeServed)
   const gateways = specifiedGateways(side)
+  const ourGateways = (side.model.gateway?.ports ?? [])
+    .map(({ gateway }) => printRef(gateway))
+    .filter((name) => !side.foreign.has(name))
+  const hasCatchAll = rulesIn([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
+    ({ host }) => host === '',
+  )
 
   /** The simulation answers where it can. Where ingress-ts only stands in and fails, the specification does. */
   const gatewayEntrances = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly Entrance[] => {
@@ -91,10 +97,11 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
     const all = [usual, ...ofClasses, ...specifiedClasses(request), ...ofGateways].filter(({ ways }) => ways.length > 0)
     const best = Math.min(...all.map(({ rank }) => rank))
     const entrances = new Map(all.filter(({ rank }) => rank === best).map(({ name, ways }) => [name, ways]))
-    // Our Gateway may share the address of the Ingresses. Where no Ingress has the host, their clients then meet its routes.
-    const ofUsual = side.foreign.has(usual.name) ? undefined : entrances.get(usual.name)
-    if (ofUsual !== undefined && hasIngressHost(otherSide.model, request.host))
-      entrances.set(classEntrance(side.model), ofUsual)
+    // Our Gateway may share the address of the Ingresses. An Ingress then keeps even a host that a route claims more
+    // exactly, and where no Ingress has the host, its clients meet the routes.
+    const mayShare = ourGateways.some((name) => entrances.has(name)) && !side.foreign.has(usual.name)
+    const isOfIngresses = hasCatchAll || [side, otherSide].some(({ model }) => hasIngressHost(model, request.host))
+    if (mayShare && isOfIngresses) entrances.set(classEntrance(side.model), usual.ways)
     return entrances
   }
 }
