@@ -123,7 +123,7 @@ function loopbackArgument({ spec: { containers = [] } }: KnownPod, port: number)
   const owners = containers.filter(
     ({ ports }) => containers.length === 1 || ports?.some((one) => one.containerPort === port),
   )
-  const line = owners.flatMap(({ command = [], args = [] }) => [...command, ...args]).join(' ')
+  const line = owners.flatMap(({ command = [], args = [] }) => [command, args].flat()).join(' ')
   const flag = '--?(?:b|bind|bind[-_](?:ip|addr|address)|host|listen|listen[-_](?:addr|address)|addr|address|ip)'
   return new RegExp(`(?<=^|\\s)${flag}[= ](?:127\\.0\\.0\\.1|localhost|\\[?::1\\]?)(?::${port})?(?=\\s|$)`).exec(
     line,

@@ -124,7 +124,7 @@ function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): strin
 
 function argumentsOf(object: KubeObject): readonly IngressOptions[] {
   return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
-    const words = [...command, ...args].map(String)
+    const words = [command, args].flat().map(String)
     if (!words.some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word))) return []
     const namespace = object.metadata?.namespace || 'default'
     // Requests are addressed to the controller's Service, whatever ports its container listens on.

@@ -113,7 +113,7 @@ export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): s
 
 /** The commands and arguments of a Pod's containers. */
 export function wordsOf({ spec }: KnownPod): readonly string[] {
-  return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [...command, ...args]).map(String)
+  return (spec.containers ?? []).flatMap(({ command = [], args = [] }) => [command, args].flat()).map(String)
 }
 
 /** Whether the Pod declares ports, but nothing in its spec mentions this one: no port, probe, argument or variable. */

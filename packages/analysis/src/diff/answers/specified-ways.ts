@@ -147,8 +147,12 @@ export function routeWay(
     ({ reference: { name, namespace = route.namespace ?? '', port: number } }) =>
       backendAt(input, { name, namespace }, number),
   )
+  const vendorGuards = vendorFilterGuards(input, route, index)
+  // Teams block a path with such a rule. Only a filter of another product could answer in place of a backend.
+  if (backends.length === 0 && vendorGuards.length === 0)
+    return { ...common, answer: { outcome: 'out', text: 'answers with an error, as it has no backend', rule, objects } }
   const guards = [
-    ...vendorFilterGuards(input, route, index),
+    ...vendorGuards,
     ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
     ...(scheme === 'https' ? [tls] : []),
   ]

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
-import { configMap } from '../../testing/objects.ts'
+import { configMap, deployment } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 function compare(key, text, harmlessValues = []) {
@@ -33,4 +33,23 @@ it.each([
   const result = compare(key, text)
   expect(result.hasUncomparedChanges).toBe(false)
   expect(result.notCompared.join()).toContain('ConfigMap default/app')
+})
+
+it.each([
+  ['env.BASIC_AUTH', (value) => ({ env: [{ name: 'BASIC_AUTH', value }] }), true],
+  ['args.--anonymous-auth', (value) => ({ args: [`--anonymous-auth=${value}`] }), true],
+  ['args.--auth', (value) => ({ command: ['serve', '--auth', value, 'now'] }), true],
+  ['env.TITLE', (value) => ({ env: [{ name: 'TITLE', value: `login ${value}` }] }), false],
+  ['args.--title', (value) => ({ args: ['--auth', '--title', value] }), false],
+])("a workload's changed %s counts only if its name suggests access", (path, container, counts) => {
+  const [before, after] = ['on', 'off'].map((value) => toInput([deployment('app', { container: container(value) })]))
+  const result = diff(before, after)
+  expect([result.hasUncomparedChanges, result.notCompared.join().includes(`[${path}]`)]).toEqual([counts, counts])
+  expect(diff({ ...before, harmlessValues: [path] }, after).hasUncomparedChanges).toBe(false)
+  expect(diff(toInput([]), after).hasUncomparedChanges).toBe(false)
+})
+
+it.each([{ env: { A: 'b' } }, { env: [null] }, { args: 1 }])('outlives a container with %j', (container) => {
+  const side = () => toInput([deployment('app', { container })])
+  expect(diff(side(), side()).hasChanges).toBe(false)
 })

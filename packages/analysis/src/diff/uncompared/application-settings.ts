@@ -1,8 +1,10 @@
-// The ConfigMaps of applications. Their effect is not known, so each changed one is named. Most hold nothing about
-// access, so only a setting whose name suggests it counts as a change that was not compared.
+// The ConfigMaps, variables and flags of applications, whose effect is not known. Each changed ConfigMap is named. Most
+// settings are not about access, so only one whose name suggests it counts as a change that was not compared.
 
-import { type ConfigMap, deepEqual } from '@kubewire/kube-model'
+import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
+import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, meaningOf } from '../../input/digest.ts'
+import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { type ChangedValues, changedValues, listed, type Valued } from './changed-values.ts'
 import { accessKeys } from './may-be-harmless.ts'
@@ -21,8 +23,8 @@ export function applicationChanges(
     return [was, is].some(configuresProxy) ? [] : { name, was, is }
   })
   const { differing } = changedValues(
-    changed.map(({ name, was }) => [name, accessSettings(was)]),
-    changed.map(({ name, is }) => [name, accessSettings(is)]),
+    [...changed.map(({ name, was }): Valued => [name, accessSettings(was)]), ...keptWorkloads(before, after)],
+    [...changed.map(({ name, is }): Valued => [name, accessSettings(is)]), ...keptWorkloads(after, before)],
     before.harmlessValues,
   )
   return {
@@ -39,14 +41,45 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 const accessWords =
   /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
 
+function suggestsAccess(path: string): boolean {
+  return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
+}
+
+/** The workloads that the other side has too. */
+function keptWorkloads({ objects }: Input, other: Input): readonly Valued[] {
+  const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
+  const kept = new Set(other.objects.filter(isWorkload).map(nameOfObject))
+  return [...groupBy(objects.filter(isWorkload), nameOfObject)]
+    .filter(([name]) => kept.has(name))
+    .map(([name, definitions]) => [name, containerSettings(definitions)])
+}
+
+/** By paths such as `env.BASIC_AUTH` and `args.--anonymous-auth`. Several containers may have the same path. */
+function containerSettings(definitions: readonly KubeObject[]): Valued[1] {
+  const digests: Record<string, string> = {}
+  const add = (path: string, value: unknown): void => {
+    if (suggestsAccess(path)) digests[path] = digestOf([digests[path], value])
+  }
+  const containers = definitions.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? [])
+  for (const { env, command, args } of containers) {
+    // Reading a manifest does not check these fields, so they may have any shape.
+    for (const variable of [env ?? []].flat()) add(`env.${variable?.name}`, variable)
+    let flag = ''
+    for (const word of [command ?? [], args ?? []].flat().map(String)) {
+      flag = /^-[\w.-]+/.exec(word)?.[0] ?? flag
+      add(`args.${flag}`, word)
+    }
+  }
+  return digests
+}
+
 /** The keys of the ingress controller are left to its simulation. */
 function accessSettings({ data }: ConfigMap): Valued[1] {
-  const wordsOf = (path: string): string => path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' ')
   return Object.fromEntries(
     Object.entries(data ?? {})
       .filter(([key]) => !accessKeys.has(key))
       .flatMap(([key, text]) => settingsIn(key, String(text)))
-      .filter(([path]) => accessWords.test(wordsOf(path))),
+      .filter(([path]) => suggestsAccess(path)),
   )
 }
 

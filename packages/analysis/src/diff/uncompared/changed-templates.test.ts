@@ -17,3 +17,13 @@ it.each([
   for (const after of [second, `${first}---\n${second}`])
     expect(changedTemplates(side(first), side(after))[matters ? 'differing' : 'harmless']).toEqual(['a.yaml'])
 })
+
+it.each([
+  ['cloudflared/config.yaml', 'tunnel: a', true],
+  ['cloudflared/account.yaml', 'kind: ServiceAccount', false],
+  ['cloudflared/templates/NOTES.txt', 'Thanks', false],
+  ['shop/config.yaml', 'title: a', false],
+  ['a.yaml', '{\n  apiVersion: "db.test/v1",\n  kind: "Cluster",\n  metadata: {name: "a"},\n}', true],
+])('a new %s with %j that nothing reads may matter: %s', (id, text, matters) => {
+  expect(changedTemplates([], [{ id, text, hasOutput: false }])[matters ? 'differing' : 'harmless']).toEqual([id])
+})

@@ -15,7 +15,9 @@ export function networkingKindsIn(text: string): readonly string[] {
 }
 
 /** The kind of a custom resource, or of a proxy or its settings. A change of those would count if they were rendered. */
-function unmodelledKind(document: string): string | undefined {
+function unmodelledKind(text: string): string | undefined {
+  // KYAML puts the whole document in braces.
+  const document = /^\{\r?$/m.test(text) ? text.replaceAll(/^ {2}/gm, '') : text
   const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(document)?.[1] ?? ''
   const kind = /^kind: *["']?(\w+)/m.exec(document)?.[1]
   const name = /^metadata:.*?\bname:([^\n]*)/ms.exec(document)?.[1]
@@ -32,7 +34,9 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
   for (const [id, uses] of new Map([...old, ...now])) {
     const [was, is] = [old.get(id)?.[0]?.text, now.get(id)?.[0]?.text]
     if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
-    const mayMatter = networkingKindsIn(`${was}\n---\n${is}`).length > 0 && essenceOf(was) !== essenceOf(is)
+    const both = `${was}\n---\n${is}`
+    const isProxyFile = proxies.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
+    const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && essenceOf(was) !== essenceOf(is)
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
   return result

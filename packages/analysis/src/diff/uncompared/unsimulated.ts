@@ -28,6 +28,8 @@ interface Coverage {
   /** Whether no request was simulated through some rule of it, on some side. */
   isMissed(object: KubeObject): boolean
   hasUnreachedRule(object: KubeObject): boolean
+  /** Whether both sides have this Gateway, and neither has a route for it. No request then asks its listeners. */
+  hasRoutesElsewhere(gateway: Gateway): boolean
 }
 
 /** @param reachedRules - the `source` of each rule that took a request */
@@ -38,8 +40,12 @@ export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: R
   const notSimulated = new Set(
     sides.flatMap((side) => [...unservedObjects(side), ...foreignIngresses(side).map(nameOf)]),
   )
+  const parents = new Set(inputs.flatMap(({ snapshot }) => routesOf(snapshot).flatMap(parentKeys)))
+  const isOnBothSides = (object: KubeObject): boolean =>
+    inputs.every((input) => objectsByName(input).has(nameOf(object)))
   const coverage: Coverage = {
-    isOnBothSides: (object) => inputs.every((input) => objectsByName(input).has(nameOf(object))),
+    isOnBothSides,
+    hasRoutesElsewhere: (gateway) => isOnBothSides(gateway) && !parents.has(keyOf(gateway)),
     isMissed: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
     hasUnreachedRule: (object) => unreached.has(nameOf(object)),
   }
@@ -67,6 +73,10 @@ export function unsimulatedChanges(sides: readonly [Side, Side], reachedRules: R
 }
 
 const nameOf = (object: KubeObject): string => printRef(refOf(object))
+
+function parentKeys({ metadata, spec }: GatewayRoute): readonly string[] {
+  return (spec?.parentRefs ?? []).map(({ name, namespace = metadata?.namespace }) => `${namespace}/${name}`)
+}
 
 /** A request may miss a rule whose regex is beyond the samples, or that another rule hides. */
 function unreachedObjects(
@@ -165,6 +175,7 @@ function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[
     const values = {
       ...ofConfigMap(object, infrastructure?.parametersRef),
       'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
+      'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
       'spec.addresses': addresses,
       'spec.tls': tls && [tls, authorities],
       'spec.infrastructure.annotations': infrastructure?.annotations,
