@@ -33,7 +33,8 @@ RUN ln -s /opt/coredns-ts/launch coredns && ln -s /opt/coredns-ts/launch usr/bin
 FROM scratch
 COPY --from=runtime /rootfs/ /
 COPY --from=build /out/ /opt/coredns-ts/
-ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4"
+# On a node with few free cores, V8's default of four background threads keeps the thread that answers waiting.
+ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4 --v8-pool-size=1"
 # Under a limit of 100m, a full garbage collection delays answers for most of a second. By default V8 makes three while
 # the heap is still small, and then one every 100 seconds to give memory back.
 ENV KUBEWIRE_V8_FLAGS="--no-memory-reducer --initial-old-space-size=48"
