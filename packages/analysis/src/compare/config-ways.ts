@@ -146,7 +146,8 @@ function authUrl(levels: Levels, path: string | undefined): string {
 /** The conditions that the template of ingress-nginx writes by itself. */
 const templateCondition = /^\$(?:block_ua|block_ref|cors = \w+|uri = \/)$/
 
-function snippetRules(levels: Levels): readonly SnippetRule[] {
+/** The `http` level can have no `if`, and is as long as there are hosts. */
+function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
   return levels.flat().flatMap(({ name, args, children }) => {
     if (name !== 'if' || templateCondition.test(args.join(' '))) return []
     const actions = children.filter((child) => ['return', 'rewrite', 'proxy_pass'].includes(child.name))
