@@ -137,7 +137,8 @@ const story: readonly Step[] = [
   ['get endpointslices tea-a -n shop -o jsonpath={.metadata.generation}'],
   ['annotate deploy tea -n shop note=hello'],
   ['get deploy tea -n shop -o jsonpath={.metadata.generation}'],
-  ['describe svc tea -n shop'],
+  // kube-apiserver's repair controller may see a new Service before its IPAddress, and then records an Event.
+  ['describe svc tea -n shop --show-events=false'],
   ['describe ingress tea -n shop'],
   ['describe deploy tea -n shop'],
   ['describe configmap menu -n shop'],

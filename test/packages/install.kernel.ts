@@ -6,14 +6,18 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { mustRun } from '../harness/process.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '')
-const dir = mkdtempSync(join(tmpdir(), 'kwtest-install-'))
 const timeoutMs = 900_000
-afterAll(() => rmSync(dir, { recursive: true, force: true }))
+let dir = ''
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'kwtest-install-'))
+})
+// An installation has thousands of files, which are quickest to delete before they reach the disk.
+afterEach(() => rmSync(dir, { recursive: true, force: true }))
 
 const run = (cwd, program, ...args) => mustRun({ program, args, cwd, timeoutMs })
 
@@ -72,7 +76,7 @@ describe('the packed libraries', () => {
     ['npm', ['npm', '--prefer-offline', '--no-audit', '--no-fund']],
     ['pnpm', ['npx', '--yes', 'pnpm@10.34.8']],
     // Yarn 1 would take an earlier run's tarball of the same name from its cache.
-    ['yarn', ['npx', '--yes', 'yarn@1.22.22', '--cache-folder', join(dir, 'yarn-cache')]],
+    ['yarn', ['npx', '--yes', 'yarn@1.22.22', '--cache-folder', '../yarn-cache']],
   ])('install with %s, which asks no registry for them', { timeout: timeoutMs }, async (name, manager) => {
     const asked = []
     const registry = createServer((request, response) => {
