@@ -45,6 +45,17 @@ it.each([
   expect(lost(old, routed())[0]).toMatchObject({ subject: 'lost protections', verdict: 'lost-protection', question })
 })
 
+it('with a route, satisfy: any is named by its request', () => {
+  const [all, any] = ['all', 'any'].map((satisfy) => routed([], { ...sso, ...office, satisfy }))
+  const entry = {
+    question: 'satisfy on GET http://shop.test/a',
+    before: 'every check must pass',
+    after: 'one check suffices',
+  }
+  expect(lost(all, any)).toContainEqual(expect.objectContaining(entry))
+  expect(lost(any, all)).toEqual([])
+})
+
 it("the loss of a load balancer's annotation is named by its port", () => {
   const balancer = (annotations) => [service('edge', { type: 'LoadBalancer' }, { annotations })]
   expect(lost(balancer({ 'x.test/waf': 'a' }), balancer({}))).toMatchObject([

@@ -50,6 +50,8 @@ export function guardsOf({ model, request, trace, protections, certificates, has
     guards.push({ name: 'client certificate', level: certificateLevel, text })
   }
   if (protections.authUrl !== undefined) guards.push({ name: 'external authentication', isImplicit: true })
+  if (protections.passwords !== undefined || protections.authUrl !== undefined || protections.allowed.length > 0)
+    guards.push(satisfyGuard(protections))
   for (const header of protections.authHeaders)
     guards.push({
       name: 'auth-response-headers',
@@ -74,6 +76,12 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
   return isVerified
     ? [encrypted, { name: "verification of the backend's certificate", partOf: encrypted.name }]
     : [encrypted]
+}
+
+/** Programs select this loss by its name, so it stands beside those of the clients that it lets in. */
+function satisfyGuard({ satisfiesAny }: Protections): Guard {
+  const text = satisfiesAny ? 'one check suffices' : 'every check must pass'
+  return { name: 'satisfy', level: satisfiesAny ? 1 : 0, text, isImplicit: true, matterOfRoutes: true }
 }
 
 function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boolean): Guard {
