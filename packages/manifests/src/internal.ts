@@ -10,6 +10,7 @@ export {
   declaredPaths,
   type Environment,
   environmentsOf,
+  pathOfSource,
 } from './config.ts'
 export { configSchema, diffSections, type Settings, severities } from './config-schema.ts'
 export { type FileIndex, indexFiles } from './environment-files.ts'

@@ -44,14 +44,16 @@ export function proposeEnvironments(directory: string): Settings['environments']
   const manifests = tree.files.filter(
     ({ text, name }) => /^kind:/m.test(text) && /^apiVersion:/m.test(text) && !/^kustomization\./.test(basename(name)),
   )
+  const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
+  const isDeployedFromOutside = (manifest: string, path: string): boolean =>
+    kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
   const bootstrapped = manifests.flatMap(({ text, name }) =>
     releasesIn(text, name)
       .flatMap((release) => sourcePath({ root }, release) ?? [])
-      .filter((path) => isInside(resolve(name), path) && !isChart(path)),
+      .filter((path) => isInside(resolve(name), path) && !isChart(path) && !isDeployedFromOutside(name, path)),
   )
   for (const path of new Set(bootstrapped)) choose({ directory: local(path) })
 
-  const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
   const included = new Set(kustomizations.flatMap(({ uses }) => uses))
   const loose = manifests.filter(
     ({ name, text }) =>

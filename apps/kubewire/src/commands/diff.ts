@@ -36,7 +36,7 @@ export const command: Command = defineCommand({
     const { values, given, output } = invocation
     const chosen = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const [proxy, corefile] = [await readProxySettings(values, output), await readCorefile(values, output)]
-    const { format, changesIn, settings, uncomparedValues, ...rest } = await compareSides(
+    const { format, changesIn, settings, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
       invocation,
       (before, after, own) =>
         diff(before, after, {
@@ -55,8 +55,14 @@ export const command: Command = defineCommand({
     const differing = diffSections.filter((name) =>
       name === 'notCompared' ? rest.hasUncomparedChanges : lists[name].length > 0,
     )
-    const result = { hasChanges: differing.length > 0, ...lists, ...rest }
-    output.data(printDiff(uncomparedValues.length > 0 ? { ...result, uncomparedValues } : result, format))
+    const result = {
+      hasChanges: differing.length > 0,
+      ...lists,
+      ...rest,
+      ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
+      ...(uncomparedValues.length > 0 && { uncomparedValues }),
+    }
+    output.data(printDiff(result, format))
     if (rest.problems.length > 0) return reportProblems(output, rest.problems)
     const failOn = chosen ?? settings?.failOn
     const failing = differing.filter((name) => failOn?.includes(name) ?? true)

@@ -53,8 +53,13 @@ function commit(files) {
     process.chdir(home)
     rmSync(directory, { recursive: true })
   })
+  execFileSync('git', ['init', '-q'])
+  commitMore(files)
+}
+
+function commitMore(files) {
   write(files)
-  for (const words of ['init -q', 'add .', 'commit -qm a'])
+  for (const words of ['add .', 'commit -qm a'])
     execFileSync('git', [
       '-c',
       'user.name=a',
@@ -304,6 +309,23 @@ it.skipIf(!hasGit)(
   },
 )
 
+describe.skipIf(!hasGit)("the work tree's kubewire.yaml", () => {
+  const twoSources = { 'kubewire.yaml': `environments: {a: {sources: [{directory: k8s}, {directory: more}]}}\n${gate}` }
+
+  it('names a source that neither revision has, and does not pass if they have none', async () => {
+    commit({ 'k8s/s.yaml': service })
+    expect(await run('diff HEAD HEAD', twoSources)).toMatch(/^0 .*neither side has: 1 \(more\)/s)
+    commit({ 'other/s.yaml': service })
+    expect(await run('diff HEAD HEAD', twoSources)).toMatch(/^3 .*neither side has a source/s)
+  })
+
+  it('has not changed when a revision adds one of its sources', async () => {
+    commit({ 'k8s/s.yaml': service })
+    commitMore({ 'more/s.yaml': service.replace('web', 'api') })
+    expect(await run('diff HEAD^ HEAD', twoSources)).toMatch(/^0 .*1 of 1/s)
+  })
+})
+
 describe.skipIf(!hasGit)('a failure as notCompared', () => {
   const application = (version) => ({
     'k8s/a.yaml': `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: wiki}
@@ -323,6 +345,15 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
     expect(line).toBe(`    - ${path}`)
     commit({ ...declared('', `diff:\n  failOn: [notCompared]\n  harmlessValues:\n${line}`), ...files(1) })
     expect(await run('diff HEAD .', files(2))).toMatch(/^0 .*declared harmless/s)
+  })
+
+  it('is told apart from what is not compared and has not changed', async () => {
+    commit({ ...declared(), ...release('a: b'), ...database(1) })
+    const text = await run('diff HEAD .', database(2))
+    expect(text.match(/^needs review, .*/gm)).toEqual([expect.stringContaining('db (changed)')])
+    expect(text).toMatch(/^not compared: .*HelmRelease/m)
+    expect(await run('diff HEAD . -o markdown')).toMatch(/need review\.\n\n- .*db.*\n\nNot compared:\n\n- /)
+    expect(await run('diff HEAD . -o json')).toMatch(/"uncomparedChanges": \[\s*"in a: [^"]*db \(changed\)[^"]*"\s*\]/)
   })
 
   it('offers no line for an annotation that can affect access, but accepts one', async () => {
@@ -378,4 +409,13 @@ it.skipIf(!hasGit)("init does not give a chart the values of a neighbour's remot
   commit({ ...chart, 'wiki/values.yaml': 'public: true' })
   expect(await run('init --dry-run')).toContain('wiki/values.yaml')
   expect(await run('init --dry-run', { 'd/Chart.yaml': chart['c/Chart.yaml'] })).not.toContain('wiki/values.yaml')
+})
+
+it.skipIf(!hasGit)('init gives no environment to an Application that a kustomization elsewhere deploys', async () => {
+  const application =
+    'apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: web}}'
+  commit({ 'web/a.yaml': application, 'web/s.yaml': service })
+  expect(await run('init --dry-run')).toContain('directory: web')
+  const proposal = await run('init --dry-run', { 'kustomization.yaml': 'resources: [web/a.yaml]' })
+  expect(proposal.match(/- (?:directory|kustomization|file): .*/g)).toEqual(['- kustomization: .'])
 })

@@ -53,6 +53,16 @@ diff:
     - enablePDB
     - storage.size
     - persistence.size
+    - storageClass
+    - storageClassName
+    - autoscaling.*
+    - podDisruptionBudget.*
+    - rollingUpdate.*
+    - logLevel
+    - retention
+    - retentionSize
+    - serviceMonitor.interval
+    - values.defaultRules.*
     # A new version of a chart that is not rendered may change its networking, so it fails. To trust new versions:
     # - chart.version
     - sops.*

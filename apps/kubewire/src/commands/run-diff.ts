@@ -38,6 +38,7 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>>, Pick<S
   readonly format: 'text' | 'markdown' | 'json'
   /** See `NetworkDiff`. */
   readonly uncomparedValues: readonly string[]
+  readonly uncomparedChanges: readonly string[]
   /** One list of each result, joined; each change has the name of its environment. */
   changesIn(list: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
 }
@@ -45,7 +46,7 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>>, Pick<S
 /** Reads both sides, and compares each pair with the values of its environment. */
 export async function compareSides<
   Values extends DiffValues,
-  Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues'>,
+  Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues' | 'uncomparedChanges'>,
 >(
   { values, given, args, output }: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => Result | Promise<Result>,
@@ -65,10 +66,12 @@ export async function compareSides<
       name: environment?.name,
       result: await compare(before, after, inEnvironment(values, given, environment)),
     })
-  const lines = groupBy(
-    results.flatMap(({ name, result }) => result.notCompared.map((line) => ({ name, line }))),
-    ({ line }) => line,
-  )
+  const linesOf = (list: (result: Result) => readonly string[]): readonly string[] => {
+    const all = results.flatMap(({ name, result }) => list(result).map((line) => ({ name, line })))
+    return [...groupBy(all, ({ line }) => line)].map(([line, uses]) =>
+      uses[0]?.name === undefined ? line : `in ${uses.map(({ name }) => name).join(', ')}: ${line}`,
+    )
+  }
   return {
     format,
     settings,
@@ -77,13 +80,8 @@ export async function compareSides<
       results.flatMap(({ name, result }) =>
         list(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
       ),
-    notCompared: [
-      ...differing,
-      ...[...lines].map(([line, uses]) =>
-        uses[0]?.name === undefined ? line : `in ${uses.map(({ name }) => name).join(', ')}: ${line}`,
-      ),
-      ...harmless,
-    ],
+    notCompared: [...differing, ...linesOf((result) => result.notCompared), ...harmless],
+    uncomparedChanges: [...differing, ...linesOf((result) => result.uncomparedChanges ?? [])],
     hasUncomparedChanges: differing.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
     problems: results.flatMap(({ result }) => result.problems),
   }

@@ -1,4 +1,5 @@
 // OLD and NEW of a diff: each rendered from its own files, once or for each environment whose files differ.
+import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
 import {
@@ -7,6 +8,7 @@ import {
   isReadKind,
   isUnreadable,
   leafDigests,
+  listed,
   overlayObjects,
   selectInputs,
 } from '@kubewire/analysis/internal'
@@ -25,6 +27,7 @@ import {
   type FileIndex,
   indexFiles,
   loadEnvironment,
+  pathOfSource,
   type Settings,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
@@ -66,7 +69,8 @@ export async function readSides(args: readonly string[], values: SideValues, out
   const sides: Side[] = []
   try {
     for (const word of args) sides.push(openSide(word))
-    const configs = values.kustomize ? [] : configsOf(sides, output)
+    const own = values.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    const configs = values.kustomize || own.some(Boolean) ? own : configsOfWorkTree(sides, output)
     const config = configs.find(Boolean)
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
     if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
@@ -75,12 +79,13 @@ export async function readSides(args: readonly string[], values: SideValues, out
       const environment = config && chooseEnvironment(config, values.env)
       return { pairs: [await readOnePair(sides, values, environment, output)], settings: config?.settings.diff }
     }
-    const declared = (side: Side, own: Config | undefined): DeclaredSide => ({
+    const declared = (side: Side, at: 0 | 1): DeclaredSide => ({
       side,
-      config: own ?? borrowedConfig(config, side.path),
-      isBorrowed: own === undefined,
+      config: configs[at] ?? borrowedConfig(config, side.path),
+      written: own[at]?.settings,
+      isBorrowed: configs[at] === undefined,
     })
-    return await readEnvironments(declared(old, configs[0]), declared(now, configs[1]), values, output)
+    return await readEnvironments(declared(old, 0), declared(now, 1), values, output)
   } catch (error) {
     throw error instanceof InputError
       ? new InputError(
@@ -94,11 +99,17 @@ export async function readSides(args: readonly string[], values: SideValues, out
 }
 
 /** Revisions from before kubewire.yaml take that of the work tree, so that a team can try it on its history. */
-function configsOf(sides: readonly Side[], output: Output): readonly (Config | undefined)[] {
-  const own = sides.map(({ path }) => configAt(path))
-  const current = own.some(Boolean) ? undefined : configAt(sides.at(-1)?.inWorkTree ?? '')
-  if (current === undefined) return own
-  noteLines(output, [`no side has a ${configName}, so that of the work tree is used`])
+function configsOfWorkTree(sides: readonly Side[], output: Output): readonly Config[] {
+  const current = configAt(sides.at(-1)?.inWorkTree ?? '')
+  if (current === undefined) return []
+  const sources = new Set(environmentsOf(current).flatMap((one) => one.sources.map(pathOfSource)))
+  const absent = [...sources].filter((source) => !sides.some(({ path }) => existsSync(join(path, source))))
+  if (absent.length === sources.size)
+    throw new InputError(`neither side has a source of the work tree's ${configName}, such as ${absent[0]}`)
+  noteLines(output, [
+    `no side has a ${configName}, so that of the work tree is used`,
+    ...listed('its sources that neither side has', absent),
+  ])
   return sides.map(({ path }) => {
     const borrowed = borrowedConfig(current, path)
     return { ...borrowed, settings: { ...current.settings, ...borrowed.settings } }
@@ -148,6 +159,8 @@ function pairOf(inputs: readonly Input[], values: SideValues, environment: Envir
 interface DeclaredSide {
   readonly side: Side
   readonly config: Config
+  /** The content of its own kubewire.yaml. */
+  readonly written: Settings | undefined
   /** It has no kubewire.yaml, and takes the environments of the other side. */
   readonly isBorrowed: boolean
 }
@@ -220,8 +233,8 @@ async function readEnvironments(
 /** Other sources or exclusions could hide a change. */
 function changedSettings(old: DeclaredSide, now: DeclaredSide): readonly string[] {
   if (old.isBorrowed && !now.config.settings.exclude?.length) return []
-  const valued = ({ config, isBorrowed }: DeclaredSide): Parameters<typeof changedValues>[0] =>
-    isBorrowed ? [] : [[configName, leafDigests(config.settings)]]
+  const valued = ({ written }: DeclaredSide): Parameters<typeof changedValues>[0] =>
+    written === undefined ? [] : [[configName, leafDigests(written)]]
   return changedValues(valued(old), valued(now)).differing
 }
 

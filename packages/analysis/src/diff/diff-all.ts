@@ -18,6 +18,7 @@ import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
 import { type NetworkDiff, sectionNames } from './report/print-diff.ts'
 import { applicationChanges } from './uncompared/application-settings.ts'
+import { listed } from './uncompared/changed-values.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
@@ -32,7 +33,7 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const { doubts: _, ...whole } = compare(inputs, options)
+  const { doubts, ...whole } = compare(inputs, options)
   const { pairs, left } = environmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: own }) => ({ directory, result: compare(own, options) }))
   const sections = sectionNames.map((section) => {
@@ -45,24 +46,20 @@ export function diff(
     return [section, [...whole[section], ...more]] as const
   })
   const values = [whole, ...environments.map(({ result }) => result)].flatMap((one) => one.uncomparedValues ?? [])
-  const hasUncomparedChanges =
-    whole.hasUncomparedChanges === true ||
-    left.length > 0 ||
-    environments.some(({ result }) => result.doubts.length > 0)
-  const shadowed = `objects with several definitions that differ: ${left.length} (${left.join(', ')})`
+  const shadowed = listed('objects with several definitions that differ', left)
+  const doubtsOfOverlays = environments.flatMap(({ result }) => result.doubts)
+  const uncomparedChanges = [
+    ...new Set([...shadowed, ...doubts, ...uncomparedOf(inputs).differing, ...doubtsOfOverlays]),
+  ]
+  const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
     ...whole,
     ...Object.fromEntries(sections),
     ...(values.length > 0 && { uncomparedValues: [...new Set(values)] }),
     hasChanges: whole.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [
-      ...new Set([
-        ...(left.length > 0 ? [shadowed] : []),
-        ...whole.notCompared,
-        ...environments.flatMap(({ result }) => result.doubts),
-      ]),
-    ],
+    notCompared: [...new Set([...shadowed, ...whole.notCompared, ...doubtsOfOverlays])],
     hasUncomparedChanges,
+    ...(hasUncomparedChanges && { uncomparedChanges }),
   }
 }
 
@@ -116,15 +113,13 @@ function compare(
   doubts.push(...applications.differing)
   const compared = policiesNotCompared(inputs)
   const notCompared = [...new Set(parts.flatMap((part) => part.notCompared))].filter((line) => !compared.includes(line))
-  const hasUncomparedChanges = doubts.length > 0 || parts.some((part) => part.hasUncomparedChanges)
   // Beside a lost protection, a changed value may be its cause.
   const values = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
   const gaps = [...doubts, ...notCompared, ...unsimulated.harmless, ...connections.notCompared, ...ways.notCompared]
   return {
-    hasChanges: Object.values(sections).some(({ length }) => length > 0) || hasUncomparedChanges,
+    hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
     notCompared: [...gaps, ...applications.harmless],
-    hasUncomparedChanges,
     ...(values.length > 0 && { uncomparedValues: values }),
     doubts,
     problems: parts[0]?.problems ?? [],

@@ -22,6 +22,8 @@ export interface NetworkDiff {
   readonly notCompared: readonly string[]
   /** Whether some of that does differ, or a connection may be cut and the input does not decide it. */
   readonly hasUncomparedChanges?: boolean
+  /** The entries of `notCompared` that say so. The others are the same on both sides, or harmless. */
+  readonly uncomparedChanges?: readonly string[]
   /** The entries for `diff.harmlessValues` of kubewire.yaml that would cover the changed values among that. */
   readonly uncomparedValues?: readonly string[]
   /** What could not be read, on either side. */
@@ -55,9 +57,19 @@ export function printDiff(result: NetworkDiff, format: 'text' | 'markdown' | 'js
   const none = result.hasChanges
     ? 'Something differs that could not be compared.\n'
     : `No difference${notCompared.length === 0 ? '' : ' in what was compared'}.\n`
-  const gaps =
-    format === 'markdown'
-      ? markdownList('Not compared:', notCompared)
-      : notCompared.map((line) => `not compared: ${escapeLine(line)}\n`).join('')
-  return (sections.join('\n') || none) + gaps
+  return (sections.join('\n') || none) + printNotCompared(result, format)
+}
+
+/** What has changed comes first, because only that fails a gate. */
+function printNotCompared({ notCompared, uncomparedChanges = [] }: NetworkDiff, format: 'text' | 'markdown'): string {
+  const others = notCompared.filter((line) => !uncomparedChanges.includes(line))
+  if (format === 'markdown')
+    return (
+      markdownList('Not compared: these changes need review.', uncomparedChanges) +
+      markdownList('Not compared:', others)
+    )
+  return [
+    ...uncomparedChanges.map((line) => `needs review, not compared: ${escapeLine(line)}\n`),
+    ...others.map((line) => `not compared: ${escapeLine(line)}\n`),
+  ].join('')
 }
