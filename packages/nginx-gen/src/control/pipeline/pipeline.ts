@@ -266,7 +266,7 @@ export class Pipeline {
       ...inputs,
       context: {
         ...base.context,
-        rejectionOf: (content) => quarantine.reasonOf(content),
+        rejectionOf: (content) => quarantine.reasonOf(content, texts),
         renewalFaultOf: (secret) => renewalFaultOf(secret, recorded.snapshot.secrets, options),
       },
       texts,

@@ -30,7 +30,11 @@ export type Quarantined = { readonly key: string; readonly reason: string } & (
   | QuarantinedIngress
   | { readonly kind: 'setting'; readonly value: string }
   /** A regex of a route, or a version of a Secret or ConfigMap that a Gateway uses. */
-  | { readonly kind: 'content' }
+  | {
+      readonly kind: 'content'
+      /** Those that it was tested with. It may only conflict with one of them, so others release it. */
+      readonly settings?: SettingTexts
+    }
 )
 
 type OfKind<K extends Quarantined['kind']> = Extract<Quarantined, { kind: K }>
@@ -79,10 +83,14 @@ export class Quarantine {
     return undefined
   }
 
-  reasonOf(content: string): string | undefined {
+  /** Why nginx rejects a content, given the settings in use. */
+  reasonOf(content: string, settings: SettingTexts): string | undefined {
     this.#graph.read(`content ${content}`)
     this.#asked.add(content)
-    return this.#entries.get(`content ${content}`)?.reason
+    const entry = this.#entries.get(`content ${content}`) as OfKind<'content'> | undefined
+    if (entry?.settings === undefined || deepEqual(entry.settings, settings)) return entry?.reason
+    this.#entries.delete(`content ${content}`)
+    return undefined
   }
 
   /** The contents that are in use and not quarantined. */

@@ -70,6 +70,39 @@ it('does not blame a CA for a setting that fails only beside an Ingress', async 
   expect(await search(cluster, withoutServerBlocks)).toEqual(['setting ssl-reject-handshake'])
 })
 
+it('finds a setting and then a CA if both are invalid', async () => {
+  const cluster = changed(
+    [httpRoute('r')],
+    [tlsPolicy(), configMap('shop/ca', ca('REJECTED\n')), settings({ 'client-body-timeout': '666' })],
+  )
+  expect([await search(cluster), await search(cluster)]).toEqual([
+    ['setting client-body-timeout'],
+    ['content shop/ca@'],
+  ])
+})
+
+it.each(['during', 'after'])(
+  'releases a CA when the setting that it conflicts with goes %s the search',
+  async (when) => {
+    const cluster = changed(
+      [httpRoute('r'), tlsPolicy(), configMap('shop/ca', ca(''))],
+      [settings({ 'keep-alive': '71' })],
+    )
+    const undo = () => cluster.put(settings({})).updated()
+    const conflict = ({ text }) => {
+      if (when === 'during') undo()
+      return text.includes('keepalive_timeout 71') && text.includes('proxy_ssl_verify on')
+        ? { message: 'no' }
+        : undefined
+    }
+    expect(await search(cluster, conflict)).toEqual(['content shop/ca@'])
+    expect(cluster.updated().quarantine.list('content').length).toBe(when === 'after' ? 1 : 0)
+    const { quarantine, frame, outputs } = undo()
+    expect(quarantine.list('content')).toEqual([])
+    expect(frame.textWith(outputs.classes.values())).toContain('proxy_ssl_verify on')
+  },
+)
+
 it('needs two tests for a new Ingress among accepted ones', async () => {
   const texts = []
   const cluster = changed(

@@ -4,7 +4,7 @@
 import { type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
-import { keysByDependency, mainConfigMap, plainIngress } from '../quarantine/left-out-settings.ts'
+import { keysByDependency, mainConfigMap, plainIngress, type SettingTexts } from '../quarantine/left-out-settings.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
@@ -16,6 +16,7 @@ interface Search {
   readonly test: (part: TrialPart) => Promise<Rejection | undefined>
   /** Those that nginx has accepted before come first. */
   readonly ingresses: readonly Ingress[]
+  readonly settings: SettingTexts
 }
 
 /** What to quarantine; nothing if nginx accepts the Ingresses, Gateways and settings of the pipeline. */
@@ -30,7 +31,11 @@ export async function findRejected(
   const isAccepted = (one: Ingress): boolean =>
     isSameIngress(pipeline.quarantine.lastGood.ingresses.get(keyOf(one)) ?? {}, one)
   const [accepted, fresh] = [all.filter(isAccepted), all.filter((one) => !isAccepted(one))]
-  const search: Search = { test: (part) => test(trial.render(part)), ingresses: [...accepted, ...fresh] }
+  const search: Search = {
+    test: (part) => test(trial.render(part)),
+    ingresses: [...accepted, ...fresh],
+    settings: pipeline.settings.texts,
+  }
   const findSetting = settingFinder(pipeline, search)
   const testIngresses = withVariablesOf(all, (ingresses) => search.test({ ingresses }))
   const entriesOf = (found: Iterable<readonly [Ingress, Rejection]>): readonly Quarantined[] =>
@@ -41,8 +46,10 @@ export async function findRejected(
       const sample = all.slice(0, 1).map(plainIngress)
       const rejection = await testIngresses(sample)
       if (rejection === undefined) return []
-      const contents = await findContents(search, trial.contents(), rejection)
-      return contents.length > 0 ? contents : findSetting(sample, rejection)
+      const suspects = trial.contents()
+      const contents = await findContents(search, suspects, rejection)
+      // One of the suspects may be invalid too, and would fail every test of the settings.
+      return contents.length > 0 ? contents : findSetting({ ingresses: sample, without: suspects }, rejection)
     },
     async () => entriesOf(await isolateInvalid(fresh, testIngresses, parallelTests)),
     async () => entriesOf(await isolateInvalid(accepted, testIngresses, parallelTests)),
@@ -56,7 +63,7 @@ export async function findRejected(
 }
 
 async function findContents(
-  { test }: Search,
+  { test, settings }: Search,
   suspects: readonly string[],
   rejection: Rejection,
 ): Promise<readonly Quarantined[]> {
@@ -67,6 +74,7 @@ async function findContents(
   return guilty.map(({ item, refusal }) => ({
     kind: 'content',
     key: item,
+    settings,
     reason: `nginx rejects it: ${refusal.message}`,
   }))
 }
@@ -74,12 +82,12 @@ async function findContents(
 function settingFinder(
   { settings: { texts }, view, options, quarantine }: Pipeline,
   { test, ingresses: all }: Search,
-): (sample: readonly Ingress[], rejection: Rejection) => Promise<readonly Quarantined[]> {
+): (sample: TrialPart, rejection: Rejection) => Promise<readonly Quarantined[]> {
   const written = mainConfigMap(view.snapshot(), options.options.configMap as ObjectKey | undefined)?.data ?? {}
   return async (sample, rejection) => {
     const testOnly = (kept: readonly string[]): Promise<Rejection | undefined> => {
       const settings = Object.fromEntries(Object.entries(texts).filter(([key]) => kept.includes(key)))
-      return withVariablesOf(all, (ingresses) => test({ ingresses, settings }))(sample)
+      return withVariablesOf(all, (ingresses) => test({ ...sample, ingresses, settings }))(sample.ingresses)
     }
     const [found] = (await findGuilty(keysByDependency(texts), rejection, testOnly, 1)).guilty
     const isRepeated = quarantine.list('setting').some(({ key }) => key === found?.item)

@@ -49,7 +49,8 @@ export class Trial {
     )
     const { quarantine } = this.#pipeline
     this.#pipeline.configure({}, source)
-    for (const entry of source.quarantine.list('content')) quarantine.add(entry)
+    // They stay rejected whichever settings a part has.
+    for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
   }
 
