@@ -138,7 +138,12 @@ export function kustomizationPart(repository: Repository, directory: string, rel
       id: `${part} in ${idOf(repository, directory)}`,
       reason: 'remote',
       digest: digestOf([digest, release.namespace, release.variables]),
-      values: leafDigests({ files: settings, namespace: release.namespace, variables: release.variables }),
+      values: leafDigests({
+        base: { version: part },
+        files: settings,
+        namespace: release.namespace,
+        variables: release.variables,
+      }),
     })),
   }
 }

@@ -334,10 +334,14 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
   const database = (size) => ({
     'k8s/a.yaml': `apiVersion: db.test/v1\nkind: Cluster\nmetadata: {name: db}\nspec: {nodes: [{size: ${size}}]}`,
   })
+  const base = (version, owner = 'a') => ({
+    'k8s/kustomization.yaml': `resources: [https://git.invalid/${owner}/b/v${version}.0.0/install.yaml]`,
+  })
   const snippet = (number) => ({ 'k8s/a.yaml': ingress(`upstream-vhost: host${number}`) })
 
   it.each([
     ["an Argo CD chart's version", application, 'chart.version'],
+    ['the version of a remote base', base, 'base.version'],
     ['a field of a custom resource', database, 'spec.nodes[*].size'],
   ])('prints the line that allows %s', async (_, files, path) => {
     commit({ ...declared(), ...files(1) })
@@ -345,6 +349,11 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
     expect(line).toBe(`    - ${path}`)
     commit({ ...declared('', `diff:\n  failOn: [notCompared]\n  harmlessValues:\n${line}`), ...files(1) })
     expect(await run('diff HEAD .', files(2))).toMatch(/^0 .*declared harmless/s)
+  })
+
+  it('stays for a remote base of another owner, although new versions are trusted', async () => {
+    commit({ ...declared('', 'diff: {failOn: [notCompared], harmlessValues: [base.version]}'), ...base(1) })
+    expect(await run('diff HEAD .', base(2, 'other'))).toMatch(/^1 .*other.*\(added\)/s)
   })
 
   it('is told apart from what is not compared and has not changed', async () => {

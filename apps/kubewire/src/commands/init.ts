@@ -63,8 +63,10 @@ diff:
     - retentionSize
     - serviceMonitor.interval
     - values.defaultRules.*
-    # A new version of a chart that is not rendered may change its networking, so it fails. To trust new versions:
+    # A new version of a chart or remote base that is not rendered may change its networking, so it fails. To trust new versions:
     # - chart.version
+    # - helmCharts[*].version
+    # - base.version
     - sops.*
     # A Secret that SOPS has encrypted may hold a login or a chart's values, so a change fails. To trust its content:
     # - stringData.*
@@ -74,7 +76,7 @@ lint:
 `
 
 const choiceOfVersions =
-  'some charts are remote, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or add chart.version to harmlessValues, which trusts them'
+  'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
 
 /** The command. */
 export const command: Command = defineCommand({
@@ -99,7 +101,7 @@ export const command: Command = defineCommand({
       templates.push(...own)
       noteLines(output, [line])
       hasRemoteCharts ||= skipped.some((part) =>
-        Object.keys(part.values ?? {}).some((path) => /\bchart\.(?:spec\.)?version$/.test(path)),
+        Object.keys(part.values ?? {}).some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path)),
       )
     }
     noteLines(output, choiceOfTemplates(templates))

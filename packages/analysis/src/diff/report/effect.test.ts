@@ -103,6 +103,13 @@ test('the causes of both sides are named, each once', () => {
   expect(printChanges(diffEffects(caused('1', 'a', 'b'), caused('2', 'b', 'c')), 'text')).toContain('  a; b; c: q\n')
 })
 
+test.each([
+  ['Ingress a/b /x', 'Ingress a/b /x: TLS'],
+  ['Ingress a/b /y', 'Ingress a/b /y: /x: TLS'],
+])('text names the path of %s once', (rule, line) => {
+  expect(printChanges([{ subject: 'host', question: '/x: TLS', because: [rule] }], 'text')).toBe(`host\n  ${line}\n`)
+})
+
 test('text names a subject once, and shows the command under its change', () => {
   const first = { subject: 'host', question: 'a', after: '1', curl: 'curl a' }
   expect(printChanges([first, { subject: 'host', question: 'b', before: '2' }], 'text')).toBe(

@@ -186,7 +186,11 @@ function witnessLines({ witness, question, before, after, environment }: EffectC
 }
 
 function headOf({ question, because = [] }: EffectChange): string {
-  return because.length === 0 ? question : `${because.join('; ')}: ${question}`
+  if (because.length === 0) return question
+  const causes = because.join('; ')
+  // The rule of an Ingress ends with its path, which need not be repeated.
+  const [, path, rest] = /^(\/\S*): (.*)/s.exec(question) ?? []
+  return `${causes}: ${path !== undefined && causes.endsWith(` ${path}`) ? rest : question}`
 }
 
 function subjectOf({ subject, environment }: EffectChange): string {

@@ -7,7 +7,7 @@ import { digestOf, leafDigests, meaningOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { type ChangedValues, changedValues, listed, type Valued } from './changed-values.ts'
-import { accessKeys } from './may-be-harmless.ts'
+import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
 import { contentOf } from './not-modelled.ts'
 import { configMapName, configuresProxy } from './uncompared.ts'
 
@@ -36,13 +36,6 @@ export function applicationChanges(
 
 function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
   return new Map(objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [configMapName(one), one]))
-}
-
-const accessWords =
-  /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
-
-function suggestsAccess(path: string): boolean {
-  return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
 /** The workloads that the other side has too. */

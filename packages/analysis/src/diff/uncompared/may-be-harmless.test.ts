@@ -9,6 +9,8 @@ it.each([
   ['values.prometheus.service.type', false],
   ['values.from[*].ipBlock.except[*]', false],
   ['values.websecure.middlewares[*]', false],
+  ['data["users.anonymous.enabled"]', false],
+  ['spec.rules[*].http.paths[*].path', false],
   ['spec.snippets[*].value', false],
   ['files["kustomization.yaml"].patches[*].patch', false],
   ['values.controller.config.use-forwarded-headers', false],

@@ -9,9 +9,19 @@ export const accessKeys: ReadonlySet<string> = new Set([
 ])
 
 const accessWords =
-  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\bports?\b/i
+  /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
+
+/** Whether the name of a setting says that it decides who gets in. */
+export function suggestsAccess(path: string): boolean {
+  return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
+}
+
+/** These are too common to fail a gate, but a report must not call them harmless. */
+const doubtfulWords =
+  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 
 /** False if the path names a setting that affects access, or has a word that suggests one. */
 export function mayBeHarmless(path: string): boolean {
-  return !accessWords.test(path) && !path.split(/[^\w-]+/).some((key) => accessKeys.has(key))
+  if (suggestsAccess(path) || doubtfulWords.test(path)) return false
+  return !path.split(/[^\w-]+/).some((key) => accessKeys.has(key))
 }

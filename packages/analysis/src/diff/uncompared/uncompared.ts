@@ -12,6 +12,7 @@ import { type ChangedValues, changedValues, listed, type Valued } from './change
 import { proxies, proxyDirective } from './known-proxies.ts'
 import { asOneValue, contentOf, type Version } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
+import { pairedName } from './remote-bases.ts'
 
 /** The parts of an input that are only compared as they are written. `whole` has the objects of both sides. */
 const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObject[]) => readonly Valued[] } = {
@@ -20,8 +21,8 @@ const parts: { readonly [title: string]: (input: Input, whole: readonly KubeObje
       .filter(isOfOtherApi)
       .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
-    skipped.flatMap(({ name, id = name, digest, values }): readonly Valued[] =>
-      digest === undefined ? [] : [[id, values ?? { '': digest }]],
+    skipped.flatMap((one): readonly Valued[] =>
+      one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
     ),
   'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
   'labels that other policies may select by': ({ objects }, whole) => selectedLabels(objects, whole).map(asOneValue),
