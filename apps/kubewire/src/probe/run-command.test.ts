@@ -90,9 +90,11 @@ it.for([
     const { port } = server.address()
     const run = commandRunner()
     await probeHere({ from, to: `https://127.0.0.1:${port}/`, headers: ['Host: shop.test'] }, run)
+    const toAddress = hellos.splice(0)
     await probeHere({ from, to: `https://shop.test:${port}/`, resolve: `shop.test:${port}:127.0.0.1` }, run)
     server.close()
-    expect(hellos).toEqual([false, true])
+    // On a machine without trusted CAs, curl connects a second time and does not verify.
+    expect([new Set(toAddress), new Set(hellos)]).toEqual([new Set([false]), new Set([true])])
   },
 )
 
