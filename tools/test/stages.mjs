@@ -1,5 +1,7 @@
 // Which test files of `npm test` may run side by side. Every file is in exactly one stage.
 
+import { isQuick } from './quick-run.mjs'
+
 /** These measure what happens within a time, so they need a machine that is not saturated. */
 const timed = [
   'test/soak/',
@@ -66,7 +68,8 @@ export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
       .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b)),
   })
   const half = Math.ceil(cores / 2)
-  const hasFewKernelTests = kernel.length <= 2 * cores
+  // Those of the quick run end long before the unit tests, which would then leave half of the cores idle.
+  const hasFewKernelTests = kernel.filter((file) => !isQuick(file)).length <= 2 * cores
   return [
     // These keep their modules from file to file: importing them takes longer than testing them.
     stage('libraries', 'unit', { maxWorkers: hasFewKernelTests ? Math.min(cores, 8) : half, isolate: false }),

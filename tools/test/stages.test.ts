@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { mainJobs } from './quick-run.mjs'
 import { filesToRepeat, repeatable } from './repeatable.mjs'
 import { runInOrder } from './run-in-order.mjs'
 import { planStages } from './stages.mjs'
@@ -19,6 +20,12 @@ it('puts every file into one stage', () => {
     ['kernel', 4, kernel[2], kernel[1], kernel[0]],
     ['timed', 2, kernel[3]],
   ])
+})
+
+it('gives the libraries every core in the quick run, however many kernel tests that has', () => {
+  const quick = [...mainJobs, 'test/ingress/lua-access.kernel.ts', 'test/ingress/lua-and-simulator.kernel.ts']
+  const stages = planStages({ unit, kernel: quick }, read, { cores: 2, ownNetwork: true })
+  expect(stages.find(({ name }) => name === 'libraries')).toMatchObject({ maxWorkers: 2 })
 })
 
 it('runs kernel tests one at a time where they share a network', () => {
