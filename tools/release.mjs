@@ -1,12 +1,12 @@
 // `npm run release -- REGISTRY`: builds the three images, and pushes them with Helm charts that name them. The release
 // workflows run it too. Plain Node without dependencies, so a fresh clone needs no installation.
 
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { planRelease } from './release/plan-release.mjs'
+import { architecturesInUse, planRelease } from './release/plan-release.mjs'
 import { Registry } from './release/registry.mjs'
 import { capture, requirePrograms, run } from './release/run.mjs'
 import { stageChart } from './release/stage-chart.mjs'
@@ -16,7 +16,7 @@ const usage = `usage: npm run release -- REGISTRY [flags]     such as registry.e
 
   --rebuild          push a new build of a version that the registry has, under tags of its own
   --builder PROGRAM  docker (default), podman or buildah
-  --arch ARCH        amd64 or arm64; repeat it for both. Default: this machine's
+  --arch ARCH        amd64 or arm64; repeat it for both. Default: as the registry's newest image, or else this machine's
   --label KEY=VALUE  a label for the images; repeatable
   --build-to DIR     only build, and save the images as DIR/DAEMON-ARCH.tar
   --from DIR         push the images that --build-to saved, instead of building
@@ -25,7 +25,7 @@ const usage = `usage: npm run release -- REGISTRY [flags]     such as registry.e
 const options = {
   rebuild: { type: 'boolean', default: false },
   builder: { type: 'string', default: 'docker' },
-  arch: { type: 'string', multiple: true, default: [process.arch === 'x64' ? 'amd64' : process.arch] },
+  arch: { type: 'string', multiple: true },
   label: { type: 'string', multiple: true, default: [] },
   'build-to': { type: 'string' },
   from: { type: 'string' },
@@ -34,6 +34,8 @@ const options = {
 }
 const root = fileURLToPath(new URL('..', import.meta.url))
 const daemons = ['kube-proxy-ts', 'coredns-ts', 'ingress-ts']
+const supportedArchitectures = ['amd64', 'arm64']
+const ownArchitecture = process.arch === 'x64' ? 'amd64' : process.arch
 const registryName = /^[a-z0-9.-]+(?::\d+)?(?:\/[a-z0-9._-]+)*$/
 const { version } = JSON.parse(readFileSync(join(root, 'apps/kubewire/package.json'), 'utf8'))
 
@@ -52,8 +54,15 @@ function main() {
   if (flags.help) return console.log(usage)
   const isBuildOnly = flags['build-to'] !== undefined
   if (positionals.length !== (isBuildOnly ? 0 : 1)) throw new Error(usage)
-  if (isBuildOnly) return buildImages(givenPath(flags['build-to']), flags)
-  const [name] = positionals
+  const unsupported = flags.arch?.find((arch) => !supportedArchitectures.includes(arch))
+  if (unsupported !== undefined)
+    throw new Error(`--arch takes ${supportedArchitectures.join(' or ')}; got "${unsupported}"`)
+  if (isBuildOnly) {
+    for (const daemon of daemons)
+      buildImage(daemon, flags.arch ?? [ownArchitecture], givenPath(flags['build-to']), flags)
+    return
+  }
+  const name = positionals[0].replace(/\/$/, '')
   if (!registryName.test(name))
     throw new Error(`expected a host and a path in lower case, without a scheme; got "${name}"`)
   publish(name, flags)
@@ -66,9 +75,11 @@ function publish(name, flags) {
   const { tag, movingTag, chartVersion } = planRelease(version, flags.rebuild, [...published.values()])
 
   const unpushed = daemons.filter((daemon) => !published.get(daemon).imageTags.includes(tag))
-  const directory = flags.from === undefined ? scratch : givenPath(flags.from)
-  if (flags.from === undefined && unpushed.length > 0) buildImages(directory, flags)
-  const archives = new Map(unpushed.map((daemon) => [daemon, archivesOf(daemon, directory)]))
+  const archives = new Map()
+  for (const daemon of unpushed) {
+    const needed = flags.arch ?? architecturesInUse(published.get(daemon), [...published.values()])
+    archives.set(daemon, provideArchives(daemon, needed, flags))
+  }
   for (const [daemon, files] of archives) registry.pushImage(daemon, tag, files)
 
   // Only now, so that no chart ever names an image that is not there.
@@ -88,28 +99,51 @@ function publish(name, flags) {
   }
 }
 
-function buildImages(directory, { builder, arch: architectures, label: labels }) {
+/**
+ * @param {string} daemon
+ * @param {readonly string[]} needed - architectures; may be empty
+ * @returns {string[]} one file for each architecture
+ */
+function provideArchives(daemon, needed, flags) {
+  if (needed.length > 1) requirePrograms(['buildah'])
+  if (flags.from === undefined)
+    return buildImage(daemon, needed.length > 0 ? needed : [ownArchitecture], scratch, flags)
+
+  const directory = givenPath(flags.from)
+  const saved = (flags.arch ?? supportedArchitectures).filter((arch) => existsSync(archiveOf(daemon, arch, directory)))
+  const missing = needed.find((arch) => !saved.includes(arch))
+  if (missing !== undefined)
+    throw new Error(
+      `${archiveOf(daemon, missing, directory)} is missing. If no node needs ${missing}, name only the others with --arch.`,
+    )
+  if (saved.length === 0) throw new Error(`${directory} has no ${daemon}-ARCH.tar`)
+  return saved.map((arch) => archiveOf(daemon, arch, directory))
+}
+
+/**
+ * @param {string} daemon
+ * @param {readonly string[]} architectures
+ * @param {string} directory
+ * @returns {string[]} one file for each architecture
+ */
+function buildImage(daemon, architectures, directory, { builder, label: labels }) {
   requirePrograms([builder])
   mkdirSync(directory, { recursive: true })
   // Cached layers and base images would keep the packages of an earlier build, without their security fixes.
   const flags = ['--pull', '--no-cache', ...labels.flatMap((label) => ['--label', label])]
-  for (const daemon of daemons)
-    for (const arch of architectures) {
-      const [image, file] = [`${daemon}:${arch}`, join(directory, `${daemon}-${arch}.tar`)]
-      const dockerfile = join(root, 'deploy', daemon, 'Dockerfile')
-      run(builder, ['build', ...flags, '--platform', `linux/${arch}`, '--file', dockerfile, '--tag', image, root])
-      rmSync(file, { force: true })
-      run(
-        builder,
-        builder === 'buildah' ? ['push', image, `docker-archive:${file}`] : ['save', '--output', file, image],
-      )
-    }
+  const dockerfile = join(root, 'deploy', daemon, 'Dockerfile')
+  return architectures.map((arch) => {
+    const [image, file] = [`${daemon}:${arch}`, archiveOf(daemon, arch, directory)]
+    run(builder, ['build', ...flags, '--platform', `linux/${arch}`, '--file', dockerfile, '--tag', image, root])
+    rmSync(file, { force: true })
+    run(builder, builder === 'buildah' ? ['push', image, `docker-archive:${file}`] : ['save', '--output', file, image])
+    return file
+  })
 }
 
-function archivesOf(daemon, directory) {
-  const names = readdirSync(directory).filter((name) => name.startsWith(`${daemon}-`) && name.endsWith('.tar'))
-  if (names.length === 0) throw new Error(`${directory} has no ${daemon}-ARCH.tar`)
-  return names.map((name) => join(directory, name))
+/** @param {string} daemon @param {string} arch @param {string} directory */
+function archiveOf(daemon, arch, directory) {
+  return join(directory, `${daemon}-${arch}.tar`)
 }
 
 /** npm starts a script in the checkout, wherever it was called. */

@@ -1,13 +1,16 @@
-// Which tags a release or a rebuild gets, given what the registry has. Plain Node without dependencies.
+// Which tags and architectures a release or a rebuild gets, given what the registry has. Plain Node without dependencies.
 //
 // A full tag is never pushed twice: nodes keep the image that they have, so an upgrade would change nothing. A rebuild of
 // 0.3.0 is the image 0.3.0-r1. Helm ignores such a suffix in a chart's version, so its chart takes the next free patch number.
+
+const fullTag = /^(\d+\.\d+)\.(\d+)(?:-r(\d+))?$/
 
 /**
  * What the registry has of one daemon.
  *
  * @typedef {object} Published
  * @property {readonly string[]} imageTags
+ * @property {readonly string[]} architectures - of the newest image, of any version
  * @property {{ version: string, appVersion: string } | undefined} newestChart - of this minor version
  */
 
@@ -40,6 +43,29 @@ export function planRelease(version, isRebuild, published) {
 }
 
 /**
+ * The architectures that a daemon's next image must have, so that it starts on every node that runs the last one. After a
+ * first release that broke off, those of the other daemons count. An empty registry asks for none.
+ *
+ * @param {Published} own
+ * @param {readonly Published[]} all
+ * @returns {readonly string[]}
+ */
+export function architecturesInUse(own, all) {
+  if (own.architectures.length > 0) return own.architectures
+  return [...new Set(all.flatMap(({ architectures }) => architectures))]
+}
+
+/**
+ * The highest of the tags that are full versions.
+ *
+ * @param {readonly string[]} tags
+ * @returns {string | undefined}
+ */
+export function newestBuild(tags) {
+  return tags.filter((tag) => fullTag.test(tag)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
+}
+
+/**
  * The highest of the tags that are versions of the same minor version.
  *
  * @param {readonly string[]} tags
@@ -47,13 +73,12 @@ export function planRelease(version, isRebuild, published) {
  * @returns {string | undefined}
  */
 export function newestOfMinor(tags, version) {
-  const builds = tags.flatMap((tag) => parseBuild(tag, minorOf(version)) ?? [])
-  return builds.toSorted((a, b) => b.patch - a.patch)[0]?.tag
+  return newestBuild(tags.filter((tag) => tag.startsWith(`${minorOf(version)}.`)))
 }
 
 /** @param {string} tag @param {string} minor */
 function parseBuild(tag, minor) {
-  const [, ownMinor, patch, rebuild = 0] = /^(\d+\.\d+)\.(\d+)(?:-r(\d+))?$/.exec(tag) ?? []
+  const [, ownMinor, patch, rebuild = 0] = fullTag.exec(tag) ?? []
   return ownMinor === minor ? { tag, patch: Number(patch), rebuild: Number(rebuild) } : undefined
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { newestOfMinor, planRelease } from './plan-release.mjs'
+import { architecturesInUse, newestBuild, newestOfMinor, planRelease } from './plan-release.mjs'
 
 const has = (tags, version, appVersion) => ({
   imageTags: tags.split(' '),
@@ -43,4 +43,17 @@ it.each([
 
 it('finds the newest chart by number', () => {
   expect(newestOfMinor(['0.3.9', '0.3.10', '0.4.0'], '0.3.0')).toBe('0.3.10')
+})
+
+it.each([
+  ['0.3.0 0.3.0-r10 0.3.0-r9 0.3 latest', '0.3.0-r10'],
+  ['0.9.0-r2 0.10.0', '0.10.0'],
+  ['0.3 latest', undefined],
+])('the newest image of %s is %s', (tags, newest) => {
+  expect(newestBuild(tags.split(' '))).toBe(newest)
+})
+
+it("keeps each daemon's architectures, and gives one without an image those of the others", () => {
+  const all = [['arm64'], ['arm64', 'amd64'], []].map((architectures) => ({ architectures }))
+  expect(all.map((own) => architecturesInUse(own, all).join())).toEqual(['arm64', 'arm64,amd64', 'arm64,amd64'])
 })

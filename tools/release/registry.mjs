@@ -2,11 +2,12 @@
 // credentials of `docker login`. Plain Node without dependencies.
 
 import { randomUUID } from 'node:crypto'
-import { newestOfMinor } from './plan-release.mjs'
+import { newestBuild, newestOfMinor } from './plan-release.mjs'
 import { capture, run } from './run.mjs'
 
 export class Registry {
   #name
+  #host
   #isPlainHttp
 
   /**
@@ -15,6 +16,7 @@ export class Registry {
    */
   constructor(name, isPlainHttp) {
     this.#name = name
+    this.#host = name.split('/')[0]
     this.#isPlainHttp = isPlainHttp
   }
 
@@ -25,11 +27,13 @@ export class Registry {
    */
   published(daemon, version) {
     const imageTags = this.#tags(daemon)
+    const newestImage = newestBuild(imageTags)
+    const architectures = newestImage === undefined ? [] : this.#architectures(daemon, newestImage)
     const chartVersion = newestOfMinor(this.#tags(`charts/${daemon}`), version)
-    if (chartVersion === undefined) return { imageTags, newestChart: undefined }
+    if (chartVersion === undefined) return { imageTags, architectures, newestChart: undefined }
     const show = ['show', 'chart', `oci://${this.#name}/charts/${daemon}`, '--version', chartVersion]
     const appVersion = /^appVersion: "?([^"\n]*)/m.exec(capture('helm', [...show, ...this.#helmFlags()]))?.[1] ?? ''
-    return { imageTags, newestChart: { version: chartVersion, appVersion } }
+    return { imageTags, architectures, newestChart: { version: chartVersion, appVersion } }
   }
 
   /**
@@ -59,7 +63,28 @@ export class Registry {
 
   /** @param {string} file - from `helm package` */
   pushChart(file) {
-    run('helm', ['push', file, `oci://${this.#name}/charts`, ...this.#helmFlags()])
+    try {
+      run('helm', ['push', file, `oci://${this.#name}/charts`, ...this.#helmFlags()])
+    } catch (error) {
+      throw withAdvice(
+        error,
+        `If Helm lacks credentials, run \`helm registry login ${this.#host}\`, and then this command again.`,
+      )
+    }
+  }
+
+  /**
+   * @param {string} daemon
+   * @param {string} tag
+   * @returns {string[]}
+   */
+  #architectures(daemon, tag) {
+    const inspect = (part) =>
+      JSON.parse(capture('skopeo', ['inspect', part, this.#tlsFlag(), this.#image(daemon, tag)]))
+    const { manifests } = inspect('--raw')
+    if (manifests === undefined) return [inspect('--config').architecture]
+    // Docker also lists attestations, as the platform unknown/unknown.
+    return manifests.filter(({ platform }) => platform?.os === 'linux').map(({ platform }) => platform.architecture)
   }
 
   /**
@@ -76,7 +101,10 @@ export class Registry {
     } catch (error) {
       if (/name[ _]unknown|repository name not known|\b404\b|repository \S+ not found/i.test(error.stderr ?? ''))
         return []
-      throw error
+      throw withAdvice(
+        error,
+        `A private registry needs \`docker login ${this.#host}\`, and one without TLS needs --plain-http.`,
+      )
     }
   }
 
@@ -91,4 +119,9 @@ export class Registry {
   #helmFlags() {
     return this.#isPlainHttp ? ['--plain-http'] : []
   }
+}
+
+/** @param {Error} cause @param {string} advice */
+function withAdvice(cause, advice) {
+  return new Error(`${cause.message.trimEnd()}\n${advice}`, { cause })
 }

@@ -1,4 +1,4 @@
-// What the release script does before it reaches a registry. `npm run e2e` rehearses the rest.
+// What the release script asks of its programs. `npm run e2e` rehearses it with the real ones.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,35 +6,74 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
-/** Runs it with stand-ins for its programs. They note their arguments, and skopeo is denied access. */
-function release(...args) {
+const { version } = JSON.parse(readFileSync('apps/kubewire/package.json', 'utf8'))
+
+/** A skopeo whose registry has one image of each daemon. An image that is no index is for arm64. */
+const registryWith = (tag, manifest) => `case "$*" in
+  list-tags*/charts/*) echo '{}' ;;
+  list-tags*) echo '{"Tags":["${tag}"]}' ;;
+  'inspect --raw'*) echo '${JSON.stringify(manifest)}' ;;
+  'inspect --config'*) echo '{"architecture":"arm64"}' ;;
+esac`
+const index = {
+  manifests: [
+    { platform: { os: 'linux', architecture: 'amd64' } },
+    { platform: { os: 'linux', architecture: 'arm64' } },
+    { platform: { os: 'unknown', architecture: 'unknown' } },
+  ],
+}
+
+/** Runs it beside saved images for amd64, with stand-ins for its programs. They note their arguments. */
+function release(args, programs = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-release-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const log = join(directory, 'calls')
-  for (const [name, end] of Object.entries({ docker: '', helm: '', skopeo: 'echo denied >&2; exit 1' }))
+  for (const daemon of ['kube-proxy-ts', 'coredns-ts', 'ingress-ts'])
+    writeFileSync(join(directory, `${daemon}-amd64.tar`), '')
+  const scripts = Object.entries({ docker: '', helm: '', buildah: '', skopeo: "echo '{}'", ...programs })
+  for (const [name, end] of scripts.filter(([, script]) => script !== undefined))
     writeFileSync(join(directory, name), `#!/bin/sh\necho ${name} "$@" >> ${log}\n${end}\n`, { mode: 0o755 })
   const env = { PATH: directory, INIT_CWD: directory }
-  const { status, stderr } = spawnSync(process.execPath, ['tools/release.mjs', ...args], { env, encoding: 'utf8' })
+  const { status, stderr } = spawnSync(process.execPath, ['tools/release.mjs', ...args.split(' ')], {
+    env,
+    encoding: 'utf8',
+  })
   return { status, stderr, calls: existsSync(log) ? readFileSync(log, 'utf8') : '' }
 }
 
 it('builds each image without cached layers or base images', () => {
-  const { status, calls } = release('--build-to', 'out', '--arch', 'arm64')
+  const { status, calls } = release('--build-to out --arch arm64')
   expect(status).toBe(0)
   expect(calls.match(/^docker build --pull --no-cache --platform linux\/arm64 /gm)).toHaveLength(3)
   expect(calls.match(/^docker save --output \S+\/out\/[\w-]+-arm64\.tar /gm)).toHaveLength(3)
 })
 
-it('builds and pushes nothing if it cannot tell what the registry has', () => {
-  const { status, stderr, calls } = release('registry.test/team')
-  expect([status, stderr]).toEqual([1, expect.stringContaining('denied')])
-  expect(calls).not.toMatch(/docker build|copy|push/)
+it.each([
+  ['a rebuild', '--rebuild', 'amd64 arm64', registryWith(version, index)],
+  ['a rebuild', '--rebuild', 'arm64', registryWith(version, {})],
+  ['a new version', '--plain-http', 'amd64 arm64', registryWith('0.0.1', index)],
+  ['a rebuild', '--rebuild --arch amd64', 'amd64', registryWith(version, index)],
+])('%s with %s is for %s', (_name, flags, architectures, skopeo) => {
+  const { status, calls } = release(`registry.test/team ${flags}`, { skopeo })
+  expect(status).toBe(0)
+  expect(calls.match(/(?<=--tag coredns-ts:)\w+/g).join(' ')).toBe(architectures)
 })
 
-it('rejects a registry with a scheme', () => {
-  expect(release('https://registry.test')).toMatchObject({
-    status: 1,
-    stderr: expect.stringContaining('without a scheme'),
-    calls: '',
-  })
+it.each([
+  ['registry.test', /denied\n.*docker login registry.test/, { skopeo: 'echo denied >&2; exit 1' }],
+  ['https://registry.test', /without a scheme/, {}],
+  ['registry.test --arch amd46', /amd64 or arm64/, {}],
+  ['registry.test --arch amd64 --arch arm64', /install buildah/, { buildah: undefined }],
+  ['registry.test --from absent', /absent has no kube-proxy-ts-ARCH.tar/, {}],
+  ['registry.test --from . --rebuild', /arm64.tar is missing/, { skopeo: registryWith(version, index) }],
+])('builds and pushes nothing for %s, and says %s', (args, message, programs) => {
+  const { status, stderr, calls } = release(args, programs)
+  expect([status, stderr]).toEqual([1, expect.stringMatching(message)])
+  expect(calls).not.toMatch(/docker build| copy | push /)
+})
+
+it("takes a registry with a slash at its end, and names Helm's own login if a chart is refused", () => {
+  const { status, stderr, calls } = release('registry.test/team/ --from .', { helm: '[ "$1" != push ]' })
+  expect(calls).toContain('oci://registry.test/team/charts')
+  expect([status, stderr]).toEqual([1, expect.stringContaining('`helm registry login registry.test`')])
 })
