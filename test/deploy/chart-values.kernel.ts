@@ -335,3 +335,15 @@ describe.runIf(hasHelm)('values for the behaviour of an earlier chart', () => {
     expect(at(workload(chart, { podAnnotations }), 'spec.template.metadata.annotations')).toEqual(podAnnotations)
   })
 })
+
+it.runIf(hasHelm).each([
+  [{ limits: { cpu: '100m' } }, true],
+  [{ limits: { cpu: 0.25 } }, true],
+  [{ limits: { cpu: '500m' } }, false],
+  [{ limits: { cpu: 1 } }, false],
+  [{ limits: null }, false],
+  [null, false],
+])('the DNS chart reports a small CPU limit in %j: %s', (resources, isReported) => {
+  const differences = at(workload('coredns-ts', { resources }), 'metadata.annotations.kubewire/differences')
+  expect(differences).toEqual(isReported ? expect.stringContaining('resources.limits.cpu') : undefined)
+})

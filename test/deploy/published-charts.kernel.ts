@@ -8,14 +8,15 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { stageChart } from '../../tools/release/stage-chart.mjs'
 import { at, hasHelm, one, render, root } from './render-chart.ts'
 
-function imagesOf(daemon, registry, values = {}) {
+function renderPublished(daemon, registry, values = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-published-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const chart = stageChart(daemon, directory, { registry, tag: '7.8.0-r1', chartVersion: '7.8.1' })
   const args = ['template', 'demo', chart, '--kube-version', '1.37.0', '-f', '-']
-  const text = execFileSync('helm', args, { input: JSON.stringify(values), encoding: 'utf8' })
-  return [...new Set(text.match(/(?<=image: ")[^"]+/g))]
+  return execFileSync('helm', args, { input: JSON.stringify(values), encoding: 'utf8' })
 }
+
+const imagesOf = (...args) => [...new Set(renderPublished(...args).match(/(?<=image: ")[^"]+/g))]
 
 describe.runIf(hasHelm)('the charts', () => {
   describe.each([
@@ -33,6 +34,20 @@ describe.runIf(hasHelm)('the charts', () => {
       ])
     })
 
+    it.each([
+      ['7.8.0', true],
+      [7.8, true],
+      ['v1.11.3', true],
+      ['7.8.0-r1', false],
+      ['v7.8.0-r1-own', false],
+      ['4d7ba9f', false],
+      ['', false],
+    ])('warns that the tag %j is another version: %s', (tag, isReported) => {
+      const text = renderPublished(daemon, 'ghcr.test/a', withImage({ tag }))
+      expect(/kubewire\/differences:.*image\.tag/.test(text)).toBe(isReported)
+      expect(text).toContain(`/${daemon}:${tag || '7.8.0-r1'}"`)
+    })
+
     it('names the full version in a checkout', () => {
       const { version } = JSON.parse(readFileSync(join(root, 'apps/kubewire/package.json'), 'utf8'))
       expect(JSON.stringify(render(daemon))).toContain(`/${daemon}:${version}"`)
@@ -44,6 +59,7 @@ describe.runIf(hasHelm)('the charts', () => {
     ['ingress-ts', { controller: { image: { registry: 'registry.k8s.io', image: 'ingress-nginx/controller' } } }],
   ])("%s puts the pushed image in place of upstream's", (daemon, values) => {
     expect(imagesOf(daemon, 'ghcr.test/a', values)).toEqual([`ghcr.test/a/${daemon}:7.8.0-r1`])
+    expect(renderPublished(daemon, 'ghcr.test/a', values)).not.toContain('kubewire/differences')
   })
 
   it('give the label by which kubeadm finds CoreDNS to the Pods, and not to the Deployment', () => {

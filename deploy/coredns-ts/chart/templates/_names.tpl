@@ -98,6 +98,22 @@ registry.example.org/kubewire/coredns-ts:{{ .Chart.AppVersion }}
 {{- end }}
 {{- end }}
 
+{{/* What may surprise although no value is ignored, one line each. */}}
+{{- define "coredns.differences" -}}
+{{- $differences := list }}
+{{- if not (include "coredns.namesUpstreamImage" .) }}
+{{- $differences = append $differences (include "coredns.otherVersion" (list . "image.tag" .Values.image.tag)) }}
+{{- end }}
+{{- with ((.Values.resources).limits).cpu }}
+{{- $limit := toString . }}
+{{- $millicores := mulf (trimSuffix "m" $limit) (hasSuffix "m" $limit | ternary 1 1000) }}
+{{- if le $millicores 250.0 }}
+{{- $differences = append $differences (printf "resources.limits.cpu: %s slows the start and delays some answers; remove it (see docs/migrate-coredns.md)" $limit) }}
+{{- end }}
+{{- end }}
+{{- compact $differences | join "\n" }}
+{{- end }}
+
 {{/* A label selector, from a label selector (as the CoreDNS chart takes it) or from plain labels. */}}
 {{- define "coredns.labelSelector" -}}
 {{- if or .matchLabels .matchExpressions }}{{ toJson . }}{{ else }}{{ dict "matchLabels" . | toJson }}{{ end }}

@@ -17,7 +17,7 @@ metadata:
     {{- /* kubeadm takes a Deployment with this label for its own CoreDNS, and refuses to upgrade if it finds two. */}}
     {{- if eq (get $labels "k8s-app") "kube-dns" }}{{ $labels = omit $labels "k8s-app" }}{{ end }}
     {{- toYaml $labels | nindent 4 }}
-  {{- with merge (include "coredns.ignoredValuesAnnotation" . | fromYaml) .Values.deployment.annotations .Values.customAnnotations }}
+  {{- with merge (include "coredns.valuesAnnotations" . | fromYaml) .Values.deployment.annotations .Values.customAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -1,5 +1,6 @@
 {{/*
-Finds the values that are set but have no effect: those that files/known-values.yaml does not list.
+Finds the values that are set but have no effect: those that files/known-values.yaml does not list. Reports them, and the
+chart's `differences`: values that may not do what their author expects.
 `pnpm run docs` copies deploy/ignored-values.tpl into each chart. Edit it there.
 */}}
 
@@ -36,12 +37,29 @@ Finds the values that are set but have no effect: those that files/known-values.
 {{- $ignored }}
 {{- end }}
 
-{{/* For the workload, because `helm template` and GitOps tools do not show the notes. */}}
-{{- define "ingress.ignoredValuesAnnotation" -}}
-{{- with include "ingress.ignoredValues" . }}kubewire/ignored-values: {{ quote . }}{{ end }}
+{{/* A difference, given the root, a value's path and the image's tag. A tag that is no version, such as a commit, says nothing. */}}
+{{- define "ingress.otherVersion" -}}
+{{- $own := (first .).Chart.AppVersion }}
+{{- $tag := toString (last .) }}
+{{- if and (regexMatch `^v?\d+\.\d+` $tag) (not (hasPrefix $own (trimPrefix "v" $tag))) }}
+{{- printf "%s: the Pods run %s, but this chart is for Kubewire %s; leave the tag empty to follow the chart" (index . 1) $tag $own }}
+{{- end }}
 {{- end }}
 
-{{- define "ingress.ignoredValuesNote" -}}
+{{/* For the workload, because `helm template` and GitOps tools do not show the notes. */}}
+{{- define "ingress.valuesAnnotations" -}}
+{{- $annotations := dict }}
+{{- with include "ingress.ignoredValues" . }}{{ $_ := set $annotations "kubewire/ignored-values" . }}{{ end }}
+{{- with include "ingress.differences" . }}{{ $_ := set $annotations "kubewire/differences" . }}{{ end }}
+{{- with $annotations }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- define "ingress.valuesNotes" -}}
+{{- with include "ingress.differences" . }}
+
+WARNING: these values may not do what you expect:
+{{- nindent 2 . }}
+{{- end }}
 {{- with include "ingress.ignoredValues" . }}
 
 WARNING: these values are set, but this chart ignores them (see docs/reference/helm-values.md):

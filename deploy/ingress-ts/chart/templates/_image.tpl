@@ -1,5 +1,5 @@
 {{/*
-The controller's image, as JSON: `reference`, and the values that were `overridden` to get it.
+The controller's image, as JSON: `reference`, `tag`, and the values that were `overridden` to get it.
 A values file copied from the ingress-nginx chart names ingress-nginx's image. This chart installs its own instead.
 */}}
 {{- define "ingress.image" -}}
@@ -21,7 +21,7 @@ A values file copied from the ingress-nginx chart names ingress-nginx's image. T
 {{- $registry = "registry.example.org" }}
 {{- end }}
 {{- $image = merge (dict "registry" $registry) $image (dict "image" "kubewire/ingress-ts" "tag" .Chart.AppVersion) }}
-{{- dict "reference" (include "ingress.imageReference" $image) "overridden" $overridden | toJson }}
+{{- dict "reference" (include "ingress.imageReference" $image) "tag" $image.tag "overridden" $overridden | toJson }}
 {{- end }}
 
 {{- define "ingress.imageReference" -}}

@@ -90,5 +90,8 @@ default is ingress-nginx's, unless the release already runs with another number.
 {{- if and .Values.controller.metrics.enabled $monitor.enabled (kindIs "invalid" $monitor.honorLabels) }}
 {{- $differences = append $differences "controller.metrics.serviceMonitor.honorLabels: true by default here, so the label exported_namespace becomes namespace; set it to choose" }}
 {{- end }}
+{{- with include "ingress.otherVersion" (list . "controller.image.tag" (include "ingress.image" . | fromJson).tag) }}
+{{- $differences = append $differences . }}
+{{- end }}
 {{- join "\n" $differences }}
 {{- end }}

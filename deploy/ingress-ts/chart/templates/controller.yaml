@@ -10,9 +10,7 @@ metadata:
   namespace: {{ include "ingress.namespace" $ }}
   labels:
     {{- include "ingress.controllerLabels" $ | nindent 4 }}
-  {{- $annotations := merge (include "ingress.ignoredValuesAnnotation" $ | fromYaml) (default dict $controller.annotations) }}
-  {{- with include "ingress.differences" $ }}{{ $_ := set $annotations "kubewire/differences" . }}{{ end }}
-  {{- with $annotations }}
+  {{- with merge (include "ingress.valuesAnnotations" $ | fromYaml) (default dict $controller.annotations) }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -68,3 +68,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- toJson $place }}
 {{- end }}
+
+{{/* What may surprise although no value is ignored. */}}
+{{- define "proxy.differences" -}}
+{{- include "proxy.otherVersion" (list . "image.tag" .Values.image.tag) }}
+{{- end }}

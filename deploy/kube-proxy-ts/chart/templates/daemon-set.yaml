@@ -4,7 +4,7 @@ metadata:
   name: {{ include "proxy.fullname" . }}
   labels:
     {{- include "proxy.labels" . | nindent 4 }}
-  {{- with include "proxy.ignoredValuesAnnotation" . }}
+  {{- with include "proxy.valuesAnnotations" . }}
   annotations:
     {{- . | nindent 4 }}
   {{- end }}
