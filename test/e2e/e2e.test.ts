@@ -19,9 +19,11 @@ describe.each(['coredns', 'kube-proxy', 'ingress-nginx'] as const)('the guide fo
     expect(new Set(sections.keys())).toEqual(new Set([first, 'Set variables', ...executed, 'Roll back an upgrade']))
   })
 
-  it('is valid shell, and sets the image when it installs the chart', () => {
+  it('is valid shell, and sets the image when it installs or upgrades the chart', () => {
     expect(spawnSync('sh', ['-n'], { input: [...sections.values()].join('') }).status).toBe(0)
-    expect(sections.get('Install the chart')).toMatch(/image\.repository=\$REGISTRY.*image\.tag=\$TAG/)
+    const upgrade = [...sections.keys()].find((heading) => heading.startsWith('Upgrade '))
+    for (const heading of ['Install the chart', upgrade])
+      expect(sections.get(heading)).toMatch(/image\.repository=\$REGISTRY.*image\.tag=\$TAG/)
   })
 })
 

@@ -22,6 +22,7 @@ import { ingressUrl } from './steps.ts'
 
 const sections = guideSections('installation')
 const { version } = JSON.parse(readFileSync(join(repository, 'apps/kubewire/package.json'), 'utf8'))
+const [ownArchitecture, otherArchitecture] = process.arch === 'arm64' ? ['arm64', 'amd64'] : ['amd64', 'arm64']
 const addons = '-n kube-system daemonset/kube-proxy deployment/coredns service/kube-dns'
 
 export const installation: Scenario = {
@@ -85,6 +86,16 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
     )
 
     say('  rebuild')
+    await assert.rejects(
+      shell.sh(`${preamble}
+        mkdir -p fewer/images && cd fewer && ln ../images/*-${ownArchitecture}.tar images
+        npm run release -- "$REGISTRY" --rebuild`),
+      /coredns-ts-\w+\.tar is missing/,
+    )
+    // The migration guides leave a tag in the values.
+    await shell.sh(`${preamble}
+      helm upgrade coredns-ts "oci://$REGISTRY/charts/coredns-ts" -n kube-system --reuse-values --set image.tag=${version}
+      helm upgrade ingress-ts "oci://$REGISTRY/charts/ingress-ts" -n ingress-ts --reuse-values --set controller.image.tag=${version}`)
     await shell.sh(`${preamble}\n${sections.get('Get security fixes')}`)
     await expectImages(`${version}-r1`)
     await expectServicesInEveryFamily(shell)
@@ -95,15 +106,14 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
 /** The smallest image also gets a copy that claims the other architecture, so that both ways to push are used. */
 async function saveImages(directory: string): Promise<void> {
   mkdirSync(directory)
-  const [own, other] = process.arch === 'arm64' ? ['arm64', 'amd64'] : ['amd64', 'arm64']
   for (const daemon of daemons) {
     const image = await buildImage(daemonImage(daemon))
-    await saveImage(image, [`${daemon}:${own}`], join(directory, `${daemon}-${own}.tar`))
+    await saveImage(image, [`${daemon}:${ownArchitecture}`], join(directory, `${daemon}-${ownArchitecture}.tar`))
     if (daemon === 'coredns-ts')
       await saveImage(
-        await withArchitecture(image, other),
-        [`${daemon}:${other}`],
-        join(directory, `${daemon}-${other}.tar`),
+        await withArchitecture(image, otherArchitecture),
+        [`${daemon}:${otherArchitecture}`],
+        join(directory, `${daemon}-${otherArchitecture}.tar`),
       )
   }
 }
