@@ -94,7 +94,7 @@ function publish(name, flags) {
   console.log()
   for (const daemon of daemons) {
     const note = archives.has(daemon) ? '' : ' (was there already, and is unchanged; --rebuild pushes a new build)'
-    console.log(`image ${name}/${daemon}:${tag}${note}`)
+    console.log(`image ${name}/${daemon}:${tag} for ${registry.architectures(daemon, tag).join(' and ')}${note}`)
     console.log(`chart oci://${name}/charts/${daemon} --version ${chartVersion}`)
   }
 }
@@ -117,7 +117,12 @@ function provideArchives(daemon, needed, flags) {
       `${archiveOf(daemon, missing, directory)} is missing. If no node needs ${missing}, name only the others with --arch.`,
     )
   if (saved.length === 0) throw new Error(`${directory} has no ${daemon}-ARCH.tar`)
-  return saved.map((arch) => archiveOf(daemon, arch, directory))
+  return saved.map((arch) => {
+    const file = archiveOf(daemon, arch, directory)
+    const { architecture } = JSON.parse(capture('skopeo', ['inspect', '--config', `docker-archive:${file}`]))
+    if (architecture !== arch) throw new Error(`${file} holds an image for ${architecture}`)
+    return file
+  })
 }
 
 /**

@@ -28,7 +28,7 @@ export class Registry {
   published(daemon, version) {
     const imageTags = this.#tags(daemon)
     const newestImage = newestBuild(imageTags)
-    const architectures = newestImage === undefined ? [] : this.#architectures(daemon, newestImage)
+    const architectures = newestImage === undefined ? [] : this.architectures(daemon, newestImage)
     const chartVersion = newestOfMinor(this.#tags(`charts/${daemon}`), version)
     if (chartVersion === undefined) return { imageTags, architectures, newestChart: undefined }
     const show = ['show', 'chart', `oci://${this.#name}/charts/${daemon}`, '--version', chartVersion]
@@ -78,7 +78,7 @@ export class Registry {
    * @param {string} tag
    * @returns {string[]}
    */
-  #architectures(daemon, tag) {
+  architectures(daemon, tag) {
     const inspect = (part) =>
       JSON.parse(capture('skopeo', ['inspect', part, this.#tlsFlag(), this.#image(daemon, tag)]))
     const { manifests } = inspect('--raw')
@@ -103,7 +103,7 @@ export class Registry {
         return []
       throw withAdvice(
         error,
-        `A private registry needs \`docker login ${this.#host}\`, and one without TLS needs --plain-http.`,
+        `A private registry needs a login, such as \`docker login ${this.#host}\`, and one without TLS needs --plain-http.`,
       )
     }
   }

@@ -30,7 +30,13 @@ function release(args, programs = {}) {
   const log = join(directory, 'calls')
   for (const daemon of ['kube-proxy-ts', 'coredns-ts', 'ingress-ts'])
     writeFileSync(join(directory, `${daemon}-amd64.tar`), '')
-  const scripts = Object.entries({ docker: '', helm: '', buildah: '', skopeo: "echo '{}'", ...programs })
+  const scripts = Object.entries({
+    docker: '',
+    helm: '',
+    buildah: '',
+    skopeo: `echo '{"architecture":"amd64"}'`,
+    ...programs,
+  })
   for (const [name, end] of scripts.filter(([, script]) => script !== undefined))
     writeFileSync(join(directory, name), `#!/bin/sh\necho ${name} "$@" >> ${log}\n${end}\n`, { mode: 0o755 })
   const env = { PATH: directory, INIT_CWD: directory }
@@ -65,6 +71,7 @@ it.each([
   ['registry.test --arch amd46', /amd64 or arm64/, {}],
   ['registry.test --arch amd64 --arch arm64', /install buildah/, { buildah: undefined }],
   ['registry.test --from absent', /absent has no kube-proxy-ts-ARCH.tar/, {}],
+  ['registry.test --from . --arch amd64', /holds an image for arm64/, { skopeo: registryWith('0.0.1', {}) }],
   ['registry.test --from . --rebuild', /arm64.tar is missing/, { skopeo: registryWith(version, index) }],
 ])('builds and pushes nothing for %s, and says %s', (args, message, programs) => {
   const { status, stderr, calls } = release(args, programs)

@@ -72,7 +72,10 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
   await withLoopbackRegistry(directory, networks, async () => {
     say('  release')
     await shell.sh(`${preamble}\n${sections.get('Images')}`)
-    assert.match(await shell.sh(`${preamble}\n${sections.get('Images')}`), /was there already/)
+    assert.match(
+      await shell.sh(`${preamble}\n${sections.get('Images')}`),
+      /coredns-ts:\S+ for amd64 and arm64 \(was there already/,
+    )
     await install(shell, preamble)
     await expectImages(version)
 
