@@ -347,3 +347,19 @@ it.runIf(hasHelm).each([
   const differences = at(workload('coredns-ts', { resources }), 'metadata.annotations.kubewire/differences')
   expect(differences).toEqual(isReported ? expect.stringContaining('resources.limits.cpu') : undefined)
 })
+
+it.runIf(hasHelm)("the DNS chart's Pods match a selector that uses the templates of CoreDNS's chart", () => {
+  const matchLabels = {
+    'app.kubernetes.io/name': '{{ template "coredns.name" . }}',
+    'k8s-app': '{{ include "coredns.k8sapplabel" . }}',
+  }
+  const topologySpreadConstraints = [{ labelSelector: { matchLabels }, topologyKey: 'zone' }]
+  const deployment = workload('coredns-ts', {
+    nameOverride: 'dns',
+    k8sAppLabelOverride: 'kube-dns',
+    topologySpreadConstraints,
+  })
+  const labels = { 'app.kubernetes.io/name': 'coredns-ts', 'k8s-app': 'kube-dns' }
+  expect(at(podOf(deployment), 'topologySpreadConstraints.0.labelSelector.matchLabels')).toEqual(labels)
+  expect(at(deployment, 'spec.template.metadata.labels')).toMatchObject(labels)
+})

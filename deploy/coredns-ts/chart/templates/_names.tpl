@@ -16,6 +16,10 @@ k8s-app: {{ default .Chart.Name .Values.k8sAppLabelOverride | quote }}
 app.kubernetes.io/name: {{ .Chart.Name | quote }}
 {{- end }}
 
+{{/* Values files of the CoreDNS chart select their Pods with these two. An umbrella chart may redefine them, so the selector does not use them. */}}
+{{- define "coredns.name" }}{{ get (include "coredns.selector" . | fromYaml) "app.kubernetes.io/name" }}{{ end }}
+{{- define "coredns.k8sapplabel" }}{{ get (include "coredns.selector" . | fromYaml) "k8s-app" }}{{ end }}
+
 {{- define "coredns.labels" -}}
 {{ include "coredns.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service | quote }}
