@@ -11,7 +11,7 @@ export const versionPlaces = new Map([
   ...['kubewire', ...daemons].map((name) => [`apps/${name}/src/version.ts`, /(?<=version = '|coredns-ts )\d[\d.]+/g]),
   ...daemons.map((name) => [`deploy/${name}/chart/Chart.yaml`, /(?<=^(?:version|appVersion): "?)[\d.]+/gm]),
   ...daemons.map((name) => [`deploy/${name}/kustomization.yaml`, /(?<=newTag: ")[\d.]+/g]),
-  ...guides.map((name) => [`docs/${name}.md`, /(?<= TAG=)[\d.]+/g]),
+  ...guides.map((name) => [`docs/${name}.md`, /(?<= TAG=|--version '~)[\d.]+/g]),
 ])
 
 /**
