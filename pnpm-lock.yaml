@@ -694,9 +694,6 @@ importers:
       '@kubewire/kube-model':
         specifier: workspace:^
         version: link:../kube-model
-      '@kubewire/mini-apiserver':
-        specifier: workspace:^
-        version: link:../mini-apiserver
       ignore:
         specifier: 'catalog:'
         version: 7.0.5

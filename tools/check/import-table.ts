@@ -81,7 +81,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
     node: true,
   },
   'packages/manifests': {
-    ours: ['kube-model', 'analysis', 'mini-apiserver'],
+    ours: ['kube-model', 'analysis'],
     thirdParty: ['ignore', 'valibot'],
     node: true,
   },

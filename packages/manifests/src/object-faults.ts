@@ -4,8 +4,8 @@
 import type { CheckedObject } from '@kubewire/analysis'
 import { parseFieldPath } from '@kubewire/analysis/internal'
 import { type KubeObject, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { checkMetadata, checkObject, type ObjectFault } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
-import { checkMetadata, checkObject, type ObjectFault } from '@kubewire/mini-apiserver/check-object'
 import { shapeObject } from './object-shape.ts'
 
 /** Checks the types of an object's fields, and then their values. */

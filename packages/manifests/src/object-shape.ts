@@ -11,8 +11,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { workloadKinds } from '@kubewire/kube-model/infer'
+import { checkShape, type UnknownField } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
-import { checkShape, type UnknownField } from '@kubewire/mini-apiserver/check-shape'
 
 /**
  * Custom kinds have no schema here, except for `metadata`, which is the same for all kinds. Of a custom workload, the

@@ -1,14 +1,9 @@
 // Failures as the API words them: a `Status` document with its HTTP code, thrown by handlers and sent by the server.
 // Wording and key order: reference of kube-apiserver 1.37, apimachinery `pkg/api/errors` and `field.Error`.
 
-import type { JsonObject } from './json.ts'
+import type { Cause, JsonObject } from '@kubewire/kube-model/internal/api'
 
-/** One entry of `details.causes`: a field that is wrong. */
-export interface Cause {
-  readonly reason?: string
-  readonly message: string
-  readonly field: string
-}
+export type { Cause }
 
 /** The error class of this package: carries the `Status` document that answers the request. */
 export class ApiStatusError extends Error {

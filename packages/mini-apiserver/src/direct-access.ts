@@ -1,8 +1,7 @@
 // Writing objects without a request, as an administrator would: for programs, tests and manifests.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { type ApiObject, keyOfObject, storageKey } from './api-object.ts'
-import { isObject, type JsonObject } from './json.ts'
+import { type ApiObject, isObject, type JsonObject, keyOfObject, storageKey } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from './kinds/define-kind.ts'
 import { decodeRaw } from './request/decode-body.ts'
 import type { ServerState } from './server-state.ts'

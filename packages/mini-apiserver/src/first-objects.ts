@@ -1,6 +1,6 @@
 // What every cluster has from the start: four namespaces and the API server's own Service.
 
-import type { JsonObject } from './json.ts'
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from './server-state.ts'
 import { createObject } from './verbs/create.ts'
 

@@ -1,7 +1,7 @@
 // The server as a program uses it: options in, a running server with direct access to its objects out.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { storageKey } from './api-object.ts'
+import { storageKey } from '@kubewire/kube-model/internal/api'
 import type { Clock } from './clock.ts'
 import { runEndpointSliceController } from './controllers/endpoint-slices.ts'
 import { runGarbageCollector } from './controllers/garbage.ts'

@@ -1,5 +1,5 @@
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it } from 'vitest'
-import type { JsonObject } from '../json.ts'
 import { distributeEndpoints } from './distribute-endpoints.ts'
 
 function endpoint(i: number): JsonObject {

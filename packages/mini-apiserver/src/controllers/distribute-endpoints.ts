@@ -1,7 +1,7 @@
 // Endpoints over slices so that a change touches as few of them as it can: who is in a slice stays there, who is new goes
 // where something changes anyway. Source: k8s.io/endpointslice 0.37 (reconciler.go, reconcileByPortMapping).
 
-import { type JsonObject, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import { type JsonObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 
 /** Most endpoints of one slice, the original's default. */
 const maxEndpoints: number = 100

@@ -1,6 +1,5 @@
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it, vi } from 'vitest'
-import type { ApiObject } from '../api-object.ts'
-import type { JsonObject } from '../json.ts'
 import { createTestServer } from '../testing/in-process.ts'
 import { runEndpointSliceController } from './endpoint-slices.ts'
 import { runNamespaceController } from './namespaces.ts'

@@ -2,8 +2,7 @@
 // and a Service that never had a pod gets none: manifests with hand-written slices stay as they are.
 
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
-import { type ApiObject, keyOfObject } from '../api-object.ts'
-import { type JsonObject, objectAt } from '../json.ts'
+import { type ApiObject, type JsonObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
 import type { Collection } from '../storage/collection.ts'
 import { createObject } from '../verbs/create.ts'

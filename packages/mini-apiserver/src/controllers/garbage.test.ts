@@ -1,5 +1,5 @@
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it } from 'vitest'
-import type { JsonObject } from '../json.ts'
 import { createTestServer } from '../testing/in-process.ts'
 import { runGarbageCollector } from './garbage.ts'
 

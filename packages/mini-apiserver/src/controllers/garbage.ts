@@ -2,8 +2,7 @@
 // does in the background; with `Orphan` dependents are let go first, with `Foreground` the owner waits for their end.
 // Not here: references to owners that never were, and `blockOwnerDeletion` (every dependent counts).
 
-import { type ApiObject, keyOfObject, storageKey } from '../api-object.ts'
-import { type JsonObject, textAt } from '../json.ts'
+import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'
 import type { Change } from '../storage/collection.ts'

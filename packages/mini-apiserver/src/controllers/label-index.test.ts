@@ -1,5 +1,5 @@
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it } from 'vitest'
-import type { ApiObject } from '../api-object.ts'
 import { createLabelIndex } from './label-index.ts'
 
 function pod(name: string, labels: { [key: string]: string }, namespace: string = 'shop'): ApiObject {

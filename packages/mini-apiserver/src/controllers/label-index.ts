@@ -1,6 +1,6 @@
 // Objects of a namespace by the labels they carry, so that a change costs what it concerns and not what is there.
 
-import { type ApiObject, keyOfObject } from '../api-object.ts'
+import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
 
 /** Objects by label. */
 export interface LabelIndex {

@@ -1,7 +1,7 @@
 // Ends namespaces: their contents are deleted, then they are. Waits a moment first, as the original's controller does,
 // so that a client can see the phase Terminating.
 
-import { keyOfObject } from '../api-object.ts'
+import { keyOfObject } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
 import { deleteObject } from '../verbs/delete.ts'
 

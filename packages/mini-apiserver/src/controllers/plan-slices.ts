@@ -2,8 +2,15 @@
 // Source: k8s.io/endpointslice 0.37 (reconciler.go, utils.go) and KEP-752.
 
 import { deepEqual, familyOf } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
-import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import {
+  type ApiObject,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  objectsAt,
+  textAt,
+  textsAt,
+} from '@kubewire/kube-model/internal/api'
 import { distributeEndpoints } from './distribute-endpoints.ts'
 
 /** Label that marks slices as the controller's. */

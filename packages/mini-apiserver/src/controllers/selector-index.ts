@@ -1,8 +1,7 @@
 // Which Services select a pod, without asking every Service of the namespace: each waits under one of its labels, and a
 // pod asks under those that it has.
 
-import { type ApiObject, keyOfObject } from '../api-object.ts'
-import { objectAt } from '../json.ts'
+import { type ApiObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import { createLabelIndex } from './label-index.ts'
 import { isSelecting } from './plan-slices.ts'
 

@@ -1,7 +1,15 @@
 // A CustomResourceDefinition → the kinds it defines, one per served version, all over one collection.
 
-import type { ApiObject } from '../api-object.ts'
-import { isObject, type Json, type JsonObject, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import {
+  type ApiObject,
+  isObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  textAt,
+  textsAt,
+} from '@kubewire/kube-model/internal/api'
 import {
   type ApiKind,
   ageColumn,

@@ -1,6 +1,6 @@
 // The JSON paths of printer columns and selectable fields: `.spec.ports[0].port`, `.status.conditions[?(@.type=="Ready")].status`.
 
-import { isObject, type Json } from '../json.ts'
+import { isObject, type Json } from '@kubewire/kube-model/internal/api'
 
 const step = /\.([\w-]+|\['[^']+'\])|\[(\d+|\*)\]|\['([^']+)'\]|\[\?\(@\.([\w.-]+)\s*==\s*["']([^"']*)["']\)\]/gy
 

@@ -1,7 +1,7 @@
 // The schema of a custom kind at work on an object: pruning of unknown fields and defaults.
 // Source: apiextensions-apiserver 1.37 `pkg/apiserver/schema` (pruning, defaulting). CEL rules are not evaluated.
 
-import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from '../json.ts'
+import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from '@kubewire/kube-model/internal/api'
 
 /** An `openAPIV3Schema` or a part of it. */
 export type Schema = JsonObject

@@ -1,9 +1,8 @@
 // Checks a custom object against its schema and words the causes as the original (kube-openapi `validate`).
 
 import { deepEqual } from '@kubewire/kube-model'
+import { invalidValue, isObject, type Json, notSupported, objectAt, required } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import { invalidValue, notSupported, required } from '../field-error.ts'
-import { isObject, type Json, objectAt } from '../json.ts'
 import type { Schema } from './structural-schema.ts'
 
 /** Causes for a value at a path. */

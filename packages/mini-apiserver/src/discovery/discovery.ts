@@ -1,8 +1,8 @@
 // Discovery: what is served, group by group or, when `Accept` asks for it, in one document per root.
 
 import { createHash } from 'node:crypto'
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { resourceNotFound } from '../api-status.ts'
-import type { JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { parseClause } from '../request/negotiate.ts'

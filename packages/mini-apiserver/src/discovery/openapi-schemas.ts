@@ -1,9 +1,15 @@
 // Field tables and CRD schemas → OpenAPI schemas. No descriptions: those are the originals' texts.
 
-import { copyJson, type JsonObject, objectAt } from '../json.ts'
+import {
+  copyJson,
+  type Field,
+  type FieldType,
+  type JsonObject,
+  type Message,
+  messageOf,
+  objectAt,
+} from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type Message, messageOf } from '../schema/message.ts'
-import type { Field, FieldType } from '../schema/parse-table.ts'
 
 const packages: { readonly [group: string]: string } = {
   admission: 'io.k8s.api.admissionregistration.v1',

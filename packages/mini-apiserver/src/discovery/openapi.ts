@@ -2,7 +2,7 @@
 // operations that it looks for (`fieldValidation` on PATCH says that the server checks fields).
 
 import { createHash } from 'node:crypto'
-import type { JsonObject } from '../json.ts'
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'

@@ -1,7 +1,7 @@
 // `/__faults`: GET lists the waiting rules, POST adds one or a list (JSON or the text form), DELETE clears them.
 
+import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, forbidden, methodNotAllowed } from '../api-status.ts'
-import { isObject, type JsonObject } from '../json.ts'
 import { decodeText } from '../request/decode-body.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { Answer } from '../verbs/answer.ts'

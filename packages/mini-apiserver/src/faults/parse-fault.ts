@@ -1,7 +1,7 @@
 // Fault rules as text, `stall,verb=watch,resource=services,after=5s`, and as JSON.
 
 import { parseGoDuration } from '@kubewire/kube-model'
-import type { JsonObject } from '../json.ts'
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { type FaultKind, isFaultKind } from './fault-kinds.ts'
 import type { FaultRule } from './faults.ts'
 

@@ -1,8 +1,8 @@
 // Faults of watch streams: each stands between the server's frames and the connection and passes, changes, repeats or
 // withholds them.
 
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
-import type { JsonObject } from '../json.ts'
 import { tooLargeVersion } from '../verbs/list.ts'
 import type { WatchFrame } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'

@@ -1,8 +1,7 @@
 // Requests for objects: finds the kind, checks the method, runs the verb.
 
-import { type ApiObject, storageKey } from '../api-object.ts'
+import { type ApiObject, forbiddenField, storageKey } from '@kubewire/kube-model/internal/api'
 import { internalError, invalid, methodNotAllowed, notFound, resourceNotFound } from '../api-status.ts'
-import { forbiddenField } from '../field-error.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { decodeBody } from '../request/decode-body.ts'
 import { parseListOptions } from '../request/list-options.ts'

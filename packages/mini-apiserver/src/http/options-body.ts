@@ -1,7 +1,7 @@
 // The optional body of a DELETE.
 
+import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
-import { isObject, type JsonObject } from '../json.ts'
 import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 

@@ -1,6 +1,6 @@
 // Stored objects as JSON text, made once per object: a changed object is sent to every watcher, and lists send all of them.
 
-import type { JsonObject } from '../json.ts'
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 
 const texts = new WeakMap<JsonObject, string>()
 

@@ -1,7 +1,6 @@
 // Objects as a `Table`, as `kubectl get` asks for them.
 
-import type { ApiObject } from '../api-object.ts'
-import type { JsonObject } from '../json.ts'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 
 /** What stands in each row beside the cells. */

@@ -2,10 +2,9 @@
 
 import type { OutgoingHttpHeaders } from 'node:http'
 import { gzipSync } from 'node:zlib'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { printYaml } from '@kubewire/kube-model/manifest'
-import type { ApiObject } from '../api-object.ts'
 import { notAcceptable } from '../api-status.ts'
-import type { JsonObject } from '../json.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { AnswerForm } from '../request/negotiate.ts'
 import type { Answer, AnswerHeaders } from '../verbs/answer.ts'

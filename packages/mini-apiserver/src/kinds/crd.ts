@@ -1,7 +1,15 @@
 // CustomResourceDefinition: completed and established at once; what it defines is served by `custom/`.
 
-import { type ApiObject, printTime } from '../api-object.ts'
-import { copyJson, type JsonObject, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import {
+  type ApiObject,
+  copyJson,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  printTime,
+  textAt,
+  textsAt,
+} from '@kubewire/kube-model/internal/api'
 import { type ApiKind, type Column, defineKind, nameColumn } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 

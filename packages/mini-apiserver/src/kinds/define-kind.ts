@@ -1,9 +1,8 @@
 // What a kind is to the server: its names, what may be done with it, how it is decoded, completed, checked and shown.
 // A built-in kind is one definition and one line in `registry.ts`; a CRD makes one at run time (`custom/`).
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import type { Json, JsonObject } from '../json.ts'
 import { type Decoded, decodeJson } from '../schema/decode-json.ts'
 import type { Tokens, User } from '../users.ts'
 import type { WriteContext } from './write-context.ts'

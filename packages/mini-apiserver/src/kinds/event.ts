@@ -1,11 +1,17 @@
 // Events of both groups: one collection, two views. Stored in the older form.
 
-import { type ApiObject, withoutUndefined } from '../api-object.ts'
+import {
+  type ApiObject,
+  invalidValue,
+  type JsonObject,
+  objectAt,
+  qualifiedNameProblem,
+  required,
+  textAt,
+  withoutUndefined,
+} from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import { invalidValue, required } from '../field-error.ts'
-import { type JsonObject, objectAt, textAt } from '../json.ts'
 import { type ApiKind, type Column, defineKind, printAge } from './define-kind.ts'
-import { qualifiedNameProblem } from './validate-meta.ts'
 
 // Older name, newer name; the others are called alike.
 const renamed: readonly (readonly [string, string])[] = [

@@ -1,9 +1,7 @@
 // Lease (coordination.k8s.io/v1), as leader elections use it.
 
-import type { ApiObject } from '../api-object.ts'
+import { type ApiObject, invalidValue, numberAt, objectAt, textAt } from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import { invalidValue } from '../field-error.ts'
-import { numberAt, objectAt, textAt } from '../json.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 
 function validateLease(lease: ApiObject): Cause[] {

@@ -1,9 +1,7 @@
 // Namespace: lives in two steps, ends by its `finalize` subresource.
 
-import type { ApiObject } from '../api-object.ts'
-import { copyJson, objectAt, textAt } from '../json.ts'
+import { type ApiObject, copyJson, dnsLabelProblem, objectAt, textAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, allVerbs, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
-import { dnsLabelProblem } from './validate-meta.ts'
 
 const phase = (object: ApiObject) => textAt(objectAt(object, 'status'), 'phase')
 

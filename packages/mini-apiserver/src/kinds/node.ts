@@ -1,7 +1,6 @@
 // Node: no namespace, keeps the status it is created with, begins with the not-ready taint.
 
-import type { ApiObject } from '../api-object.ts'
-import { objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import { type ApiObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, type Column, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
 
 const notReady = 'node.kubernetes.io/not-ready'

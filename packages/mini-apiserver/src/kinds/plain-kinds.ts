@@ -1,7 +1,7 @@
 // Kinds without rules of their own: kept and shown so that manifests made for a whole cluster load unchanged.
 
+import { pathSegmentProblem } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
-import { pathSegmentProblem } from './validate-meta.ts'
 
 const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
 

@@ -2,20 +2,24 @@
 // `pkg/apis/core/v1/defaults.go`). Deletion with grace is in `verbs/delete.ts`.
 
 import { deepEqual } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
-import type { Cause } from '../api-status.ts'
-import { duplicate, forbiddenField, invalidValue, required } from '../field-error.ts'
 import {
+  type ApiObject,
   copyJson,
+  dnsLabelProblem,
+  duplicate,
+  forbiddenField,
+  invalidValue,
   isObject,
   type Json,
   type JsonObject,
   numberAt,
   objectAt,
   objectsAt,
+  required,
   textAt,
   textsAt,
-} from '../json.ts'
+} from '@kubewire/kube-model/internal/api'
+import type { Cause } from '../api-status.ts'
 import {
   type ApiKind,
   ageColumn,
@@ -25,7 +29,6 @@ import {
   printAge,
   statusSubresource,
 } from './define-kind.ts'
-import { dnsLabelProblem } from './validate-meta.ts'
 
 /** Fills in a pod spec, in a Pod or in a template. */
 export function setPodSpecDefaults(spec: JsonObject): void {

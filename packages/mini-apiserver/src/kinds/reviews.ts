@@ -1,7 +1,6 @@
 // Questions about tokens and rights (authentication.k8s.io, authorization.k8s.io): answered, never stored.
 
-import type { ApiObject } from '../api-object.ts'
-import { isObject, type JsonObject, objectAt, textAt, textsAt } from '../json.ts'
+import { type ApiObject, isObject, type JsonObject, objectAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { mayReadPath, mayUseResource, type Tokens, type User } from '../users.ts'
 import { type ApiKind, defineKind, type KindDefinition } from './define-kind.ts'
 

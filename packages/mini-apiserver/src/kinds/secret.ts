@@ -1,10 +1,6 @@
-// Secret: plain text becomes data, types demand keys (kube-apiserver 1.37 `pkg/apis/core/validation`, Secret).
+// Secret: plain text becomes data (kube-apiserver 1.37 `pkg/apis/core/v1`).
 
-import type { ApiObject } from '../api-object.ts'
-import type { Cause } from '../api-status.ts'
-import { invalidValue, required, tooLong } from '../field-error.ts'
-import { type JsonObject, objectAt, textAt } from '../json.ts'
-import { dataKeyCauses, immutableCauses, maxDataBytes } from './config-map.ts'
+import { type ApiObject, objectAt, textAt, validateSecret } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 
 function setSecretDefaults(secret: ApiObject): void {
@@ -15,52 +11,6 @@ function setSecretDefaults(secret: ApiObject): void {
   }
   delete secret['stringData']
   secret['type'] ??= 'Opaque'
-}
-
-const requiredKeys: { readonly [type: string]: readonly string[] } = {
-  'kubernetes.io/tls': ['tls.crt', 'tls.key'],
-  'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
-  'kubernetes.io/dockercfg': ['.dockercfg'],
-  'kubernetes.io/ssh-auth': ['ssh-privatekey'],
-}
-
-function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): Cause[] {
-  const data = objectAt(secret, 'data')
-  const type = textAt(secret, 'type')
-  const causes = dataKeyCauses(data, 'data')
-  const bytes = Object.values(data).reduce<number>((sum, value) => sum + (String(value).length * 3) / 4, 0)
-  if (bytes > maxDataBytes) causes.push(tooLong('data', maxDataBytes))
-  for (const key of requiredKeys[type] ?? []) if (data[key] === undefined) causes.push(required(`data[${key}]`))
-  if (type === 'kubernetes.io/basic-auth' && data['username'] === undefined && data['password'] === undefined) {
-    causes.push(required('data[username]'), required('data[password]'))
-  }
-  causes.push(...dockerCauses(data))
-  if (type === 'kubernetes.io/service-account-token') {
-    const account = objectAt(secret.metadata, 'annotations')['kubernetes.io/service-account.name']
-    if (account === undefined) causes.push(required('metadata.annotations[kubernetes.io/service-account.name]'))
-  }
-  if (!old) return causes
-  if (type !== textAt(old, 'type')) causes.push(invalidValue('type', type, 'field is immutable'))
-  return [...causes, ...immutableCauses(secret, old, ['data'])]
-}
-
-// Docker's configuration must be JSON; what it holds is not shown.
-function dockerCauses(data: JsonObject): Cause[] {
-  return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
-    const value = data[key]
-    if (typeof value !== 'string') return []
-    const text = Buffer.from(value, 'base64').toString('utf8')
-    try {
-      JSON.parse(text)
-      return []
-    } catch {
-      const why =
-        text === ''
-          ? 'unexpected end of JSON input'
-          : `invalid character '${text.slice(0, 1)}' looking for beginning of value`
-      return [invalidValue(`data[${key}]`, '<secret contents redacted>', why)]
-    }
-  })
 }
 
 function secretWarnings(secret: ApiObject): string[] {

@@ -2,10 +2,18 @@
 // Source: kube-apiserver 1.37 `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
 
 import { familyOf } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
+import {
+  type ApiObject,
+  invalidValue,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  objectsAt,
+  required,
+  textAt,
+  textsAt,
+} from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import { invalidValue, required } from '../field-error.ts'
-import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
 import type { ServicePools, WriteContext } from './write-context.ts'
 
 type Family = 'IPv4' | 'IPv6'

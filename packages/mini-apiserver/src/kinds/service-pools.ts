@@ -1,8 +1,7 @@
 // Service addresses and node ports: which are taken follows from the stored Services, which are free is picked at random.
 
 import { type Cidr, cidrOf, contains, familyBits, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
-import { numberAt, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import { type ApiObject, numberAt, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import type { Storage } from '../storage/storage.ts'
 import type { ServicePools } from './write-context.ts'
 

@@ -1,37 +1,22 @@
-// Service: defaults and columns. Checks: `validate-service.ts`; addresses, ports and what a change of type takes away:
+// Service and its columns. Checks: kube-model's `api/`; addresses, ports and what a change of type takes away:
 // `service-allocation.ts`.
 // Source: kube-apiserver 1.37 `pkg/registry/core/service`, `pkg/apis/core/validation` (Service).
 
-import type { ApiObject } from '../api-object.ts'
-import { numberAt, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
+import {
+  type ApiObject,
+  dnsLabelProblem,
+  numberAt,
+  objectAt,
+  objectsAt,
+  serviceWarnings,
+  setServiceDefaults,
+  textAt,
+  textsAt,
+  validateService,
+  validateServiceStatus,
+} from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, type Column, defineKind, nameColumn } from './define-kind.ts'
 import { allocateService, dropUnneeded } from './service-allocation.ts'
-import { dnsLabelProblem } from './validate-meta.ts'
-import { serviceWarnings, validateService, validateServiceStatus } from './validate-service.ts'
-
-/** What the server fills in. */
-export function setServiceDefaults(service: ApiObject): void {
-  const spec = objectAt(service, 'spec')
-  service['spec'] = spec
-  spec['type'] ||= 'ClusterIP'
-  spec['sessionAffinity'] ||= 'None'
-  if (spec['sessionAffinity'] === 'None') delete spec['sessionAffinityConfig']
-  if (spec['sessionAffinity'] === 'ClientIP') {
-    const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds')
-    spec['sessionAffinityConfig'] = { clientIP: { timeoutSeconds: timeout ?? 10800 } }
-  }
-  for (const port of objectsAt(spec, 'ports')) {
-    port['protocol'] ||= 'TCP'
-    if (port['targetPort'] === undefined || port['targetPort'] === 0 || port['targetPort'] === '') {
-      port['targetPort'] = port['port'] ?? 0
-    }
-  }
-  if (spec['type'] === 'ExternalName') return
-  spec['internalTrafficPolicy'] ??= 'Cluster'
-  const isExternal = spec['type'] === 'NodePort' || spec['type'] === 'LoadBalancer'
-  if (isExternal || textsAt(spec, 'externalIPs').length > 0) spec['externalTrafficPolicy'] ||= 'Cluster'
-  if (spec['type'] === 'LoadBalancer') spec['allocateLoadBalancerNodePorts'] ??= true
-}
 
 // COMPAT: the mode of an address is filled in when the *body* says that the Service is a load balancer.
 function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, sent: ApiObject): void {

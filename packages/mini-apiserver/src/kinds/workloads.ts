@@ -1,10 +1,16 @@
 // Deployments and their company: stored, shown and scaled; nothing runs them.
 
 import { type LabelSelector, matchesSelector, printSelector, selectorOf } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
+import {
+  type ApiObject,
+  isObject,
+  numberAt,
+  objectAt,
+  objectsAt,
+  required,
+  textAt,
+} from '@kubewire/kube-model/internal/api'
 import type { Cause } from '../api-status.ts'
-import { required } from '../field-error.ts'
-import { isObject, numberAt, objectAt, objectsAt, textAt } from '../json.ts'
 import {
   type ApiKind,
   ageColumn,

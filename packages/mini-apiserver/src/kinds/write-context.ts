@@ -1,6 +1,6 @@
 // What the rules of a kind may ask of the server while an object is written.
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 
 /** Where Service addresses and node ports come from. */
 export interface ServicePools {

@@ -1,7 +1,14 @@
 // The object side of an apply: merging a configuration into the live object and taking out what nobody wants any more.
 
-import { copyJson, isObject, type Json, type JsonObject, setKey } from '../json.ts'
-import type { Field, FieldType } from '../schema/parse-table.ts'
+import {
+  copyJson,
+  type Field,
+  type FieldType,
+  isObject,
+  type Json,
+  type JsonObject,
+  setKey,
+} from '@kubewire/kube-model/internal/api'
 import {
   type FieldPath,
   fieldOf,

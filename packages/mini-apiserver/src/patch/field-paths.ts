@@ -1,9 +1,14 @@
 // The fields of an object as paths, in the terms of managed fields: `f:name` of a field or map key, `k:{…}` of a list
 // element with keys, `v:…` of a set's value. Which lists have keys comes from the field tables.
 
-import { isObject, type Json, type JsonObject } from '../json.ts'
-import { messageOf } from '../schema/message.ts'
-import type { Field, FieldType } from '../schema/parse-table.ts'
+import {
+  type Field,
+  type FieldType,
+  isObject,
+  type Json,
+  type JsonObject,
+  messageOf,
+} from '@kubewire/kube-model/internal/api'
 
 /** Path elements joined by a character that no element holds. */
 export type FieldPath = string

@@ -1,6 +1,6 @@
 // Sets of field paths and their JSON form, `fieldsV1`: nested objects in which `.` marks a node that is a member itself.
 
-import { isObject, type JsonObject } from '../json.ts'
+import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { childPath, type FieldPath, pathElements } from './field-paths.ts'
 
 /** The JSON form of a set, keys sorted. */

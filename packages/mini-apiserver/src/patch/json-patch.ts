@@ -1,7 +1,7 @@
 // RFC 6902 JSON patch. The input is never changed.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { copyJson, isObject, type Json, setKey } from '../json.ts'
+import { copyJson, isObject, type Json, setKey } from '@kubewire/kube-model/internal/api'
 
 /** An operation that cannot be applied; the API answers 422 for all of them. */
 export class JsonPatchError extends Error {

@@ -1,7 +1,7 @@
 // The annotation that client-side `kubectl apply` compares with. Who goes over to server-side apply may come back: kubectl's
 // own applies keep it up to date, where it is. Source: apimachinery 0.37 `managedfields/lastappliedupdater.go`.
 
-import { isObject, type Json, type JsonObject } from '../json.ts'
+import { isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 

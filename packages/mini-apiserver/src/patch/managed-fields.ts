@@ -1,11 +1,16 @@
 // Who owns which field (`metadata.managedFields`): what a plain write and what an apply do to it.
 // Rules: structured-merge-diff `merge/update.go`, apiserver `managedfields`.
 
-import { type ApiObject, printTime } from '../api-object.ts'
-import { isObject, type JsonObject, textAt } from '../json.ts'
+import {
+  type ApiObject,
+  type FieldType,
+  isObject,
+  type JsonObject,
+  printTime,
+  textAt,
+} from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { FieldType } from '../schema/parse-table.ts'
 import { type FieldPath, type FieldPaths, fieldPaths, isBelow, untyped } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
 

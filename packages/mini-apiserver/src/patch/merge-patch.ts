@@ -1,6 +1,6 @@
 // RFC 7386 JSON merge patch: objects are merged, `null` removes, everything else replaces.
 
-import { copyJson, isObject, type Json, type JsonObject, setKey } from '../json.ts'
+import { copyJson, isObject, type Json, type JsonObject, setKey } from '@kubewire/kube-model/internal/api'
 
 /** The target with the patch merged in; neither is changed. */
 export function mergePatch(target: Json | undefined, patch: Json): Json {

@@ -2,9 +2,16 @@
 // Rules: apimachinery `pkg/util/strategicpatch` and the design text it names.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { copyJson, isObject, type Json, type JsonObject, setKey } from '../json.ts'
-import { messageOf } from '../schema/message.ts'
-import type { Field, FieldType } from '../schema/parse-table.ts'
+import {
+  copyJson,
+  type Field,
+  type FieldType,
+  isObject,
+  type Json,
+  type JsonObject,
+  messageOf,
+  setKey,
+} from '@kubewire/kube-model/internal/api'
 
 /** A patch that the rules do not allow. */
 export class StrategicPatchError extends Error {

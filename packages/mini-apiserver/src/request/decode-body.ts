@@ -1,8 +1,8 @@
 // Request body → an object of a kind: media type, JSON, YAML or protobuf, unknown and repeated fields.
 
+import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
 import { type ApiStatusError, badRequest, unsupportedMediaType } from '../api-status.ts'
-import { isObject, type JsonObject, textAt } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { type Decoded, DecodeError } from '../schema/decode-json.ts'
 import { duplicateFields } from '../schema/duplicate-fields.ts'

@@ -1,6 +1,6 @@
 // Field selectors: a few fields per kind, compared with `=`, `==` and `!=` (apimachinery `fields.ParseSelector`).
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 

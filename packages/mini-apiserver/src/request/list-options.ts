@@ -1,7 +1,7 @@
 // Query parameters of lists and watches, and which of them may stand together (apimachinery `ListOptions`).
 
+import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
 import { badRequest, type Cause, internalError, invalid } from '../api-status.ts'
-import { forbiddenField, notSupported } from '../field-error.ts'
 
 /** What a list or watch asks for. */
 export interface ListOptions {

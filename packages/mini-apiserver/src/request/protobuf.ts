@@ -1,11 +1,17 @@
 // Protobuf bodies as client-go writes them: four magic bytes, an envelope (`runtime.Unknown`), then the object by the
 // field numbers of the tables. Decoding only: answers are always JSON.
 
+import {
+  type Field,
+  type FieldType,
+  isObject,
+  type Json,
+  type JsonObject,
+  type Message,
+  messageOf,
+} from '@kubewire/kube-model/internal/api'
 import protobuf from 'protobufjs/minimal.js'
-import { isObject, type Json, type JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type Message, messageOf } from '../schema/message.ts'
-import type { Field, FieldType } from '../schema/parse-table.ts'
 
 type Reader = protobuf.Reader
 

@@ -1,8 +1,7 @@
 // Query parameters (and, for deletions, the body) that steer a write.
 
+import { forbiddenField, type JsonObject, notSupported, required } from '@kubewire/kube-model/internal/api'
 import { badRequest, type Cause, invalid } from '../api-status.ts'
-import { forbiddenField, notSupported, required } from '../field-error.ts'
-import type { JsonObject } from '../json.ts'
 import { isTrue } from './list-options.ts'
 
 /** How a write is to be done. */

@@ -1,5 +1,5 @@
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expect, it } from 'vitest'
-import type { JsonObject } from '../json.ts'
 import { checkShape } from './check-shape.ts'
 
 it.each<readonly [name: string, type: string, value: JsonObject, misfits: readonly string[]]>([

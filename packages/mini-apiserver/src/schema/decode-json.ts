@@ -1,9 +1,16 @@
 // JSON → an object in the shape of its type, as Go's decoder and encoder would leave it: known fields only, in table
 // order, empty optional ones left out, always-written ones filled in. What does not fit is an error or a warning.
 
-import { isObject, type Json, type JsonObject, setKey } from '../json.ts'
-import { type Message, messageOf } from './message.ts'
-import type { Field, FieldType } from './parse-table.ts'
+import {
+  type Field,
+  type FieldType,
+  isObject,
+  type Json,
+  type JsonObject,
+  type Message,
+  messageOf,
+  setKey,
+} from '@kubewire/kube-model/internal/api'
 
 /** Raised where a value has the wrong type; the caller words it as a 400. */
 export class DecodeError extends Error {

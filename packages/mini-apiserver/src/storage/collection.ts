@@ -1,7 +1,6 @@
 // The objects of one resource and their recent history. One writer (the verbs); readers get frozen objects.
 
-import { type ApiObject, keyOfObject } from '../api-object.ts'
-import { freezeJson } from '../json.ts'
+import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/internal/api'
 import { createSortedObjects } from './sorted-objects.ts'
 
 /** One change. `after` is absent for a deletion, `before` for a creation. */

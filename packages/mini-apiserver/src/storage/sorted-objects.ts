@@ -1,6 +1,6 @@
 // Objects in key order, kept so while they come and go: lists of a large cluster must not sort it each time.
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 
 /** A list that stays in order. Keys compare by code units, as etcd's do by bytes for the letters that names may have. */
 export interface SortedObjects {

@@ -1,6 +1,6 @@
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { ApiObject } from '../api-object.ts'
 import { createStorage } from './storage.ts'
 
 const object = (name: string, data = '1'): ApiObject => ({

@@ -1,7 +1,7 @@
 // All collections and the one counter of resource versions. Knows nothing of kinds: what may be written is decided by
 // the verbs before they come here.
 
-import { type ApiObject, keyOfObject } from '../api-object.ts'
+import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
 import { type Change, type Collection, createCollection, type WritableCollection } from './collection.ts'
 
 /** The server's objects. Versions are numbers here and decimal text on the wire. */

@@ -1,8 +1,15 @@
 // `pods/x/binding` and `bindings`: puts a pod on a node.
 
-import { printTime } from '../api-object.ts'
+import {
+  copyJson,
+  isObject,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  printTime,
+  textAt,
+} from '@kubewire/kube-model/internal/api'
 import { badRequest, conflict } from '../api-status.ts'
-import { copyJson, isObject, type JsonObject, objectAt, objectsAt, textAt } from '../json.ts'
 import { requireObject } from '../verbs/require-object.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'

@@ -1,6 +1,6 @@
 // `pods/x/eviction`: a deletion that asks first; nobody objects here.
 
-import { objectAt } from '../json.ts'
+import { objectAt } from '@kubewire/kube-model/internal/api'
 import { parseDeleteOptions } from '../request/write-options.ts'
 import { deleteObject } from '../verbs/delete.ts'
 import { requireObject } from '../verbs/require-object.ts'

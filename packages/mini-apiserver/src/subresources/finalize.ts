@@ -1,7 +1,6 @@
 // `namespaces/x/finalize`: the last step of a namespace's life.
 
-import { keyOfObject } from '../api-object.ts'
-import { copyJson, objectAt } from '../json.ts'
+import { copyJson, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import { decodeBody } from '../request/decode-body.ts'
 import { requireName } from '../verbs/create.ts'
 import { requireObject } from '../verbs/require-object.ts'

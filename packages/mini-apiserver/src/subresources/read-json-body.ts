@@ -1,7 +1,7 @@
 // The body of a subresource that is no kind of its own.
 
+import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, unsupportedMediaType } from '../api-status.ts'
-import { isObject, type JsonObject } from '../json.ts'
 import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 import type { ApiRequest } from '../request/request.ts'

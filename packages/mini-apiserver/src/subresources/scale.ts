@@ -1,10 +1,16 @@
 // `scale`: the replicas of a workload as a document of its own (autoscaling/v1 Scale).
 
 import { type LabelSelector, printSelector, selectorOf } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
+import {
+  type ApiObject,
+  copyJson,
+  isObject,
+  type Json,
+  type JsonObject,
+  numberAt,
+  objectAt,
+} from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
-import type { Json } from '../json.ts'
-import { copyJson, isObject, type JsonObject, numberAt, objectAt } from '../json.ts'
 import { applyJsonPatch } from '../patch/json-patch.ts'
 import { mergePatch } from '../patch/merge-patch.ts'
 import { decodeText } from '../request/decode-body.ts'

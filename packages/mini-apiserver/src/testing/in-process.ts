@@ -1,9 +1,9 @@
 // A server without sockets for this package's tests: requests in, answers and frames out, on a clock that stands still.
 
+import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { createManualClock, type ManualClock } from '../clock.ts'
 import { createState, type StateOptions } from '../create-state.ts'
 import { handleRequest } from '../http/handle-request.ts'
-import type { JsonObject } from '../json.ts'
 import type { ServerState } from '../server-state.ts'
 import { admin } from '../users.ts'
 import type { Answer } from '../verbs/answer.ts'

@@ -1,7 +1,6 @@
 // What a handler answers, before it is written to a connection.
 
-import type { ApiObject } from '../api-object.ts'
-import type { JsonObject } from '../json.ts'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ObjectList } from './list.ts'
 import type { WatchSink } from './watch.ts'

@@ -1,9 +1,15 @@
 // Server-side apply: what the configuration says, minus what its manager said before and says no more, unless someone
 // else owns it; a conflict when it would change what another manager owns (structured-merge-diff `Updater.Apply`).
 
-import { type ApiObject, printTime, storageKey } from '../api-object.ts'
+import {
+  type ApiObject,
+  isObject,
+  type JsonObject,
+  printTime,
+  storageKey,
+  textAt,
+} from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, badRequest, internalError } from '../api-status.ts'
-import { isObject, type JsonObject, textAt } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { mergeConfiguration, withoutPaths } from '../patch/apply-merge.ts'

@@ -1,7 +1,15 @@
 // Creating an object: identity, preparation, defaults, checks, addresses, storing. Every other way in (PUT of an absent
 // Service, apply, manifests) ends here.
 
-import { type ApiObject, keyOfObject, printTime } from '../api-object.ts'
+import {
+  type ApiObject,
+  copyJson,
+  type JsonObject,
+  keyOfObject,
+  printTime,
+  textAt,
+  validateMeta,
+} from '@kubewire/kube-model/internal/api'
 import {
   type ApiStatusError,
   alreadyExists,
@@ -12,9 +20,7 @@ import {
   notFound,
 } from '../api-status.ts'
 import { createCustomKinds } from '../custom/define-custom-kinds.ts'
-import { copyJson, type JsonObject, textAt } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { validateMeta } from '../kinds/validate-meta.ts'
 import { ownAllFields } from '../patch/managed-fields.ts'
 import { makeName, makeUid, type ServerState, writeContext } from '../server-state.ts'
 

@@ -1,10 +1,9 @@
 // Deleting objects: preconditions, grace, finalizers, namespaces.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { type ApiObject, keyOfObject, printTime } from '../api-object.ts'
+import { type ApiObject, copyJson, type JsonObject, keyOfObject, printTime } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, forbidden, resourceDetails } from '../api-status.ts'
 import { removeCustomKinds } from '../custom/define-custom-kinds.ts'
-import { copyJson, type JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { DeleteOptions } from '../request/write-options.ts'
 import type { ServerState } from '../server-state.ts'

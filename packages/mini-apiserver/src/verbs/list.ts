@@ -1,8 +1,7 @@
 // Lists: which version they show, pages, tokens (reference of the wire: lists, history and compaction).
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, expired } from '../api-status.ts'
-import type { JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { ListOptions } from '../request/list-options.ts'

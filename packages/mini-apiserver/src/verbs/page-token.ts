@@ -1,7 +1,7 @@
 // Page tokens: base64url of `{"v":"meta.k8s.io/v1","rv":256,"start":"c2\u0000"}` (apiserver `storage/continue.go`).
 
+import { isObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
-import { isObject } from '../json.ts'
 
 /** Where the next page begins: the version of the list (−1: whatever is there now) and the first key. */
 export interface PageToken {

@@ -1,9 +1,8 @@
 // PATCH: the four patch types, each a function from the current object to the wanted one; then an ordinary update.
 
+import { type ApiObject, isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
-import type { ApiObject } from '../api-object.ts'
 import { ApiStatusError, badRequest, internalError, invalid, unsupportedMediaType } from '../api-status.ts'
-import { isObject, type Json, type JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { applyJsonPatch, JsonPatchError, maxOperations } from '../patch/json-patch.ts'
 import { mergePatch } from '../patch/merge-patch.ts'

@@ -1,6 +1,6 @@
 // The object that a path names.
 
-import { type ApiObject, storageKey } from '../api-object.ts'
+import { type ApiObject, storageKey } from '@kubewire/kube-model/internal/api'
 import { notFound } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'

@@ -1,7 +1,7 @@
 // Which objects of a kind a request means: namespace, name, labels, fields.
 
 import { matchesSelector, type Selector } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { type FieldRequirement, matchesFields, parseFieldSelector } from '../request/field-selector.ts'
 import { parseLabelSelector } from '../request/label-selector.ts'

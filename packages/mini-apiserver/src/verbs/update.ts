@@ -2,12 +2,16 @@
 // end here, too.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { type ApiObject, keyOfObject } from '../api-object.ts'
+import {
+  type ApiObject,
+  copyJson,
+  type JsonObject,
+  keyOfObject,
+  validateMetaUpdate,
+} from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, conflict, internalError, invalid, missingVersion } from '../api-status.ts'
 import { createCustomKinds } from '../custom/define-custom-kinds.ts'
-import { copyJson, type JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { validateMetaUpdate } from '../kinds/validate-meta.ts'
 import { type FieldOwner, ownChangedFields, parseOwners } from '../patch/managed-fields.ts'
 import { type ServerState, writeContext } from '../server-state.ts'
 import { inOrder, namespaceMismatch, type WriteRequest } from './create.ts'

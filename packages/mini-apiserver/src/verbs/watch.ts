@@ -1,9 +1,8 @@
 // Watches: where they start, which changes they show, bookmarks, and how they end (reference of the wire: watches).
 // Writes frames into a sink; knows no sockets.
 
-import type { ApiObject } from '../api-object.ts'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { type ApiStatusError, expired } from '../api-status.ts'
-import type { JsonObject } from '../json.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { ListOptions } from '../request/list-options.ts'

@@ -1,18 +1,42 @@
-// Checks of a Service in the order and words of the original.
+// Defaults and checks of a Service in the order and words of the original.
 // Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService, ValidateServiceClusterIPsRelatedFields).
 
-import { parseCidr, parseIp, parseIpSloppy } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
-import type { Cause } from '../api-status.ts'
-import { duplicate, forbiddenField, invalidValue, notSupported, required } from '../field-error.ts'
-import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from '../json.ts'
-import { specialAddressProblem } from './endpoint-slice.ts'
+import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'
+import type { ApiObject } from './api-object.ts'
+import type { Cause } from './field-error.ts'
+import { duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
+import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, labelCauses, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
+import { specialAddressProblem } from './validate-slice.ts'
 
 const protocols = ['SCTP', 'TCP', 'UDP']
 const types = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const ipRule = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
 const portRule = 'must be between 1 and 65535, inclusive'
+
+/** What the server fills in. */
+export function setServiceDefaults(service: ApiObject): void {
+  const spec = objectAt(service, 'spec')
+  service['spec'] = spec
+  spec['type'] ||= 'ClusterIP'
+  spec['sessionAffinity'] ||= 'None'
+  if (spec['sessionAffinity'] === 'None') delete spec['sessionAffinityConfig']
+  if (spec['sessionAffinity'] === 'ClientIP') {
+    const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds')
+    spec['sessionAffinityConfig'] = { clientIP: { timeoutSeconds: timeout ?? 10800 } }
+  }
+  for (const port of objectsAt(spec, 'ports')) {
+    port['protocol'] ||= 'TCP'
+    if (port['targetPort'] === undefined || port['targetPort'] === 0 || port['targetPort'] === '') {
+      port['targetPort'] = port['port'] ?? 0
+    }
+  }
+  if (spec['type'] === 'ExternalName') return
+  spec['internalTrafficPolicy'] ??= 'Cluster'
+  const isExternal = spec['type'] === 'NodePort' || spec['type'] === 'LoadBalancer'
+  if (isExternal || textsAt(spec, 'externalIPs').length > 0) spec['externalTrafficPolicy'] ||= 'Cluster'
+  if (spec['type'] === 'LoadBalancer') spec['allocateLoadBalancerNodePorts'] ??= true
+}
 
 /** Causes for a complete Service. */
 export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): Cause[] {

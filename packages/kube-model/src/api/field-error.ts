@@ -1,7 +1,13 @@
 // Causes of a 422 in the words of apimachinery `field.Error`.
 
-import type { Cause } from './api-status.ts'
 import type { Json } from './json.ts'
+
+/** One entry of `details.causes`: a field that is wrong. */
+export interface Cause {
+  readonly reason?: string
+  readonly message: string
+  readonly field: string
+}
 
 /** A value that must be there is not. */
 export function required(field: string, detail: string = ''): Cause {

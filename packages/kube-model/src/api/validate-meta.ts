@@ -1,11 +1,16 @@
 // Checks of `metadata` that all kinds share (apimachinery `validation/objectmeta.go`).
 
-import { isLabelKey, isLabelValue } from '@kubewire/kube-model'
-import type { ApiObject } from '../api-object.ts'
-import type { Cause } from '../api-status.ts'
-import { forbiddenField, invalidValue, required } from '../field-error.ts'
-import { textAt } from '../json.ts'
-import type { ApiKind } from './define-kind.ts'
+import { isLabelKey, isLabelValue } from '../labels.ts'
+import type { ApiObject } from './api-object.ts'
+import type { Cause } from './field-error.ts'
+import { forbiddenField, invalidValue, required } from './field-error.ts'
+import { textAt } from './json.ts'
+
+/** What the checks need to know of a kind. */
+interface NamedKind {
+  readonly rules: { readonly validateName?: (name: string) => string | undefined }
+  readonly isCustom: boolean
+}
 
 const subdomainRule =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
@@ -41,7 +46,7 @@ export function pathSegmentProblem(text: string): string | undefined {
 }
 
 /** Causes for a new object's metadata. */
-export function validateMeta(object: ApiObject, kind: Pick<ApiKind, 'rules' | 'isCustom'>): Cause[] {
+export function validateMeta(object: ApiObject, kind: NamedKind): Cause[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
   const causes: Cause[] = []
   if (name === '') causes.push(required('metadata.name', 'name or generateName is required'))
@@ -95,7 +100,7 @@ function ownerCauses({ metadata }: ApiObject): Cause[] {
 }
 
 /** Causes for a change of metadata. */
-export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: ApiKind): Cause[] {
+export function validateMetaUpdate(object: ApiObject, old: ApiObject, kind: NamedKind): Cause[] {
   const causes: Cause[] = []
   const before = old.metadata.finalizers ?? []
   const added = (object.metadata.finalizers ?? []).filter((finalizer) => !before.includes(finalizer))

@@ -1,0 +1,34 @@
+// The field tables and checks of an API server, for mini-apiserver and for those who read objects without a server.
+// Not covered by the compatibility promise.
+
+export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } from './api-object.ts'
+export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
+export { type CheckedShape, checkShape, type Misfit, type UnknownField } from './check-shape.ts'
+export { type Cause, duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
+export {
+  copyJson,
+  freezeJson,
+  isObject,
+  type Json,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  objectsAt,
+  setKey,
+  textAt,
+  textsAt,
+} from './json.ts'
+export { type Message, messageOf } from './message.ts'
+export type { Field, FieldType } from './parse-table.ts'
+export { validateConfigMap, validateSecret } from './validate-data.ts'
+export { classAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
+export {
+  dnsLabelProblem,
+  pathSegmentProblem,
+  qualifiedNameProblem,
+  subdomainProblem,
+  validateMeta,
+  validateMetaUpdate,
+} from './validate-meta.ts'
+export { serviceWarnings, setServiceDefaults, validateService, validateServiceStatus } from './validate-service.ts'
+export { setSliceDefaults, specialAddressProblem, validateSlice } from './validate-slice.ts'
