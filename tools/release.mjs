@@ -1,11 +1,12 @@
 // `npm run release -- REGISTRY`: builds the three images, and pushes them with Helm charts that name them. The release
 // workflows run it too. Plain Node without dependencies, so a fresh clone needs no installation.
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { archiveOf, findArchives, otherArchives } from './release/archives.mjs'
 import { architecturesInUse, planRelease } from './release/plan-release.mjs'
 import { Registry } from './release/registry.mjs'
 import { capture, requirePrograms, run } from './release/run.mjs'
@@ -20,6 +21,7 @@ const usage = `usage: npm run release -- REGISTRY [flags]     such as registry.e
   --label KEY=VALUE  a label for the images; repeatable
   --build-to DIR     only build, and save the images as DIR/DAEMON-ARCH.tar
   --from DIR         push the images that --build-to saved, instead of building
+  --flat             push each chart to REGISTRY/DAEMON-chart, for a registry that allows two path parts, such as Docker Hub
   --plain-http       the registry has no TLS`
 
 const options = {
@@ -29,6 +31,7 @@ const options = {
   label: { type: 'string', multiple: true, default: [] },
   'build-to': { type: 'string' },
   from: { type: 'string' },
+  flat: { type: 'boolean', default: false },
   'plain-http': { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 }
@@ -70,10 +73,15 @@ function main() {
 
 function publish(name, flags) {
   requirePrograms(['skopeo', 'helm'])
-  const registry = new Registry(name, flags['plain-http'])
+  const registry = new Registry(name, { isPlainHttp: flags['plain-http'], isFlat: flags.flat })
   const published = new Map(daemons.map((daemon) => [daemon, registry.published(daemon, version)]))
   const { tag, movingTag, chartVersion } = planRelease(version, flags.rebuild, [...published.values()])
 
+  if (flags.from !== undefined) {
+    const allowed = flags.arch ?? supportedArchitectures
+    for (const file of otherArchives(givenPath(flags.from), daemons, allowed))
+      console.error(`skipping ${file}: its name is not DAEMON-ARCH.tar for ${allowed.join(' or ')}`)
+  }
   const unpushed = daemons.filter((daemon) => !published.get(daemon).imageTags.includes(tag))
   const archives = new Map()
   for (const daemon of unpushed) {
@@ -86,16 +94,17 @@ function publish(name, flags) {
   for (const daemon of daemons) {
     registry.addTag(daemon, tag, movingTag)
     if (published.get(daemon).newestChart?.appVersion === tag) continue
-    const chart = stageChart(daemon, scratch, { registry: name, tag, chartVersion })
+    const chartName = registry.chartName(daemon)
+    const chart = stageChart(daemon, scratch, { registry: name, tag, chartVersion, chartName })
     capture('helm', ['package', chart, '--destination', scratch])
-    registry.pushChart(join(scratch, `${daemon}-${chartVersion}.tgz`))
+    registry.pushChart(join(scratch, `${chartName}-${chartVersion}.tgz`))
   }
 
   console.log()
   for (const daemon of daemons) {
     const note = archives.has(daemon) ? '' : ' (was there already, and is unchanged; --rebuild pushes a new build)'
     console.log(`image ${name}/${daemon}:${tag} for ${registry.architectures(daemon, tag).join(' and ')}${note}`)
-    console.log(`chart oci://${name}/charts/${daemon} --version ${chartVersion}`)
+    console.log(`chart oci://${registry.chart(daemon)} --version ${chartVersion}`)
   }
 }
 
@@ -108,21 +117,7 @@ function provideArchives(daemon, needed, flags) {
   if (needed.length > 1) requirePrograms(['buildah'])
   if (flags.from === undefined)
     return buildImage(daemon, needed.length > 0 ? needed : [ownArchitecture], scratch, flags)
-
-  const directory = givenPath(flags.from)
-  const saved = (flags.arch ?? supportedArchitectures).filter((arch) => existsSync(archiveOf(daemon, arch, directory)))
-  const missing = needed.find((arch) => !saved.includes(arch))
-  if (missing !== undefined)
-    throw new Error(
-      `${archiveOf(daemon, missing, directory)} is missing. If no node needs ${missing}, name only the others with --arch.`,
-    )
-  if (saved.length === 0) throw new Error(`${directory} has no ${daemon}-ARCH.tar`)
-  return saved.map((arch) => {
-    const file = archiveOf(daemon, arch, directory)
-    const { architecture } = JSON.parse(capture('skopeo', ['inspect', '--config', `docker-archive:${file}`]))
-    if (architecture !== arch) throw new Error(`${file} holds an image for ${architecture}`)
-    return file
-  })
+  return findArchives(daemon, givenPath(flags.from), { version, needed, allowed: flags.arch ?? supportedArchitectures })
 }
 
 /**
@@ -144,11 +139,6 @@ function buildImage(daemon, architectures, directory, { builder, label: labels }
     run(builder, builder === 'buildah' ? ['push', image, `docker-archive:${file}`] : ['save', '--output', file, image])
     return file
   })
-}
-
-/** @param {string} daemon @param {string} arch @param {string} directory */
-function archiveOf(daemon, arch, directory) {
-  return join(directory, `${daemon}-${arch}.tar`)
 }
 
 /** npm starts a script in the checkout, wherever it was called. */

@@ -32,7 +32,10 @@ jobs:
       - name: Start each image
         run: |
           start() { docker run --rm --read-only --security-opt no-new-privileges --cap-drop ALL --cap-add NET_BIND_SERVICE "$@"; }
-          start "coredns-ts:$ARCH" -version
+          # Docker lets every user bind low ports unless told otherwise. Without a Corefile, the server answers any name.
+          dns=$(start --detach --sysctl net.ipv4.ip_unprivileged_port_start=1024 --publish 127.0.0.1:1053:53/udp "coredns-ts:$ARCH")
+          timeout 30 sh -c 'until dig @127.0.0.1 -p 1053 +time=1 example.org | grep NOERROR; do sleep 1; done'
+          docker stop "$dns"
           start "kube-proxy-ts:$ARCH" --version
           start --entrypoint nft "kube-proxy-ts:$ARCH" --version
           start "ingress-ts:$ARCH" /nginx-ingress-controller --version

@@ -16,7 +16,7 @@ RUN apt-get update \
 WORKDIR /rootfs
 RUN mkdir -p usr/bin usr/lib usr/lib64 var/lib/dpkg/status.d dev proc run sys && mkdir -m 1777 tmp \
     && ln -s usr/bin usr/lib usr/lib64 . \
-    && programs='/usr/local/bin/node /usr/bin/sh /usr/bin/env /usr/bin/readlink /usr/bin/true' \
+    && programs='/usr/local/bin/node /usr/bin/sh /usr/bin/env /usr/bin/readlink /usr/bin/true /usr/sbin/setcap' \
     # koffi needs the C++ library, and Node may not.
     && libraries=$(ldd $programs /usr/bin/setpriv /usr/lib/*/libstdc++.so.6 | grep -o '/[^ :]*\.so[^ :]*' | sort -u) \
     && for file in $programs $libraries /etc/ssl/certs/ca-certificates.crt /etc/passwd /etc/group /etc/nsswitch.conf /etc/os-release; do \
@@ -24,14 +24,15 @@ RUN mkdir -p usr/bin usr/lib usr/lib64 var/lib/dpkg/status.d dev proc run sys &&
     # Vulnerability scanners read these, as in a distroless image.
     && for package in $(dpkg -S $(realpath $programs $libraries /usr/bin/setpriv) 2>/dev/null | sed -n 's/^\([^ :]*\):.*/\1/p' | sort -u); do \
         dpkg -s "$package" > "var/lib/dpkg/status.d/$package"; done
-# Lets a non-root user bind ports below 1024: see deploy/launch.
-RUN install -D -t usr/local/libexec /usr/bin/sh /usr/bin/setpriv \
-    && setcap cap_net_bind_service=+p usr/local/libexec/sh cap_net_bind_service=+p usr/local/libexec/setpriv
+RUN install -D -t usr/local/libexec /usr/bin/sh /usr/bin/setpriv
 # OpenShift's Pod finds the program on PATH.
 RUN ln -s /opt/coredns-ts/launch coredns && ln -s /opt/coredns-ts/launch usr/bin/coredns
 
 FROM scratch
 COPY --from=runtime /rootfs/ /
+# Lets a non-root user bind ports below 1024: see deploy/launch. It comes after COPY, in which kaniko and Docker's classic
+# builder drop file capabilities.
+RUN /usr/sbin/setcap cap_net_bind_service=+p /usr/local/libexec/sh cap_net_bind_service=+p /usr/local/libexec/setpriv
 COPY --from=build /out/ /opt/coredns-ts/
 # On a node with few free cores, V8's default of four background threads keeps the thread that answers waiting.
 ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4 --v8-pool-size=1"
@@ -40,4 +41,5 @@ ENV PATH=/usr/local/bin:/usr/bin NODE_OPTIONS="--max-semi-space-size=4 --v8-pool
 ENV KUBEWIRE_V8_FLAGS="--no-memory-reducer --initial-old-space-size=48"
 USER 65534:65534
 EXPOSE 53/udp 53/tcp
+LABEL kubewire.version=0.3.0
 ENTRYPOINT ["/coredns"]

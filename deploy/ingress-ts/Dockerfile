@@ -38,8 +38,6 @@ RUN ln -s /opt/ingress-ts/launch /nginx-ingress-controller && ln -s /opt/ingress
     && printf '#!/bin/sh\nexec /nginx-ingress-controller dbg "$@"\n' > /dbg && chmod 755 /dbg \
     # ingress-nginx's manifests choose their own user and mount nothing, so any user may write here.
     && install -d -m 1777 /run/ingress-ts /tmp/nginx /etc/ingress-controller/geoip \
-    # Debian's nginx creates these at every start, which fails on a read-only root.
-    && mkdir -p /var/lib/nginx/uwsgi /var/lib/nginx/scgi \
     # Paths that ingress-nginx's manifests, ConfigMaps and troubleshooting guides use.
     && ln -sf /run/ingress-ts/nginx.conf /etc/nginx/nginx.conf \
     && ln -s /usr/lib/*/libmimalloc.so.3 /usr/local/lib/libmimalloc.so \
@@ -50,5 +48,6 @@ COPY --from=build /out/ /opt/ingress-ts/
 ENV NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
 USER www-data
 EXPOSE 80 443
+LABEL kubewire.version=0.3.0
 ENTRYPOINT ["/usr/bin/dumb-init", "--"]
 CMD ["/nginx-ingress-controller"]

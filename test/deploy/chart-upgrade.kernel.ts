@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { hasHelm, root } from './render-chart.ts'
 
-const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9']
+const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9', '5ae877ea']
 const git = (...args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' })
 const hasHistory = releases.every((commit) => git('cat-file', '-e', commit).status === 0)
 

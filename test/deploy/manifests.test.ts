@@ -95,10 +95,13 @@ describe('the Dockerfiles', () => {
   const read = (daemon: string): string => readFileSync(join(root, 'deploy', daemon, 'Dockerfile'), 'utf8')
 
   it.each([
-    ['coredns-ts', ['usr/local/libexec/sh', 'usr/local/libexec/setpriv']],
+    ['coredns-ts', ['/usr/local/libexec/sh', '/usr/local/libexec/setpriv']],
     ['ingress-ts', ['/usr/bin/dumb-init', '/usr/local/libexec/sh', '/usr/local/libexec/setpriv']],
   ])('%s keeps NET_BIND_SERVICE in every program that runs before Node', (daemon, programs) => {
-    for (const program of programs) expect(read(daemon)).toContain(`cap_net_bind_service=+p ${program}`)
+    const lastStage = read(daemon)
+      .split(/^FROM /m)
+      .at(-1)
+    for (const program of programs) expect(lastStage).toContain(`cap_net_bind_service=+p ${program}`)
   })
 
   it.each(['iptables', 'nftables', 'conntrack', 'nfacct'])('kube-proxy-ts installs %s', (name) => {

@@ -8,10 +8,10 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { stageChart } from '../../tools/release/stage-chart.mjs'
 import { at, hasHelm, one, render, root } from './render-chart.ts'
 
-function renderPublished(daemon, registry, values = {}) {
+function renderPublished(daemon, registry, values = {}, chartName = daemon) {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-published-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const chart = stageChart(daemon, directory, { registry, tag: '7.8.0-r1', chartVersion: '7.8.1' })
+  const chart = stageChart(daemon, directory, { registry, tag: '7.8.0-r1', chartVersion: '7.8.1', chartName })
   const args = ['template', 'demo', chart, '--kube-version', '1.37.0', '-f', '-']
   return execFileSync('helm', args, { input: JSON.stringify(values), encoding: 'utf8' })
 }
@@ -38,6 +38,7 @@ describe.runIf(hasHelm)('the charts', () => {
       ['7.8.0', true],
       [7.8, true],
       ['v1.11.3', true],
+      ['7.8.0-r10', true],
       ['7.8.0-r1', false],
       ['v7.8.0-r1-own', false],
       ['4d7ba9f', false],
@@ -46,6 +47,22 @@ describe.runIf(hasHelm)('the charts', () => {
       const text = renderPublished(daemon, 'ghcr.test/a', withImage({ tag }))
       expect(/kubewire\/differences:.*image\.tag/.test(text)).toBe(isReported)
       expect(text).toContain(`/${daemon}:${tag || '7.8.0-r1'}"`)
+    })
+
+    it.each([
+      ['7.8.0', true],
+      ['7.7', true],
+      ['7.7.10-r3', true],
+      ['7.8', false],
+      ['7.8.0-r2', false],
+      ['7.10.0', false],
+    ])('advises to clear the tag %j only if that is an upgrade: %s', (tag, isOlder) => {
+      expect(renderPublished(daemon, 'ghcr.test/a', withImage({ tag })).includes('leave the tag empty')).toBe(isOlder)
+    })
+
+    it('gives the same objects under the name that it has on Docker Hub', () => {
+      const objects = (name) => renderPublished(daemon, 'ghcr.test/a', {}, name).replaceAll(/^# Source.*/gm, '')
+      expect(objects(`${daemon}-chart`)).toBe(objects(daemon))
     })
 
     it('names the full version in a checkout', () => {

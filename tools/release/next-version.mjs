@@ -8,11 +8,21 @@ import { root } from '../setup/set-up.mjs'
 import { pnpmCommand } from './pack-packages.mjs'
 import { withVersion } from './versioned-files.mjs'
 
-const today = new Date().toISOString().slice(0, 10)
-const texts = withVersion(process.argv[2] ?? '', today, (path) => readFileSync(join(root, path), 'utf8'))
-for (const [path, text] of texts) writeFileSync(join(root, path), text)
+try {
+  main(process.argv[2] ?? '')
+} catch (error) {
+  console.error(error.message)
+  process.exitCode = 1
+}
 
-for (const step of ['run docs', 'run bundle', 'exec tsx tools/check/released-surface.ts --record']) {
-  const { program, args } = pnpmCommand(step.split(' '))
-  execFileSync(program, args, { cwd: root, stdio: 'inherit' })
+/** @param {string} version */
+function main(version) {
+  const today = new Date().toISOString().slice(0, 10)
+  const texts = withVersion(version, today, (path) => readFileSync(join(root, path), 'utf8'))
+  for (const [path, text] of texts) writeFileSync(join(root, path), text)
+
+  for (const step of ['run docs', 'run bundle', 'exec tsx tools/check/released-surface.ts --record']) {
+    const { program, args } = pnpmCommand(step.split(' '))
+    execFileSync(program, args, { cwd: root, stdio: 'inherit' })
+  }
 }

@@ -9,15 +9,33 @@ export class Registry {
   #name
   #host
   #isPlainHttp
+  #isFlat
+  #charts
 
   /**
    * @param {string} name - a host and an optional path
-   * @param {boolean} isPlainHttp
+   * @param {{ isPlainHttp: boolean, isFlat: boolean }} options - `isFlat`: the charts are beside the images, not under `charts/`
    */
-  constructor(name, isPlainHttp) {
+  constructor(name, { isPlainHttp, isFlat }) {
     this.#name = name
     this.#host = name.split('/')[0]
     this.#isPlainHttp = isPlainHttp
+    this.#isFlat = isFlat
+    this.#charts = isFlat ? name : `${name}/charts`
+  }
+
+  /**
+   * Helm pushes a chart to the repository of its name, which must not be the image's.
+   *
+   * @param {string} daemon
+   */
+  chartName(daemon) {
+    return this.#isFlat ? `${daemon}-chart` : daemon
+  }
+
+  /** @param {string} daemon */
+  chart(daemon) {
+    return `${this.#charts}/${this.chartName(daemon)}`
   }
 
   /**
@@ -26,12 +44,12 @@ export class Registry {
    * @returns {import('./plan-release.mjs').Published}
    */
   published(daemon, version) {
-    const imageTags = this.#tags(daemon)
+    const imageTags = this.#tags(`${this.#name}/${daemon}`)
     const newestImage = newestBuild(imageTags)
     const architectures = newestImage === undefined ? [] : this.architectures(daemon, newestImage)
-    const chartVersion = newestOfMinor(this.#tags(`charts/${daemon}`), version)
+    const chartVersion = newestOfMinor(this.#chartTags(daemon), version)
     if (chartVersion === undefined) return { imageTags, architectures, newestChart: undefined }
-    const show = ['show', 'chart', `oci://${this.#name}/charts/${daemon}`, '--version', chartVersion]
+    const show = ['show', 'chart', `oci://${this.chart(daemon)}`, '--version', chartVersion]
     const appVersion = /^appVersion: "?([^"\n]*)/m.exec(capture('helm', [...show, ...this.#helmFlags()]))?.[1] ?? ''
     return { imageTags, architectures, newestChart: { version: chartVersion, appVersion } }
   }
@@ -64,7 +82,7 @@ export class Registry {
   /** @param {string} file - from `helm package` */
   pushChart(file) {
     try {
-      run('helm', ['push', file, `oci://${this.#name}/charts`, ...this.#helmFlags()])
+      run('helm', ['push', file, `oci://${this.#charts}`, ...this.#helmFlags()])
     } catch (error) {
       throw withAdvice(
         error,
@@ -95,9 +113,7 @@ export class Registry {
    */
   #tags(repository) {
     try {
-      return (
-        JSON.parse(capture('skopeo', ['list-tags', this.#tlsFlag(), `docker://${this.#name}/${repository}`])).Tags ?? []
-      )
+      return JSON.parse(capture('skopeo', ['list-tags', this.#tlsFlag(), `docker://${repository}`])).Tags ?? []
     } catch (error) {
       if (/name[ _]unknown|repository name not known|\b404\b|repository \S+ not found/i.test(error.stderr ?? ''))
         return []
@@ -105,6 +121,17 @@ export class Registry {
         error,
         `A private registry needs a login, such as \`docker login ${this.#host}\`, and one without TLS needs --plain-http.`,
       )
+    }
+  }
+
+  /** @param {string} daemon @returns {string[]} */
+  #chartTags(daemon) {
+    try {
+      return this.#tags(this.chart(daemon))
+    } catch (error) {
+      if (this.#isFlat) throw error
+      // The image's tags were just read with the same login.
+      throw withAdvice(error.cause, 'If the registry allows only two path parts, as Docker Hub does, add --flat.')
     }
   }
 

@@ -15,6 +15,8 @@ const registryWith = (tag, manifest) => `case "$*" in
   'inspect --raw'*) echo '${JSON.stringify(manifest)}' ;;
   'inspect --config'*) echo '{"architecture":"arm64"}' ;;
 esac`
+const savedImage = (Labels) => `echo '${JSON.stringify({ architecture: 'amd64', config: { Labels } })}'`
+const twoParts = `case "$*" in */charts/*) echo unauthorized >&2; exit 1 ;; esac; ${savedImage({ 'kubewire.version': version })}`
 const index = {
   manifests: [
     { platform: { os: 'linux', architecture: 'amd64' } },
@@ -30,11 +32,12 @@ function release(args, programs = {}) {
   const log = join(directory, 'calls')
   for (const daemon of ['kube-proxy-ts', 'coredns-ts', 'ingress-ts'])
     writeFileSync(join(directory, `${daemon}-amd64.tar`), '')
+  writeFileSync(join(directory, 'coredns-ts-aarch64.tar'), '')
   const scripts = Object.entries({
     docker: '',
     helm: '',
     buildah: '',
-    skopeo: `echo '{"architecture":"amd64"}'`,
+    skopeo: savedImage({ 'kubewire.version': version }),
     ...programs,
   })
   for (const [name, end] of scripts.filter(([, script]) => script !== undefined))
@@ -67,6 +70,9 @@ it.each([
 
 it.each([
   ['registry.test', /denied\n.*docker login registry.test/, { skopeo: 'echo denied >&2; exit 1' }],
+  ['registry.test/team', /unauthorized\n.*add --flat/, { skopeo: twoParts }],
+  ['registry.test --from .', /holds version 0.0.1/, { skopeo: savedImage({ 'kubewire.version': '0.0.1' }) }],
+  ['registry.test --from .', /holds version 0.3.0 or older/, { skopeo: savedImage(null) }],
   ['https://registry.test', /without a scheme/, {}],
   ['registry.test --arch amd46', /amd64 or arm64/, {}],
   ['registry.test --arch amd64 --arch arm64', /install buildah/, { buildah: undefined }],
@@ -83,4 +89,18 @@ it("takes a registry with a slash at its end, and names Helm's own login if a ch
   const { status, stderr, calls } = release('registry.test/team/ --from .', { helm: '[ "$1" != push ]' })
   expect(calls).toContain('oci://registry.test/team/charts')
   expect([status, stderr]).toEqual([1, expect.stringContaining('`helm registry login registry.test`')])
+})
+
+it('pushes the charts beside the images with --flat, and names the archive that it skips', () => {
+  const { status, stderr, calls } = release('registry.test/team --flat --from .', { skopeo: twoParts })
+  expect(status).toBe(0)
+  expect(calls).toMatch(/^helm push \S+\/coredns-ts-chart-[\d.]+\.tgz oci:\/\/registry.test\/team$/m)
+  expect(stderr).toMatch(/^skipping \S+coredns-ts-aarch64.tar: .*\n$/)
+})
+
+it('next-version reports a wrong version in one line', () => {
+  const { status, stderr } = spawnSync(process.execPath, ['tools/release/next-version.mjs', '0.0.1'], {
+    encoding: 'utf8',
+  })
+  expect([status, stderr]).toEqual([1, `expected a version after ${version}, got "0.0.1"\n`])
 })

@@ -2,5 +2,10 @@
 export declare function stageChart(
   daemon: string,
   directory: string,
-  release: { readonly registry: string; readonly tag: string; readonly chartVersion: string },
+  release: {
+    readonly registry: string
+    readonly tag: string
+    readonly chartVersion: string
+    readonly chartName?: string
+  },
 ): string

@@ -11,17 +11,22 @@ const deploy = fileURLToPath(new URL('../../deploy', import.meta.url))
  *
  * @param {string} daemon
  * @param {string} directory
- * @param {{ registry: string, tag: string, chartVersion: string }} release - `registry` is a host and an optional path
+ * @param {{ registry: string, tag: string, chartVersion: string, chartName?: string }} release - `registry` is a host and an optional path
  */
-export function stageChart(daemon, directory, { registry, tag, chartVersion }) {
+export function stageChart(daemon, directory, { registry, tag, chartVersion, chartName = daemon }) {
   const chart = join(directory, daemon)
   cpSync(join(deploy, daemon, 'chart'), chart, { recursive: true, dereference: true })
   /** @type {(path: string, change: (text: string) => string) => void} */
   const edit = (path, change) => writeFileSync(join(chart, path), change(readFileSync(join(chart, path), 'utf8')))
 
   edit('Chart.yaml', (text) =>
-    text.replace(/^version: .*/m, `version: ${chartVersion}`).replace(/^appVersion: .*/m, `appVersion: "${tag}"`),
+    text
+      .replace(/^name: .*/m, `name: ${chartName}`)
+      .replace(/^version: .*/m, `version: ${chartVersion}`)
+      .replace(/^appVersion: .*/m, `appVersion: "${tag}"`),
   )
+  // The objects keep their names and selectors, whatever the chart is called.
+  edit('templates/_names.tpl', (text) => text.replaceAll('.Chart.Name', `"${daemon}"`))
   // The ingress chart has the host and the path in separate values, as ingress-nginx's has.
   const [host, ...path] = registry.split('/')
   const placeholders = new Map([

@@ -3,7 +3,16 @@
 import { neededPackages } from './needed-packages.mjs'
 
 const daemons = ['coredns-ts', 'kube-proxy-ts', 'ingress-ts']
-const guides = ['installation', 'migrate-coredns', 'migrate-from-ipvs', 'migrate-ingress-nginx', 'migrate-kube-proxy']
+const guides = [
+  'adding-a-dns-plugin',
+  'gateway-api',
+  'threat-model',
+  'installation',
+  'migrate-coredns',
+  'migrate-from-ipvs',
+  'migrate-ingress-nginx',
+  'migrate-kube-proxy',
+]
 
 /** File → where the version is in it. */
 export const versionPlaces = new Map([
@@ -11,6 +20,7 @@ export const versionPlaces = new Map([
   ...['kubewire', ...daemons].map((name) => [`apps/${name}/src/version.ts`, /(?<=version = '|coredns-ts )\d[\d.]+/g]),
   ...daemons.map((name) => [`deploy/${name}/chart/Chart.yaml`, /(?<=^(?:version|appVersion): "?)[\d.]+/gm]),
   ...daemons.map((name) => [`deploy/${name}/kustomization.yaml`, /(?<=newTag: ")[\d.]+/g]),
+  ...daemons.map((name) => [`deploy/${name}/Dockerfile`, /(?<=^LABEL kubewire\.version=)[\d.]+/gm]),
   ...guides.map((name) => [`docs/${name}.md`, /(?<= TAG=|--version '~)[\d.]+/g]),
 ])
 

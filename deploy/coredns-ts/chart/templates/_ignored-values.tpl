@@ -41,9 +41,20 @@ chart's `differences`: values that may not do what their author expects.
 {{- define "coredns.otherVersion" -}}
 {{- $own := (first .).Chart.AppVersion }}
 {{- $tag := toString (last .) }}
-{{- if and (regexMatch `^v?\d+\.\d+` $tag) (not (hasPrefix $own (trimPrefix "v" $tag))) }}
-{{- printf "%s: the Pods run %s, but this chart is for Kubewire %s; leave the tag empty to follow the chart" (index . 1) $tag $own }}
+{{- $build := regexFind `^\d+\.\d+(\.\d+(-r\d+)?)?` (trimPrefix "v" $tag) }}
+{{- if and $build (ne $build $own) }}
+{{- printf "%s: the Pods run %s, but this chart is for Kubewire %s; " (index . 1) $tag $own }}
+{{- if lt (include "coredns.sortableBuild" $build) (include "coredns.sortableBuild" $own) }}leave the tag empty to follow the chart
+{{- else }}use the chart that was released with that image
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* X.Y.Z or its rebuild X.Y.Z-rN, as text that sorts by age. The moving tag X.Y is the newest build of its minor version. */}}
+{{- define "coredns.sortableBuild" -}}
+{{- $numbers := regexFindAll `\d+` . -1 }}
+{{- range $numbers }}{{ printf "%09d." (atoi .) }}{{ end }}
+{{- if eq (len $numbers) 2 }}newest{{ end }}
 {{- end }}
 
 {{/* For the workload, because `helm template` and GitOps tools do not show the notes. */}}
