@@ -46,3 +46,17 @@ jobs:
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       # Fails if an object takes more than 110% of the heap that it took in the last release.
       - run: npm run bench:heap
+
+  against:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with: { fetch-depth: 0 }
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with: { node-version: 24 }
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
+      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
+      # Fails if one of the last two releases gives another result, and corrected-results.ts does not say why.
+      - run: sudo env "PATH=$PATH" npm run against -- --seed "${GITHUB_RUN_NUMBER}000" --seeds 500 --all-cases

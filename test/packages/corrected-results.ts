@@ -1,8 +1,93 @@
-// Expectations of earlier releases that were wrong, or that quote a message, whose wording is not promised.
-// releases.kernel.ts corrects them before it runs those files.
-// A result that was right never belongs here: restore the behaviour instead.
+// The results of earlier releases that were wrong. A result that was right never belongs here: restore it instead.
 
-/** Replaces the text `was` with `now` in a file of some releases. */
+import type { Fields } from '../releases/fields.ts'
+import type { Subject } from '../releases/observation.ts'
+import * as triggers from '../releases/triggers.ts'
+
+/** A kind of difference that `pnpm against` accepts. */
+export interface CorrectedKind {
+  /** CHANGELOG.md must have these words, unless the kind is open. */
+  readonly name: string
+  /** The releases with the wrong result. With `today` among them, the kind is open. */
+  readonly wrongIn: readonly string[]
+  /** An object without what triggers the difference. On such objects, both versions must agree. */
+  readonly withoutTrigger: (object: Fields, all: readonly Fields[]) => Fields | undefined
+  readonly directions: readonly Direction[]
+  /** Why the result was wrong, by an outside referee where there is one. */
+  readonly reason: string
+}
+
+interface Direction {
+  readonly subjects: readonly Subject[]
+  /** The start of what was asked, such as `call`, `GET` or `toReach`. */
+  readonly asked: string
+  readonly wrong: readonly string[]
+  readonly right: readonly string[]
+}
+
+const generators: readonly Subject[] = ['createResolver', 'generateRules', 'generateNginx']
+const noLongerAnError: Direction = { subjects: generators, asked: 'call', wrong: ['error'], right: ['ok'] }
+/** What the rules of a valid Ingress may do with a request. */
+const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
+
+export const correctedKinds: readonly CorrectedKind[] = [
+  {
+    name: 'a blank Helm value',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutNulls,
+    directions: [
+      noLongerAnError,
+      { subjects: ['generateNginx'], asked: 'GET', wrong: ['404', '503', 'served'], right: byItsRules },
+    ],
+    reason: 'kube-apiserver accepts null in a map of strings, and stores an empty string.',
+  },
+  {
+    name: "another controller's Ingress",
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutProtectionsOfOtherClass,
+    directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '503'], right: byItsRules }],
+    reason: 'ingress-nginx ignores the Ingresses of other classes, as the IngressClass API requires.',
+  },
+  {
+    name: 'a label such as `enable-modsecurity`',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutProtectionLikeLabels,
+    directions: [
+      noLongerAnError,
+      { subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '503'], right: byItsRules },
+    ],
+    reason: 'kube-apiserver accepts the label, and ingress-nginx reads no setting from labels.',
+  },
+  {
+    name: 'an Ingress or Secret of another API group',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutNamesakeKinds,
+    directions: [noLongerAnError],
+    reason: 'kube-apiserver keeps the objects of each group apart, whatever their kind and name.',
+  },
+  {
+    name: 'a Pod without `ports`',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withPortsOfSameImage,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['throws'], right: ['passes'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['throws'], right: ['fails'] },
+    ],
+    reason: 'By the Pod API, a port that is not listed is reachable all the same.',
+  },
+  {
+    name: 'weakened protections',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutBroaderRules,
+    directions: [{ subjects: ['diff'], asked: 'an Ingress is deleted', wrong: ['exit 0'], right: ['exit 1'] }],
+    reason: 'nginx serves the path of a deleted Ingress by the next broader rule, without its login or source ranges.',
+  },
+]
+
+/**
+ * An expectation in a file of some releases that was wrong, or that quotes a message, whose wording is not promised.
+ * releases.kernel.ts replaces the text `was` with `now` before it runs the file.
+ */
 export interface CorrectedResult {
   readonly releases: readonly string[]
   readonly file: string

@@ -1,0 +1,43 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { correctedKinds } from '../packages/corrected-results.ts'
+import { activeKinds, attribute } from './attribute.ts'
+import { documentOf } from './documents.ts'
+
+const blank = {
+  name: 'blank',
+  wrongIn: ['broken'],
+  withoutTrigger: (object) => (object.isBlank ? undefined : object),
+  directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: ['503'], right: ['served'] }],
+}
+/** Each object causes the difference that it names. */
+const compare = async (documents) =>
+  documents.map(({ object: { path = '/', was, now } }) => ({
+    subject: 'generateNginx',
+    asked: `GET ${path}`,
+    was: { outcome: was },
+    now: { outcome: now },
+  }))
+const corrected = { isBlank: true, was: '503', now: 'served' }
+
+it.each([
+  ['a listed direction', 'broken today', [corrected], ['corrected']],
+  ['another direction', 'broken today', [{ ...corrected, was: '403' }], ['unlisted']],
+  ['a release that was right', 'sound today', [corrected], ['unlisted']],
+  ['the release that broke it', 'sound broken', [{ ...corrected, was: 'served', now: '503' }], ['open']],
+  [
+    'another cause beside the trigger',
+    'broken today',
+    [corrected, { path: '/admin', was: '503', now: 'served' }],
+    ['unlisted', 'corrected'],
+  ],
+])('%s, between %s', async (_name, versions, objects, expected) => {
+  const found = await attribute(objects.map(documentOf), activeKinds([blank], ...versions.split(' ')), compare)
+  expect(found.map(({ kind }) => (kind ? (kind.isOpen ? 'open' : 'corrected') : 'unlisted'))).toEqual(expected)
+})
+
+it('the changelog names every corrected kind', () => {
+  const changelog = readFileSync('CHANGELOG.md', 'utf8').replaceAll(/\s+/g, ' ').toLowerCase()
+  const names = correctedKinds.filter(({ wrongIn }) => !wrongIn.includes('today')).map(({ name }) => name.toLowerCase())
+  expect(names.filter((name) => !changelog.includes(name))).toEqual([])
+})

@@ -1,0 +1,8 @@
+// What is compared. This file is bundled with the source of each version, so it may name only what 0.2.0 has.
+
+export { createResolver } from '@kubewire/dns-core'
+export { generateRules, parseSave, simulatePacket } from '@kubewire/iptables-gen'
+export { parseCidr, parseIp } from '@kubewire/kube-model'
+export { generateNginx, parseConfig, simulateRequest } from '@kubewire/nginx-gen'
+export { loadCluster, matchers } from '@kubewire/testing'
+export { runCli } from '../../apps/kubewire/src/run-cli.ts'

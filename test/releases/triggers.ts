@@ -1,0 +1,55 @@
+// For each kind in corrected-results.ts, an object without what triggers it. `undefined` removes the object.
+
+import { type Fields, fieldsAt, namespaceOf, textAt, valuesAt, withEdited, withoutEntries } from './fields.ts'
+
+export function withoutNulls(object: Fields): Fields {
+  const blank = (fields: Fields): Fields =>
+    Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, value ?? '']))
+  return ['metadata.annotations', 'metadata.labels', 'data', 'stringData'].reduce(
+    (one, path) => withEdited(one, path, blank),
+    object,
+  )
+}
+
+export function withoutProtectionsOfOtherClass(object: Fields): Fields {
+  const className =
+    textAt(object, 'spec.ingressClassName') || fieldsAt(object, 'metadata.annotations')['kubernetes.io/ingress.class']
+  if (object['kind'] !== 'Ingress' || className === 'nginx') return object
+  return withoutEntries(object, 'metadata.annotations', (key) =>
+    /^nginx\.ingress.*\/(?:auth-|.*-source-range|.*-snippet)/.test(key),
+  )
+}
+
+export function withoutProtectionLikeLabels(object: Fields): Fields {
+  return withoutEntries(object, 'metadata.labels', (key) => ['enable-modsecurity', 'satisfy'].includes(key))
+}
+
+export function withoutNamesakeKinds(object: Fields): Fields | undefined {
+  const isNamesake =
+    ['Ingress', 'Secret'].includes(textAt(object, 'kind')) &&
+    !['v1', 'networking.k8s.io/v1'].includes(textAt(object, 'apiVersion'))
+  return isNamesake ? undefined : object
+}
+
+/** Gives a container the ports that another one with its image lists, whatever the tag. */
+export function withPortsOfSameImage(object: Fields, all: readonly Fields[]): Fields {
+  const paths = ['spec.containers', 'spec.template.spec.containers']
+  const imageOf = (container: unknown): string => textAt(container, 'image').replace(/:[\w.-]+$/, '')
+  const hasPorts = (container: unknown): boolean => valuesAt(container, 'ports').length > 0
+  const withPorts = (container: Fields): Fields => {
+    const neighbours = all.filter((one) => namespaceOf(one) === namespaceOf(object))
+    const twin = paths
+      .flatMap((path) => valuesAt(neighbours, path))
+      .find((one) => hasPorts(one) && imageOf(one) === imageOf(container))
+    return hasPorts(container) || twin === undefined ? container : { ...container, ports: valuesAt(twin, 'ports') }
+  }
+  return paths.reduce((one, path) => withEdited(one, path, withPorts), object)
+}
+
+/** `diff` is asked about deleting the last Ingress. Without the others of its hosts, no rule can take over its requests. */
+export function withoutBroaderRules(object: Fields, all: readonly Fields[]): Fields | undefined {
+  const deleted = all.findLast((one) => one['kind'] === 'Ingress')
+  if (object['kind'] !== 'Ingress' || object === deleted) return object
+  const hostsOf = (one: unknown): string[] => valuesAt(one, 'spec.rules').map((rule) => textAt(rule, 'host'))
+  return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
+}
