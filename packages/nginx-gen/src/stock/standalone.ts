@@ -17,9 +17,7 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
   return without(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
     if (node.name === 'events') return { ...node, children: without(node.children, 'use') }
-    // nginx creates these at its start, by default where only root may write.
-    const tempPaths = ['uwsgi', 'scgi'].map((name) => directive(`${name}_temp_path`, name))
-    return { ...node, children: [...tempPaths, ...without(node.children, 'include', 'aio').flatMap(inHttp)] }
+    return { ...node, children: without(node.children, 'include', 'aio').flatMap(inHttp) }
   })
 }
 

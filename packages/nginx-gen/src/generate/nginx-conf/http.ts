@@ -29,6 +29,7 @@ import { orderServers } from './server-order.ts'
 import { renderSessionDeclarations, renderSessionVariables } from './sessions.ts'
 import { renderSettingsOf } from './settings.ts'
 import { renderStaticChoices } from './static-balancing.ts'
+import { renderTempPaths } from './temp-paths.ts'
 import { renderUpstreams } from './upstreams.ts'
 import { renderVariables } from './variables.ts'
 
@@ -108,9 +109,7 @@ function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
     directive('reset_timedout_connection', 'on'),
     directive('server_name_in_redirect', 'off'),
     directive('uninitialized_variable_warn', 'off'),
-    ...['client_body', 'proxy', 'fastcgi'].map((name) =>
-      directive(`${name}_temp_path`, literal(`${paths.tempDir}/${name.replace('_', '-')}`)),
-    ),
+    ...renderTempPaths((name) => `${paths.tempDir}/${name}`, model.settings['http-snippet']),
     ...renderResolver(model, paths),
   ]
 }

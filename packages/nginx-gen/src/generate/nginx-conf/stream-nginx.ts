@@ -17,6 +17,7 @@ import {
   streamSnippetsOf,
 } from './stream.ts'
 import { renderScript } from './stream-script.ts'
+import { renderTempPaths } from './temp-paths.ts'
 
 /** Where the nginx for streams runs. */
 export interface StreamNginxOptions {
@@ -85,9 +86,7 @@ function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode
       ...lua,
       directive('access_log', 'off'),
       // nginx creates these directories even if nothing uses them.
-      ...['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) =>
-        directive(`${name}_temp_path`, literal(`${directory}/temp`)),
-      ),
+      ...renderTempPaths(() => `${directory}/temp`),
       block('server', [], server),
     ],
   )
