@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { pluginExamples, printExample } from '../../packages/dns-core/src/plugins/examples.ts'
 
 /** What the pages show of an annotation. */
 interface ShownAnnotation {
@@ -105,14 +106,18 @@ export async function printPluginsPage(root: string): Promise<string | undefined
   if (plugins === undefined) return undefined
   return page(
     'DNS plugins',
-    'In the order in which they run, whatever their order in the Corefile.',
+    [
+      'In the order in which they run, whatever their order in the Corefile.',
+      'In the examples, the client is a Pod in `shop` at 192.0.2.1. The Service `shop/tea` has the cluster IP 10.96.4.4 and the load balancer 203.0.113.7.',
+      'The zone file and the upstream server have `www.example.org` at 192.0.2.80.',
+    ].join('\n'),
     plugins.flatMap(({ name, summary, syntax, properties }) => [
       `## ${name}`,
       '',
       summary,
       '',
       '```',
-      `${name} ${syntax}`.trimEnd(),
+      `${name} ${syntax}\n${pluginExamples[name]?.syntax ?? ''}`.trimEnd(),
       '```',
       '',
       ...(properties === undefined || Object.keys(properties).length === 0
@@ -124,8 +129,17 @@ export async function printPluginsPage(root: string): Promise<string | undefined
               spec.summary,
             ]),
           )),
+      ...exampleLines(name),
     ]),
   )
+}
+
+function exampleLines(plugin: string): readonly string[] {
+  const example = pluginExamples[plugin]
+  if (example === undefined) throw new Error(`the plugin ${plugin} has no entry in plugins/examples.ts`)
+  const [query, result] = example.answers ?? []
+  const lead = query === undefined ? 'Example:' : `In this example, \`${query}\` gets \`${result}\`:`
+  return [lead, '', '```', printExample(example), '```', '']
 }
 
 /** `docs/reference/lint-rules.md`: every rule with what to do and a manifest that it speaks about. */
