@@ -67,10 +67,10 @@ function start(
   return { child, ended }
 }
 
-async function untilUp(child: ChildProcess, words = 'Ctrl-C stops the demo'): Promise<void> {
+async function untilUp(child: ChildProcess): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     child.stdout?.on('data', (chunk: Buffer) => {
-      if (chunk.toString().includes(words)) resolve()
+      if (chunk.toString().includes('Ctrl-C stops the demo')) resolve()
     })
     child.once('close', () => reject(new Error('the demo ended before it was up')))
   })
@@ -147,13 +147,14 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(leftNamespaces()).toEqual([])
   })
 
-  it('says without root what is missing, answers names on a high port and simulates the rest', async () => {
-    const usersEnv = { ...process.env, PATH: '/usr/bin:/bin' }
-    const { code, stdout, stderr } = await start(['--once', '-f', shop], 65_534, usersEnv).ended
-    expect(stderr).not.toContain('nginx is missing')
-    expect(stderr).toContain('need root: sudo npm run demo')
-    expect(stdout.split('\n').filter((line) => line.startsWith('not ok'))).toEqual([])
-    expect(stdout).toMatch(/ok 1 - .*127\.0\.0\.1 -p \d+.* → 10\.96\.10\.1\n/)
+  it.each([
+    ['with nginx', '/usr/bin:/bin', /^ok \d+ - a path is rewritten: curl /m],
+    ['without dig', '/nonexistent', /^ok 1 - .*: tea\.shop\S+ A → 10\.96\.10\.1$/m],
+  ])('passes its checks without root, %s', async (_name, PATH, line) => {
+    const { code, stdout, stderr } = await start(['--once', '-f', shop], 65_534, { ...process.env, PATH }).ended
+    expect(stderr).toContain('needs root')
+    expect(stdout.split('\n').filter((one) => one.startsWith('not ok'))).toEqual([])
+    expect(stdout).toMatch(line)
     expect(code).toBe(0)
   })
 
@@ -162,7 +163,7 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     mkdirSync(temporary)
     chownSync(temporary, 65_534, 65_534)
     const demo = start(['-f', shop], 65_534, { ...process.env, TMPDIR: temporary })
-    await untilUp(demo.child, 'Until Ctrl-C')
+    await untilUp(demo.child)
     demo.child.kill(signal)
     demo.child.kill('SIGINT')
     expect((await demo.ended).code).toBe(0)

@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util'
 import { hasNewerNginx, provideNewerNginx } from './setup/newer-nginx.mjs'
 import { missingNodes, provideNodes } from './setup/newer-nodes.mjs'
+import { hasOtherOwner, returnFilesToOwner } from './setup/owner.mjs'
 import { setUp } from './setup/set-up.mjs'
 import { installMissingPackages } from './setup/system-packages.mjs'
 import { missingUpstreamPrograms, provideUpstreamPrograms, removeSubstitutes } from './setup/upstream-programs.mjs'
@@ -22,6 +23,10 @@ const requiresPrograms = flags['require-programs']
 const isQuickRun = !flags.all && filters.length === 0
 const sums = { passed: 0, failed: 0, skipped: 0 }
 
+if (hasOtherOwner) {
+  process.once('exit', returnFilesToOwner)
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => process.exit(130))
+}
 try {
   await main()
 } finally {

@@ -1,5 +1,6 @@
 // The daemon's clean-up of UDP conntrack entries in a real table, through netlink and through the conntrack program.
 
+import { fileURLToPath } from 'node:url'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
@@ -12,7 +13,7 @@ const families = {
   IPv6: { client: '2001:db8::9', vip: (n) => `fd00:10:96::${n}`, pod: (n) => `fd00:244::${n}` },
 }
 // The bundle finds koffi only through NODE_PATH.
-const withKoffi = new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url).pathname
+const withKoffi = fileURLToPath(new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url))
 
 describe.skipIf(whyNoNetns() !== undefined)('stale UDP conntrack entries', () => {
   it.each([

@@ -1,6 +1,7 @@
 // The daemon with `--nftables-layout=flat`, and real connections.
 
 import { existsSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
@@ -16,7 +17,7 @@ import type { RunningProgram } from '../harness/process.ts'
 const reason = whyNoNetns()
 if (reason !== undefined) console.log(`flat-layout.kernel.ts skipped: ${reason}`)
 
-const kubeProxy = new URL('../originals/bin/kube-proxy', import.meta.url).pathname
+const kubeProxy = fileURLToPath(new URL('../originals/bin/kube-proxy', import.meta.url))
 const pods = (count: number) => Array.from({ length: count }, (_, i) => `10.244.1.${i + 1}`)
 
 describe.skipIf(reason !== undefined)('the flat nftables layout', { timeout: 240_000 }, () => {

@@ -6,6 +6,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { quietEnv, root } from '../setup/set-up.mjs'
+import { quoteWord } from '../setup/shell-words.mjs'
 import { neededPackages } from './needed-packages.mjs'
 import { packPackages, pnpmCommand } from './pack-packages.mjs'
 
@@ -21,4 +22,6 @@ const scratch = mkdtempSync(join(tmpdir(), 'kubewire-pack-'))
 packPackages(scratch, { filters: directories.map((path) => `./${path}`) })
 cpSync(scratch, target, { recursive: true })
 rmSync(scratch, { recursive: true })
-console.log(`In your project, install them together, with npm, pnpm or yarn:\n  npm add -D ${target}/kubewire-*.tgz`)
+console.log(
+  `In your project, install them together, with npm, pnpm or yarn:\n  npm add -D ${quoteWord(target)}/kubewire-*.tgz`,
+)

@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { asOwner, hasOtherOwner, returnFilesToOwner } from './owner.mjs'
 import { installMissingPackages, withSbin } from './system-packages.mjs'
 
 /** The checkout. */
@@ -13,7 +14,9 @@ export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** `pnpm@VERSION` as package.json pins it. */
 export const pnpm = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).packageManager
 
-process.env['PATH'] = withSbin()
+// Under sudo, PATH may lack this Node and its npx, or have an older one.
+const ownPrograms = hasOtherOwner ? [dirname(process.execPath)] : []
+process.env['PATH'] = [...ownPrograms, withSbin()].join(':')
 
 /** The environment for children: no questions, no colours, no dependence on a terminal. */
 export const quietEnv = { ...process.env, CI: 'true', NO_COLOR: '1', npm_config_yes: 'true' }
@@ -35,10 +38,11 @@ export function setUp(say, packages) {
     return { ok: false, missing: [] }
   }
   const missing = installMissingPackages(say, packages)
+  returnFilesToOwner()
   say(`installing dependencies into node_modules with ${pnpm}`)
   // npm would hand its own log level down to pnpm; `--reporter=append-only` needs no terminal.
   const words = ['--yes', pnpm, 'install', '--frozen-lockfile', '--reporter=append-only']
-  const install = spawnSync('npx', words, { cwd: root, env: quietEnv, encoding: 'utf8', maxBuffer: 1e8 })
+  const install = spawnSync('npx', words, { cwd: root, ...asOwner(quietEnv), encoding: 'utf8', maxBuffer: 1e8 })
   if (install.status !== 0) say(install.error?.message ?? `${install.stdout}${install.stderr}`)
   return { ok: install.status === 0, missing }
 }

@@ -3,9 +3,10 @@
 // installs what is missing as root, and otherwise prints the command; `--check` only looks.
 
 import { spawnSync } from 'node:child_process'
-import { pathToFileURL } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { withoutNewServices } from './services.mjs'
+import { nodeAsRoot } from './shell-words.mjs'
 
 /** Debian 12 package → what needs it. */
 export const systemPackages = new Map([
@@ -35,6 +36,7 @@ export const systemPackages = new Map([
 export const testPackages = new Map([
   ['git', 'tests of kubewire diff, installing from git'],
   ['libcap2-bin', "setcap, for the test of the images' launcher"],
+  ['sudo', "a test follows the demo's advice, as a user who exists only in that test"],
   ['wrk', 'load during reloads'],
   ['chromium', 'tests of the page of kubewire ui'],
   ['patchelf', 'the nginx of Debian testing runs with its own libraries'],
@@ -80,7 +82,7 @@ export function installMissingPackages(say, wanted = systemPackages) {
   if (missing.length === 0) return []
   const list = missing.map((name) => `  ${name}: ${wanted.get(name)}`).join('\n')
   if (process.getuid?.() !== 0) {
-    const command = `sudo ${process.execPath} tools/setup/system-packages.mjs ${missing.join(' ')}`
+    const command = nodeAsRoot([fileURLToPath(import.meta.url), ...missing])
     say(`missing Debian packages:\n${list}\nto install them without enabling a service:\n  ${command}`)
     return missing
   }

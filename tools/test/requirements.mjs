@@ -21,6 +21,7 @@ const packagesByPath = [
   [/^test\/ingress\/sessions/, ['patchelf']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
   [/^test\/deploy\/running/, ['prometheus']],
+  [/^test\/packages\/newcomer/, ['sudo']],
   [/^test\/ui\//, ['chromium']],
 ]
 

@@ -1,15 +1,16 @@
 // Runs the vitest stages of `npm test` and counts their tests. Plain Node without dependencies.
 
 import { execFileSync, spawn } from 'node:child_process'
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { chownSync, closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { hasNewerNginx, withNewerNginx } from '../setup/newer-nginx.mjs'
+import { asOwner, hasOtherOwner, returnFilesToOwner } from '../setup/owner.mjs'
 import { quietEnv, root, withoutExtraAuthorities } from '../setup/set-up.mjs'
 import { canHaveOwnNetwork } from './network-namespace.mjs'
 import { filesToRepeat } from './repeatable.mjs'
 import { runInOrder } from './run-in-order.mjs'
-import { onNewerNginx, planStages } from './stages.mjs'
+import { describePassed, onNewerNginx, planStages } from './stages.mjs'
 
 // Not node_modules/.bin/vitest: packing runs `pnpm install`, which rewrites that file.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
@@ -32,7 +33,7 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
   const read = (file) => readFileSync(join(root, file), 'utf8')
   const unit = files.filter((file) => file.endsWith('.test.ts'))
   const kernel = files.filter((file) => !unit.includes(file))
-  const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork() }
+  const machine = { cores: availableParallelism(), ownNetwork: canHaveOwnNetwork(), hasOtherOwner }
   const planned = planStages({ unit, kernel }, read, machine)
   const stages = (hasNewerNginxStage ? withNewerNginxStage(planned, machine) : planned).map((stage) => ({
     ...stage,
@@ -42,6 +43,8 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
   // A killed run with the same process ID may have left some.
   removeBundles()
   process.once('exit', removeBundles)
+  mkdirSync(join(root, logs), { recursive: true })
+  returnFilesToOwner()
   const results = new Map()
   const jobs = stages.map((stage) => ({ ...stage, run: async () => results.set(stage, await runStage(stage)) }))
   await runInOrder([...otherJobs, ...jobs], Number.POSITIVE_INFINITY)
@@ -76,7 +79,7 @@ function withNewerNginxStage(stages, { ownNetwork }) {
 export function listTestFiles(filters) {
   const listing = execFileSync(process.execPath, [vitest, 'list', ...filters, '--filesOnly', '--json'], {
     cwd: root,
-    env: quietEnv,
+    ...asOwner(quietEnv),
   })
   return JSON.parse(listing).map(({ file }) => relative(root, file))
 }
@@ -90,7 +93,8 @@ export async function runChecks(names) {
   return report ?? { passed: 0, failed: 1, skipped: 0 }
 }
 
-async function runStage({ name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry, env, canRun, wrap }) {
+async function runStage(stage) {
+  const { name, project, include, maxWorkers, isolate, ownNetwork, usesRegistry, env, canRun } = stage
   if (include.length === 0) return []
   if (canRun?.() === false) {
     console.log(`== ${name}: skipped; it needs root, and \`--require-programs\` once`)
@@ -103,7 +107,6 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
     KUBEWIRE_STAGE_NAME: name,
     NODE_PATH: hoistedModules,
   }
-  mkdirSync(join(root, logs), { recursive: true })
   const logPath = join(logs, `${name}.log`)
   const log = openSync(join(root, logPath), 'w')
   const { status, report } = await runCounted(
@@ -111,7 +114,7 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
     [vitest, 'run', '--project', project],
     stageEnv,
     [log, log, 'pipe'],
-    wrap,
+    stage,
   )
   closeSync(log)
   if (report === undefined) console.log(readFileSync(join(root, logPath), 'utf8').slice(-5000))
@@ -123,21 +126,26 @@ async function runStage({ name, project, include, maxWorkers, isolate, ownNetwor
 }
 
 /** Runs a Node program that writes a JSON report to the file named in KUBEWIRE_COUNTS. */
-async function runCounted(name, args, env, outputs, wrap = (command) => command) {
+async function runCounted(name, args, env, outputs, { wrap = (command) => command, needsRoot = false } = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'counts-'))
   const file = join(directory, 'counts.json')
+  const childEnv = { ...quietEnv, ...env, KUBEWIRE_BUNDLES: bundles, KUBEWIRE_COUNTS: file }
+  const user = needsRoot ? { env: childEnv } : asOwner(childEnv)
+  if (user.uid !== undefined) chownSync(directory, user.uid, user.gid)
   console.log(`== ${name}`)
   const startMs = Date.now()
   const [program, ...words] = wrap([process.execPath, ...args])
   const child = spawn(program, words, {
     cwd: root,
-    env: { ...quietEnv, ...env, KUBEWIRE_BUNDLES: bundles, KUBEWIRE_COUNTS: file },
+    ...user,
     stdio: ['ignore', ...outputs],
   })
   child.stdio[3]?.on('data', (text) => process.stdout.write(text))
   const status = await new Promise((resolve) => child.once('close', resolve).once('error', resolve))
   const report = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined
   rmSync(directory, { recursive: true })
-  console.log(`== ${name}: ${status === 0 ? 'ok' : 'not ok'} (${Math.round((Date.now() - startMs) / 1000)} s)`)
+  console.log(
+    `== ${name}: ${status === 0 ? describePassed(report?.files ?? []) : 'not ok'} (${Math.round((Date.now() - startMs) / 1000)} s)`,
+  )
   return { status, report }
 }

@@ -15,6 +15,7 @@ const timed = [
 /** These start first, so that no long file is left to run by itself at the end. */
 const longest = [
   'test/soak/',
+  'test/releases/',
   'test/conformance/',
   'test/node-versions/',
   'test/demo',
@@ -48,9 +49,10 @@ const processState =
  *
  * @param {{ unit: readonly string[], kernel: readonly string[] }} files - relative to the checkout
  * @param {(file: string) => string} read
- * @param {{ cores: number, ownNetwork: boolean }} machine - `ownNetwork`: whether each file can have a network namespace
+ * @param {{ cores: number, ownNetwork: boolean, hasOtherOwner?: boolean }} machine - `ownNetwork`: whether each file can have
+ *   a network namespace; `hasOtherOwner`: see owner.mjs
  */
-export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
+export function planStages({ unit, kernel }, read, { cores, ownNetwork, hasOtherOwner }) {
   const stageOfUnit = (file) => (processState.test(read(file)) ? 'unit' : 'libraries')
   const stageOfKernel = (file) => {
     if (timed.some((prefix) => file.startsWith(prefix))) return 'timed'
@@ -77,11 +79,28 @@ export function planStages({ unit, kernel }, read, { cores, ownNetwork }) {
     // Packing rebuilds the bundles that the checks read.
     stage('packages', 'kernel', { after: ['programs', 'checks'], usesRegistry: true }),
     // These wait for half of their time.
-    stage('kernel', 'kernel', { ownNetwork, maxWorkers: ownNetwork ? Math.min(2 * cores, 8) : 1 }),
+    stage('kernel', 'kernel', {
+      needsRoot: true,
+      // The owner's stages could not write to the caches that root creates.
+      after: ['programs', ...(hasOtherOwner ? ['checks', 'libraries', 'unit', 'packages'] : [])],
+      ownNetwork,
+      maxWorkers: ownNetwork ? Math.min(2 * cores, 8) : 1,
+    }),
     stage('timed', 'kernel', {
+      needsRoot: true,
       ownNetwork,
       maxWorkers: ownNetwork ? Math.min(cores, 2) : 1,
       after: ['checks', 'libraries', 'unit', 'kernel', 'packages'],
     }),
   ]
+}
+
+/**
+ * The verdict on a stage in which no test failed.
+ *
+ * @param {readonly { passed: number, skipped: number }[]} files
+ */
+export function describePassed(files) {
+  const sum = (key) => files.reduce((total, file) => total + file[key], 0)
+  return sum('skipped') === 0 ? 'ok' : `${sum('passed')} passed, ${sum('skipped')} skipped`
 }

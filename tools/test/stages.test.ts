@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { mainJobs } from './quick-run.mjs'
 import { filesToRepeat, repeatable } from './repeatable.mjs'
 import { runInOrder } from './run-in-order.mjs'
-import { planStages } from './stages.mjs'
+import { describePassed, planStages } from './stages.mjs'
 
 const unit = ['packages/a/src/pure.test.ts', 'packages/a/src/clock.test.ts', 'test/a.test.ts']
 const kernel = ['new', 'ingress/a', 'proxy/trouble', 'ingress/reload', 'packages/a'].map(
@@ -59,4 +59,14 @@ it('repeats a failed file only if it is on the list', () => {
 it.each([...repeatable.keys()])('%s may be repeated: it exists, and only installs packages', (file) => {
   expect(file).toMatch(/^test\/packages\/.*\.kernel\.ts$/)
   expect(existsSync(file)).toBe(true)
+})
+
+it('calls a stage ok only if nothing in it was skipped', () => {
+  expect(describePassed([{ passed: 2, skipped: 0 }])).toBe('ok')
+  expect(
+    describePassed([
+      { passed: 2, skipped: 0 },
+      { passed: 0, skipped: 9 },
+    ]),
+  ).toBe('2 passed, 9 skipped')
 })

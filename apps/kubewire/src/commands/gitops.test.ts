@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
@@ -208,7 +209,7 @@ it.each([
   ['{verdict: reaches, cause: Service shop/api}', 1],
   ['{verdict: reachs}', 3],
 ])('a scenario that expects %s exits with %i', async (expectation, code) => {
-  const manifests = new URL('../../../../examples/ci/manifests', import.meta.url).pathname
+  const manifests = fileURLToPath(new URL('../../../../examples/ci/manifests', import.meta.url))
   const dir = repository({
     'a.yaml': `manifests: [${manifests}]\nconnections: [{from: deploy/shop/web, to: "http://api", expect: ${expectation}}]`,
   })

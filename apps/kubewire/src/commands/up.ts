@@ -7,7 +7,8 @@ import { type Command, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { checksFor } from '../up/checks/registry.ts'
-import { startDemo } from '../up/demo.ts'
+import { type Demo, startDemo } from '../up/demo.ts'
+import { startHighPortDemo } from '../up/high-port-demo.ts'
 import { DemoError } from '../up/netns.ts'
 import { planDemo } from '../up/plan.ts'
 import { runChecks } from '../up/run-checks.ts'
@@ -37,18 +38,23 @@ export const command: Command = defineCommand({
     if (!info?.isDirectory()) throw new InputError(`expected a directory at ${folder}`)
     // Debian gives an ordinary user a PATH without the directory of nginx.
     process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
-    const reasons = whyNoDemo()
-    if (reasons.length > 0) {
-      const { runWithoutRoot } = await import('../up/without-root.ts')
-      return orProblem(output, () => runWithoutRoot(resolve(folder), reasons, output, values.once))
-    }
     const name = values.name === '' ? (values.once ? `kw${process.pid}` : 'kubewire') : values.name
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
-    return orProblem(output, () =>
-      values.once ? runOnce(name, folder, output) : runUntilSignal(name, resolve(folder), output),
-    )
+    const remedy = whyNoDemo()
+    const start: Start = (manifests, signal) =>
+      (remedy === undefined ? startDemo : startHighPortDemo)(
+        planDemo(name),
+        manifests,
+        (text) => output.note(`${text}\n`),
+        signal,
+      )
+    if (!values.once) return orProblem(output, () => runUntilSignal(start, resolve(folder), output, remedy))
+    if (remedy !== undefined) output.note(`${remedy}\n`)
+    return orProblem(output, () => runOnce(start, folder, output))
   },
 })
+
+type Start = (manifests: string, signal: AbortSignal) => Promise<Demo>
 
 async function orProblem(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
   try {
@@ -61,15 +67,15 @@ async function orProblem(output: Output, run: () => Promise<ExitCode>): Promise<
 }
 
 // The checks edit files: they get a copy.
-async function runOnce(name: string, folder: string, output: Output): Promise<ExitCode> {
+async function runOnce(start: Start, folder: string, output: Output): Promise<ExitCode> {
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
   const end = untilSignal()
   try {
     await cp(folder, copy, { recursive: true })
-    const demo = await startDemo(planDemo(name), copy, (text) => output.note(`${text}\n`), end.signal)
+    const demo = await start(copy, end.signal)
     const stopped = Promise.race([demo.crashed, end.signalled])
     try {
-      return await runChecks(await checksFor(demo.world), demo.world, output, stopped)
+      return await runChecks(await checksFor(demo), demo.world, output, stopped)
     } finally {
       await demo.close()
     }
@@ -79,14 +85,19 @@ async function runOnce(name: string, folder: string, output: Output): Promise<Ex
   }
 }
 
-async function runUntilSignal(name: string, folder: string, output: Output): Promise<ExitCode> {
+async function runUntilSignal(
+  start: Start,
+  folder: string,
+  output: Output,
+  remedy: string | undefined,
+): Promise<ExitCode> {
   const end = untilSignal()
-  const demo = await startDemo(planDemo(name), folder, (text) => output.note(`${text}\n`), end.signal)
+  const demo = await start(folder, end.signal)
   try {
-    await printTour(demo, output)
+    await printTour(demo, output, remedy)
     const reason = await Promise.race([demo.crashed, end.signalled])
     output.note(`\n${reason}; cleaning up the demo\n`)
-    return reason === 'SIGINT' || reason === 'SIGTERM' ? exitCode.fine : exitCode.findings
+    return end.signal.aborted ? exitCode.fine : exitCode.findings
   } finally {
     await demo.close()
     end.forget()

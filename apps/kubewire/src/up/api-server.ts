@@ -1,12 +1,12 @@
 // The demo's API server: in this process, on loopback, filled from a folder of manifests and kept in step with it.
 
-import { writeFile } from 'node:fs/promises'
+import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connectCluster } from '@kubewire/daemon-kit'
 import type { Cluster } from '@kubewire/informer'
 import { type KubeObject, printProblem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
+import { createMiniApiServer, type MiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 import { baseManifests } from './base-manifests.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import { demoNetwork } from './plan.ts'
@@ -16,6 +16,7 @@ import { missingSecrets, type TlsSecret } from './tls-secrets.ts'
 export interface DemoApi {
   readonly cluster: Cluster
   readonly port: number
+  readonly certificate: { readonly cert: string; readonly key: string }
   /** Path of a kubeconfig for this machine. */
   readonly kubeconfig: string
   /** The text of a kubeconfig that reaches the server at another URL. */
@@ -25,12 +26,17 @@ export interface DemoApi {
   close(): Promise<void>
 }
 
-/** Starts it; resolves when every object of the folder is there. `stateFolder` gets the kubeconfig. */
+/** Starts it; resolves when every object of the folder is there. `stateFolder` gets the kubeconfig and demo.crt. */
 export async function startApi(stateFolder: string, manifests: string, say: (text: string) => void): Promise<DemoApi> {
-  const server = await createMiniApiServer({
-    hosts: [demoNetwork.apiAddress, '10.96.0.1'],
-    serviceCidrs: demoNetwork.serviceNetworks,
-  })
+  const certificate = await makeCertificate([
+    'localhost',
+    'kubernetes',
+    'kubernetes.default.svc',
+    '127.0.0.1',
+    demoNetwork.apiAddress,
+    '10.96.0.1',
+  ])
+  const server = await createMiniApiServer({ certificate, serviceCidrs: demoNetwork.serviceNetworks })
   server.apply(apiServerSlice(demoNetwork.apiAddress))
   installGatewayApi(server)
   await server.followManifests(manifests, { onProblem: (problem) => say(printProblem(problem)), pollMs: 500 })
@@ -40,10 +46,14 @@ export async function startApi(stateFolder: string, manifests: string, say: (tex
   server.apply(...secrets.map(({ secret }) => secret))
   const kubeconfig = join(stateFolder, 'kubeconfig')
   await writeFile(kubeconfig, server.kubeconfig(), { mode: 0o600 })
+  // Whoever called sudo runs kubectl without it.
+  if (process.getuid?.() === 0) await chown(kubeconfig, Number(process.env['SUDO_UID'] ?? 0), -1)
+  await writeFile(join(stateFolder, 'demo.crt'), secrets.map((one) => one.certificate).join(''))
   const cluster = await connectCluster({ kubeconfig })
   return {
     cluster,
     port: server.port,
+    certificate,
     kubeconfig,
     kubeconfigFor: (url) => server.kubeconfig().replace(server.url, url),
     secrets,

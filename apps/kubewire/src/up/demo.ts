@@ -9,7 +9,7 @@ import { waitForFirstAnswer } from './first-answer.ts'
 import { DemoError } from './netns.ts'
 import { createNetwork, removeNetwork } from './network.ts'
 import { type DemoPlan, demoNetwork } from './plan.ts'
-import { startPods } from './pods.ts'
+import { podsIn, startPods } from './pods.ts'
 import { claimStateFolder, releaseStateFolder } from './state-folder.ts'
 import { startWorkloads } from './workloads.ts'
 import { type DemoWorld, demoWorld } from './world.ts'
@@ -24,17 +24,13 @@ export interface Demo {
 }
 
 /** Starts everything; on an error, or when `signal` aborts, what was started is closed again. */
-export async function startDemo(
+export function startDemo(
   plan: DemoPlan,
   manifests: string,
   say: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Demo> {
-  const closers: (() => Promise<void>)[] = []
-  const close = async (): Promise<void> => {
-    for (let next = closers.pop(); next !== undefined; next = closers.pop()) await next()
-  }
-  try {
+  return startInOrder(async (closers) => {
     if (await claimStateFolder(plan)) say('cleaned up after an earlier demo')
     closers.push(() => releaseStateFolder(plan))
     say('network: namespaces for a node, its Pods, a client Pod and an external client')
@@ -50,10 +46,9 @@ export async function startDemo(
     const inside = join(plan.stateFolder, 'kubeconfig-inside')
     const urlInside = `https://${demoNetwork.apiAddress}:${demoNetwork.apiPort}`
     await writeFile(inside, api.kubeconfigFor(urlInside), { mode: 0o600 })
-    await writeFile(join(plan.stateFolder, 'demo.crt'), api.secrets.map(({ certificate }) => certificate).join(''))
     const workloads = await startWorkloads(api.cluster, say, signal)
     closers.push(() => workloads.close())
-    const pods = await startPods(plan, api.cluster, say, signal)
+    const pods = await startPods(podsIn(plan.namespaces.pods), api.cluster, say, signal)
     closers.push(() => pods.close())
     interrupted(signal)
     say(`pods: ${pods.count} echo endpoints`)
@@ -63,7 +58,20 @@ export async function startDemo(
     const crashed = Promise.race(daemons.processes.map((daemon) => daemon.crashed))
     const world = demoWorld(plan, api.cluster, manifests)
     await waitForFirstAnswer(world)
-    return { world, api, crashed, close }
+    return { world, api, crashed }
+  })
+}
+
+/** `start` adds a closer for each part. They run in the opposite order when the demo is closed, or when `start` throws. */
+export async function startInOrder(
+  start: (closers: (() => Promise<void>)[]) => Promise<Omit<Demo, 'close'>>,
+): Promise<Demo> {
+  const closers: (() => Promise<void>)[] = []
+  const close = async (): Promise<void> => {
+    for (let next = closers.pop(); next !== undefined; next = closers.pop()) await next()
+  }
+  try {
+    return { ...(await start(closers)), close }
   } catch (error) {
     await close()
     throw error

@@ -1,20 +1,25 @@
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { highPortSlices } from './high-port-slices.ts'
+import { loopbackPods } from './high-port-slices.ts'
 
-test('each pod becomes a port of one address and keeps its conditions and its name', () => {
-  const slices = [
-    endpointSlice('shop/tea', ['10.244.1.11', { addresses: ['10.244.1.12'], conditions: { ready: false } }]),
-    endpointSlice('shop/events', ['10.244.1.51'], { ports: [{ name: 'events', port: 5005, protocol: 'UDP' }] }),
-    endpointSlice('shop/coffee', ['fd00:10:244:1::21']),
-  ]
-  const moved = highPortSlices(slices, '192.0.2.5', 10_073)
-  expect(moved.slices.map(({ ports, endpoints }) => [ports?.[0]?.port, endpoints?.[0]])).toEqual([
-    [10_073, { addresses: ['192.0.2.5'], conditions: { ready: true } }],
-    [10_074, { addresses: ['192.0.2.5'], conditions: { ready: false } }],
+test('a Pod listens where nginx looks for it, and keeps its conditions and its name', () => {
+  const pods = loopbackPods(10_073)
+  const tea = endpointSlice('shop/tea', [{ addresses: ['10.244.1.12'], conditions: { ready: false } }])
+  expect(pods.move(tea)).toMatchObject({
+    ports: [{ port: 10_073 }],
+    endpoints: [{ addresses: ['127.244.1.12'], conditions: { ready: false } }],
+  })
+  expect(pods.listeners([tea]).endpoints).toEqual([
+    { name: 'tea', protocol: 'TCP', address: '127.244.1.12', port: 10_073, shownAs: '10.244.1.12:8080' },
   ])
-  expect(moved.endpoints).toEqual([
-    { name: 'tea', protocol: 'TCP', address: '192.0.2.5', port: 10_073, shownAs: '10.244.1.11:8080' },
-    { name: 'tea', protocol: 'TCP', address: '192.0.2.5', port: 10_074, shownAs: '10.244.1.12:8080' },
-  ])
+})
+
+test.each(['192.0.2.7', 'fd00:10:244:1::21'])('nginx is not sent to %s, where no mock Pod listens', (address) => {
+  expect(loopbackPods(10_073).move(endpointSlice('shop/tea', [address])).endpoints).toEqual([])
+})
+
+test('only the sixty ports that were found free are used', () => {
+  const ports = Array.from({ length: 61 }, (_, i) => ({ name: `p${i}`, port: 8000 + i }))
+  const moved = loopbackPods(10_073).move(endpointSlice('shop/tea', ['10.244.1.11'], { ports }))
+  expect(moved.ports.at(-1)).toMatchObject({ name: 'p59', port: 10_132 })
 })

@@ -1,44 +1,46 @@
-// Endpoints for a machine that has one address: each pod becomes a port of it. Loopback would not do: the controller never
-// proxies there.
+// Without root, Pods cannot have their addresses. Each listens on loopback instead: 10.244.1.11:8080 at 127.244.1.11 and a
+// high port.
 
-import { networkInterfaces } from 'node:os'
-import { type EndpointSlice, joinHostPort, serviceNameLabel } from '@kubewire/kube-model'
-import type { EchoEndpoint } from './echo-child.ts'
+import { type EndpointSlice, joinHostPort } from '@kubewire/kube-model'
+import { endpointPortCount } from './high-port.ts'
+import { isIpv4, type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
 
-/** Slices with one endpoint each, and who listens there. */
-export interface HighPortSlices {
-  readonly slices: readonly EndpointSlice[]
-  readonly endpoints: readonly EchoEndpoint[]
+/** Where the Pods of one demo listen. */
+export interface LoopbackPods {
+  /** A slice as nginx must see it. It keeps only the IPv4 Pods and TCP ports that listen. */
+  move(slice: EndpointSlice): EndpointSlice
+  listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
-/** Moves the IPv4 TCP endpoints of slices to ports of `address`, counted from `firstPort`. */
-export function highPortSlices(given: Iterable<EndpointSlice>, address: string, firstPort: number): HighPortSlices {
-  const slices: EndpointSlice[] = []
-  const endpoints: EchoEndpoint[] = []
-  for (const slice of given) {
-    const [port] = (slice.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-    if (slice.addressType !== 'IPv4' || port?.port === undefined) continue
-    for (const endpoint of slice.endpoints ?? []) {
-      const moved = firstPort + endpoints.length
-      const name = slice.metadata?.labels?.[serviceNameLabel] ?? 'nobody'
-      const shownAs = joinHostPort(endpoint.addresses?.[0] ?? '', port.port)
-      endpoints.push({ name, protocol: 'TCP', address, port: moved, shownAs })
-      slices.push({
-        ...slice,
-        metadata: { ...slice.metadata, name: `${slice.metadata?.name}-${moved}` },
-        ports: [{ ...port, port: moved }],
-        endpoints: [{ ...endpoint, addresses: [address] }],
-      })
-    }
+/** Each port of a Pod gets the next high port from `firstPort`, and keeps it. */
+export function loopbackPods(firstPort: number): LoopbackPods {
+  const highPorts = new Map<number, number>()
+
+  function withHighPort<T extends { readonly port?: number; readonly protocol?: string }>(given: T): readonly T[] {
+    const { port, protocol = 'TCP' } = given
+    if (port === undefined || protocol !== 'TCP') return []
+    if (!highPorts.has(port) && highPorts.size < endpointPortCount) highPorts.set(port, firstPort + highPorts.size)
+    return highPorts.has(port) ? [{ ...given, port: highPorts.get(port) }] : []
   }
-  return { slices, endpoints }
+
+  function move(slice: EndpointSlice): EndpointSlice {
+    const pods = podEndpoints([slice].filter(isIpv4)).addresses
+    const endpoints = (slice.endpoints ?? [])
+      .map((one) => ({ ...one, addresses: (one.addresses ?? []).filter((ip) => pods.includes(ip)).map(onLoopback) }))
+      .filter(({ addresses }) => addresses.length > 0)
+    return { ...slice, endpoints, ports: (slice.ports ?? []).flatMap(withHighPort) }
+  }
+
+  function listeners(slices: Iterable<EndpointSlice>): PodEndpoints {
+    const endpoints = podEndpoints([...slices].filter(isIpv4)).endpoints.flatMap((one) =>
+      withHighPort({ ...one, address: onLoopback(one.address), shownAs: joinHostPort(one.address, one.port) }),
+    )
+    return { addresses: [], endpoints }
+  }
+
+  return { move, listeners }
 }
 
-/** An IPv4 address of this machine other than loopback; `undefined` where there is none. */
-export function ownAddress(): string | undefined {
-  for (const addresses of Object.values(networkInterfaces())) {
-    const found = addresses?.find(({ family, internal }) => family === 'IPv4' && !internal)
-    if (found !== undefined) return found.address
-  }
-  return undefined
+function onLoopback(address: string): string {
+  return address.replace(/^\d+/, '127')
 }

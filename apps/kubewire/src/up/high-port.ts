@@ -2,7 +2,10 @@
 
 import { createServer } from 'node:net'
 import { runCommand } from '@kubewire/daemon-kit'
+import { parseIp } from '@kubewire/kube-model'
+import { createDnsClient } from '../compare/dns-client.ts'
 import { demoNetwork } from './plan.ts'
+import { hasProgram } from './why-no-demo.ts'
 import type { DemoWorld } from './world.ts'
 
 /** Ports of one run, counted from `base`. */
@@ -13,9 +16,13 @@ export interface HighPorts {
   readonly https: number
   readonly ingressHealth: number
   readonly ingressDefault: number
+  readonly ingressStatus: number
   /** The first of sixty for endpoints. */
   readonly endpoints: number
 }
+
+/** The number of ports from `endpoints`. */
+export const endpointPortCount = 60
 
 /** Eighty free ports in a row: 10053 and up, or the next place where they are free. */
 export async function findHighPorts(): Promise<HighPorts> {
@@ -29,6 +36,7 @@ export async function findHighPorts(): Promise<HighPorts> {
         https: base + 5,
         ingressHealth: base + 6,
         ingressDefault: base + 7,
+        ingressStatus: base + 8,
         endpoints: base + 20,
       }
     }
@@ -37,9 +45,17 @@ export async function findHighPorts(): Promise<HighPorts> {
 }
 
 /** A world whose programs run here and find DNS and ingress at these ports. */
-export function highPortWorld(world: DemoWorld, ports: HighPorts): DemoWorld {
+export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: boolean): DemoWorld {
+  const askDns: DemoWorld['askDns'] = (query, usesTcp) => {
+    const client = createDnsClient({ ip: parseIp('127.0.0.1')!, port: ports.dns, usesTcp, queriesPerSecond: 100 })
+    return client.ask(query).finally(() => client.close())
+  }
   return {
     ...world,
+    ...(hasProgram('dig') ? {} : { askDns }),
+    hasNode: false,
+    hasIngress,
+    commandLine: (asked) => highPortWords(asked.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
     run: (_namespace, [program, ...args]) => runCommand(program, highPortWords(args, ports), { timeoutMs: 20_000 }),
   }
 }

@@ -39,3 +39,8 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
     endpoints: [...endpoints].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, endpoint]) => endpoint),
   }
 }
+
+/** Whether a slice has IPv4 addresses. */
+export function isIpv4(slice: EndpointSlice): boolean {
+  return slice.addressType === 'IPv4'
+}

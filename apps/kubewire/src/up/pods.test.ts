@@ -1,8 +1,7 @@
 import { connectCluster } from '@kubewire/informer/connect'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { planDemo } from './plan.ts'
-import { startPods } from './pods.ts'
+import { podsIn, startPods } from './pods.ts'
 import { startWorkloads } from './workloads.ts'
 
 const metadata = { name: 'tea', namespace: 'default' }
@@ -23,7 +22,7 @@ const denyingWrites = (cluster) => ({
 })
 
 it.each([
-  ['pods', (cluster, ...rest) => startPods(planDemo('kwtest-absent'), cluster, ...rest)],
+  ['pods', (cluster, ...rest) => startPods(podsIn('kwtest-absent'), cluster, ...rest)],
   ['workloads', (cluster, ...rest) => startWorkloads(denyingWrites(cluster), ...rest)],
 ])('a signal ends the wait for %s that never start', async (name, start) => {
   const server = await createMiniApiServer({ runsEndpointSlices: false })

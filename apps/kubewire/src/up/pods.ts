@@ -1,4 +1,4 @@
-// Keeps the `pods` namespace in step with the EndpointSlices of the API server.
+// Keeps the mock Pods in step with the EndpointSlices of the API server.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer } from '@kubewire/informer'
@@ -6,8 +6,7 @@ import { EndpointSlices } from '@kubewire/informer/resources'
 import type { EndpointSlice } from '@kubewire/kube-model'
 import { startChild } from './child.ts'
 import { addressLines, DemoError, hasIpv6, ipBatch } from './netns.ts'
-import type { DemoPlan } from './plan.ts'
-import { type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
+import { isIpv4, type PodEndpoints, podEndpoints } from './pod-endpoints.ts'
 import { whenAborted } from './until-signal.ts'
 
 /** The running pods. */
@@ -17,27 +16,39 @@ export interface DemoPods {
   close(): Promise<void>
 }
 
+/** Where the Pods listen. */
+export interface PodPlace {
+  /** Absent for this machine's own network, which gets no addresses. */
+  readonly namespace?: string
+  listeners(slices: Iterable<EndpointSlice>): PodEndpoints
+}
+
+/** Pods with their own addresses, in a network namespace. */
+export function podsIn(namespace: string): PodPlace {
+  return { namespace, listeners: (slices) => podEndpoints(hasIpv6 ? slices : [...slices].filter(isIpv4)) }
+}
+
 /** Starts following; resolves when the first set of endpoints listens, or when `signal` aborts. */
 export async function startPods(
-  plan: DemoPlan,
+  { namespace, listeners }: PodPlace,
   cluster: Cluster,
   note: (text: string) => void,
   signal: AbortSignal,
 ): Promise<DemoPods> {
-  const child = startChild(plan.namespaces.pods, ['__echo'])
+  const child = startChild(namespace, ['__echo'])
   const slices = createInformer(cluster.source(EndpointSlices)).start()
   await slices.synced()
   let installed: PodEndpoints = { addresses: [], endpoints: [] }
   const loop = createSyncLoop<PodEndpoints, PodEndpoints>({
-    snapshot: () => podEndpoints(hasIpv6 ? slices.store : [...slices.store].filter(isIpv4)),
+    snapshot: () => listeners(slices.store),
     plan: (wanted) => (JSON.stringify(wanted) === JSON.stringify(installed) ? undefined : wanted),
     apply: async (wanted) => {
       const added = wanted.addresses.filter((address) => !installed.addresses.includes(address))
       const gone = installed.addresses.filter((address) => !wanted.addresses.includes(address))
-      await ipBatch(plan.namespaces.pods, addressLines('replace', added, 'lo'))
+      if (namespace !== undefined) await ipBatch(namespace, addressLines('replace', added, 'lo'))
       const answer = await child.ask(JSON.stringify(wanted.endpoints))
       if (answer !== 'ok') throw new DemoError(answer)
-      await ipBatch(plan.namespaces.pods, addressLines('del', gone, 'lo'))
+      if (namespace !== undefined) await ipBatch(namespace, addressLines('del', gone, 'lo'))
     },
     accept: (wanted) => {
       installed = wanted
@@ -60,8 +71,4 @@ export async function startPods(
       await child.close()
     },
   }
-}
-
-function isIpv4(slice: EndpointSlice): boolean {
-  return slice.addressType === 'IPv4'
 }

@@ -1,63 +1,78 @@
-// What a newcomer sees: commands to type, each with what it really answers now.
+// What a newcomer sees: commands to paste into another terminal, each with what it really answers now.
 
+import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
-import { checksFor, isShop } from './checks/registry.ts'
+import { ownObjects, urlsOf } from './checks/any-cluster.ts'
+import { type Check, isExpected } from './checks/check.ts'
+import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
-import { quoteWord } from './world.ts'
+import { hasProgram } from './why-no-demo.ts'
+import { type DemoWorld, quoteWord } from './world.ts'
 
-/** Runs the commands of the tour and prints them with their answers, then what else there is to try. */
-export async function printTour(demo: Demo, output: Output): Promise<void> {
-  const { world } = demo
-  output.data('\nThe demo cluster is up. Example commands and their output:\n\n')
-  const list = await checksFor(world)
-  for (const check of list.filter((candidate) => candidate.isInTour)) {
-    if ((await check.whyNot?.(world)) !== undefined) continue
-    const answer = await check.ask(world)
-    printStep(output, check.name, commandOf(check.asked(world), world.plan.name), answer)
-  }
-  const hasShop = await isShop(world)
-  if (hasShop) output.data('Trace the same rules and configuration offline:\n\n')
-  for (const words of hasShop ? explanations(world.manifests) : []) {
-    const { stdout } = await world.runHere([process.execPath, process.argv[1] ?? '', ...words])
-    printStep(output, undefined, ['kubewire', ...words].map(quoteWord).join(' '), stdout)
-  }
-  output.data(closingWords(demo, hasShop ? 'tea.shop' : 'SERVICE.NAMESPACE'))
-}
+const kubewire = process.argv[1] ?? ''
+const traceLineCount = 4
 
-function printStep(output: Output, title: string | undefined, command: string, answer: string): void {
-  output.data(`${title === undefined ? '' : `# ${title}\n`}$ ${command}\n${answer.trim()}\n\n`)
-}
-
-// `[client] dig …` as people type it.
-function commandOf(asked: string, name: string): string {
-  return asked.replace(/^\[(\w+)\] /, (_all, part: string) => `ip netns exec ${name}-${part} `)
-}
-
-function explanations(manifests: string): readonly (readonly string[])[] {
-  return [
-    ['dns', 'explain', 'supplier', 'A', '--client', 'pod/shop/toolbox', '-f', manifests],
-    ['proxy', 'explain', '--from', '192.0.2.99', '--to', '203.0.113.20:80', '-f', manifests],
-    ['ingress', 'explain', 'http://api.example.org/v1/orders/7', '-f', manifests],
+/** @param remedy - how to get the daemons that cannot run here */
+export async function printTour({ world, api }: Demo, output: Output, remedy: string | undefined): Promise<void> {
+  const daemons = [
+    'coredns-ts',
+    ...(world.hasNode ? ['kube-proxy-ts'] : []),
+    ...(world.hasIngress ? ['ingress-ts'] : []),
   ]
+  output.data(
+    `\nRunning: ${daemons.join(', ')}. Paste a command into another terminal, or edit the files in ${world.manifests}.\n\n`,
+  )
+  for (const check of await tourChecks(world)) output.data(await printCheck(check, world))
+  output.data(await printTrace(world))
+  if (world.hasNode) output.data(printStep("the node's rules", world.commandLine('[node] iptables-save -t nat')))
+  if (hasProgram('kubectl'))
+    output.data(
+      printStep(
+        'the objects; apply, edit and delete work too',
+        `kubectl --kubeconfig ${quoteWord(api.kubeconfig)} get svc,ing -A`,
+      ),
+    )
+  const ui = [kubewire, 'ui', '-Rf', world.manifests]
+  output.data(printStep('who may call whom, in a browser', ui.map(quoteWord).join(' ')))
+  if (remedy !== undefined) output.data(`${remedy}\n\n`)
+  output.data(`Logs and the kubeconfig are in ${world.plan.stateFolder}. Ctrl-C stops the demo and removes them.\n`)
 }
 
-function closingWords({ world, api }: Demo, service: string): string {
-  const { manifests } = world
-  const { name, stateFolder } = world.plan
-  const { kubeconfig } = api
-  const lines = [
-    [`ip netns exec ${name}-client curl http://${service}`, 'a request from a Pod, using cluster DNS'],
-    [`ip netns exec ${name}-node iptables-save -t nat`, 'the rules'],
-    [`kubectl --kubeconfig ${kubeconfig} get svc,ing -A`, 'the objects; apply, edit, delete work'],
-    [`${manifests}/*.yaml`, 'edit these files: changes apply within a second'],
-    [`${stateFolder}/*.log`, 'daemon logs'],
-  ] as const
-  const width = Math.max(...lines.map(([command]) => command.length)) + 3
-  return [
-    'More:',
-    ...lines.map(([command, what]) => `  ${command.padEnd(width)}${what}`),
-    '',
-    'kubewire is apps/kubewire/dist/main.js. Ctrl-C stops the demo and removes everything it created.',
-    '',
-  ].join('\n')
+async function printCheck(check: Check, world: DemoWorld): Promise<string> {
+  if ((await check.whyNot?.(world)) !== undefined) return ''
+  const answer = await check.ask(world).catch(String)
+  const title = isExpected(check, answer) ? check.name : `not as expected: ${check.name}`
+  if (check.isDnsQuery && world.askDns !== undefined)
+    return `# ${title}\n${check.asked(world)} → ${answer.replaceAll('\n', ' ')}\n\n`
+  return printStep(title, world.commandLine(check.asked(world)), answer)
+}
+
+/** Traces a request to the first Ingress, or else a packet to the first Service. */
+async function printTrace(world: DemoWorld): Promise<string> {
+  const { services, ingresses } = await ownObjects(world)
+  const requests = ingresses.flatMap(urlsOf).map((url) => ['explain', url])
+  const packets = services
+    .filter(({ spec }) => spec?.clusterIP && spec.clusterIP !== 'None')
+    .map((one) => [
+      'proxy',
+      'explain',
+      '--from',
+      '192.0.2.99',
+      '--to',
+      `service/${keyOf(one)}:${one.spec?.ports?.[0]?.port}`,
+    ])
+  const [question] = [...requests, ...packets]
+  if (question === undefined) return ''
+  const words = [kubewire, ...question, '-Rf', world.manifests]
+  const { stdout, stderr } = await world.runHere([process.execPath, ...words])
+  const command = `${words.map(quoteWord).join(' ')} | head -n ${traceLineCount}`
+  return printStep(
+    'a trace through the files, without a cluster',
+    command,
+    (stdout || stderr).split('\n', traceLineCount).join('\n'),
+  )
+}
+
+function printStep(title: string, command: string, answer = ''): string {
+  return `${`# ${title}\n$ ${command}\n${answer}`.trim()}\n\n`
 }

@@ -2,21 +2,29 @@
 
 import { spawnSync } from 'node:child_process'
 import { installHint } from './install-hint.ts'
+import { quoteWord, sudoPrefix } from './world.ts'
 
-/** Nothing when everything is there. */
-export function whyNoDemo(): string[] {
-  if (process.platform !== 'linux') return ['network namespaces need Linux']
-  if (process.getuid?.() !== 0) return ['network namespaces and rules need root: sudo npm run demo']
-  const missing = [...needed].filter(([program]) => spawnSync(program, ['-V'], { stdio: 'ignore' }).error !== undefined)
-  if (missing.length > 0) {
-    const packages = missing.map(([, name]) => name)
-    const programs = missing.map(([program]) => program).join(', ')
-    return [`missing programs: ${programs}; ${installHint(packages)}`]
+/** One remedy, or nothing when everything is there. */
+export function whyNoDemo(): string | undefined {
+  if (process.platform !== 'linux') return 'The proxy and the ingress run only on Linux.'
+  if (process.getuid?.() !== 0) {
+    // `npm run demo` names its own script, which also installs what is missing.
+    const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(quoteWord).join(' ')}`
+    return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
+  const missing = [...needed].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
+  if (missing.length > 0)
+    return `The whole cluster needs more programs. On Debian:\n  ${sudoPrefix()}sh -c ${quoteWord(installHint(missing))}`
   const probe = `kw${process.pid}-probe`
   const made = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })
   spawnSync('ip', ['netns', 'del', probe])
-  return made.status === 0 ? [] : [`cannot create network namespaces: ${made.stderr.trim()}`]
+  if (made.status === 0) return undefined
+  return `The whole cluster needs the capabilities SYS_ADMIN and NET_ADMIN, as in a container with --privileged (${made.stderr.trim()}).`
+}
+
+/** Whether a program is on PATH. */
+export function hasProgram(program: string): boolean {
+  return spawnSync(program, ['-V'], { stdio: 'ignore' }).error === undefined
 }
 
 // Program → Debian package.

@@ -1,6 +1,7 @@
 // The running demo as checks and the tour see it: programs inside namespaces, and the API server.
 
 import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
+import type { Query, Reply } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
 import { inside, split } from './netns.ts'
 import type { DemoNamespace, DemoPlan } from './plan.ts'
@@ -11,8 +12,13 @@ export interface DemoWorld {
   readonly cluster: Cluster
   /** The folder of manifests that the API server follows. */
   readonly manifests: string
-  /** The command line that people type for the same. */
-  commandLine(namespace: DemoNamespace, command: readonly string[]): string
+  /** Whether there are network namespaces and kube-proxy-ts. */
+  readonly hasNode: boolean
+  readonly hasIngress: boolean
+  /** Present where there is no dig. Resolves with the reply, or with why there is none. */
+  readonly askDns?: (query: Query, usesTcp: boolean) => Promise<Reply | string>
+  /** What a check asks, such as `[client] dig …`, as people type it. */
+  commandLine(asked: string): string
   /** Runs a program to its end inside a namespace; never throws for an exit status. */
   run(namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>
   /** Runs `kubewire` itself inside a namespace. */
@@ -34,14 +40,18 @@ export function demoWorld(plan: DemoPlan, cluster: Cluster, manifests: string): 
     run,
     runHere,
     runSelf: (namespace, words) => run(namespace, [process.execPath, process.argv[1] ?? '', ...words]),
-    commandLine: (namespace, command) =>
-      inside(plan.namespaces[namespace], ...command)
-        .map(quoteWord)
-        .join(' '),
+    hasNode: true,
+    hasIngress: true,
+    commandLine: (asked) => asked.replace(/^\[(\w+)\]/, `${sudoPrefix()}ip netns exec ${plan.name}-$1`),
   }
 }
 
 /** A word as a shell reads it back. */
 export function quoteWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
+}
+
+/** Whoever started the demo with sudo is an ordinary user in the next terminal. */
+export function sudoPrefix(): string {
+  return process.env['SUDO_UID'] === undefined ? '' : 'sudo '
 }

@@ -13,9 +13,9 @@ import {
   snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { demoNetwork } from '../plan.ts'
 import type { DemoWorld } from '../world.ts'
 import { type Check, programCheck } from './check.ts'
+import { dnsCheck } from './dns-check.ts'
 import { curlHost } from './ingress.ts'
 
 // The demo's own furniture is not what people want to see.
@@ -26,12 +26,21 @@ const maxOfEach = 15
 
 /** Checks for every Service and Ingress of the running cluster, up to a limit. */
 export async function anyClusterChecks(world: DemoWorld): Promise<readonly Check[]> {
+  const { snapshot, services, ingresses } = await ownObjects(world)
+  return [...services.flatMap((service) => serviceChecks(snapshot, service)), ...ingresses.flatMap(ingressChecksOf)]
+}
+
+/** The running cluster, and the first Services and Ingresses of the user's files. */
+export async function ownObjects(
+  world: DemoWorld,
+): Promise<{ snapshot: ClusterSnapshot; services: readonly Service[]; ingresses: readonly Ingress[] }> {
   const snapshot = await snapshotOfCluster(world)
   const services = sortedObjects(snapshot.services).filter((service) => !ownNamespaces.has(keyOf(service)))
-  return [
-    ...services.slice(0, maxOfEach).flatMap((service) => serviceChecks(snapshot, service)),
-    ...sortedObjects(snapshot.ingresses).slice(0, maxOfEach).flatMap(ingressChecksOf),
-  ]
+  return {
+    snapshot,
+    services: services.slice(0, maxOfEach),
+    ingresses: sortedObjects(snapshot.ingresses).slice(0, maxOfEach),
+  }
 }
 
 async function snapshotOfCluster({ cluster }: DemoWorld): Promise<ClusterSnapshot> {
@@ -55,7 +64,6 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
-  const dig = ['dig', '+short', `@${demoNetwork.dnsService}`, dnsName] as const
   const isReady = readyEndpoints(slicesOf(snapshot, service)).length > 0
   const isAnswered = { isInTour: true }
   const isReached = { isInTour: true, needsNode: true }
@@ -63,7 +71,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
     const target = service.spec?.externalName ?? ''
     const digest = (output: string): string => output.split('\n')[0] ?? ''
     return [
-      programCheck(`${namespace}/${name} resolves to a CNAME`, 'client', dig, `${target.replace(/\.$/, '')}.`, {
+      dnsCheck(`${namespace}/${name} resolves to a CNAME`, [dnsName], `${target.replace(/\.$/, '')}.`, {
         ...isAnswered,
         digest,
       }),
@@ -71,10 +79,10 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   }
   if (clusterIP === 'None') {
     return isReady
-      ? [programCheck(`${namespace}/${name} resolves to its endpoints`, 'client', dig, /^[0-9a-f.:\n]+$/, isAnswered)]
+      ? [dnsCheck(`${namespace}/${name} resolves to its endpoints`, [dnsName], /^[0-9a-f.:\n]+$/, isAnswered)]
       : []
   }
-  const checks = [programCheck(`${namespace}/${name} resolves to its cluster IP`, 'client', dig, clusterIP, isAnswered)]
+  const checks = [dnsCheck(`${namespace}/${name} resolves to its cluster IP`, [dnsName], clusterIP, isAnswered)]
   const port = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')?.port
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
@@ -86,24 +94,25 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
         'client',
         [...curl, '-o', '/dev/null', '-w', 'exit %{exitcode}', url],
         'exit 7',
-        isReached,
+        { needsNode: true },
       )
   return [...checks, answers]
 }
 
 /** What an Ingress promises: that each of its paths is answered by somebody, if only with the way to HTTPS. */
 export function ingressChecksOf(ingress: Ingress): readonly Check[] {
+  return urlsOf(ingress).map((url) => {
+    const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
+    return programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, /^[1-4][0-9][0-9]/, { isInTour: true })
+  })
+}
+
+/** A URL for each path of an Ingress. */
+export function urlsOf(ingress: Ingress): readonly string[] {
   const tlsHosts = new Set((ingress.spec?.tls ?? []).flatMap(({ hosts = [] }) => hosts))
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }) => {
-    if (host === undefined || host.startsWith('*')) return []
-    return (http?.paths ?? []).map(({ path = '/' }) => {
-      const [plain = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
-      const url = `${tlsHosts.has(host) ? 'https' : 'http'}://${host}${plain}`
-      const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}')
-      return programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, /^[1-4][0-9][0-9]/, {
-        isInTour: true,
-        needsNode: true,
-      })
-    })
+    if (host?.startsWith('*')) return []
+    const origin = host ? `${tlsHosts.has(host) ? 'https' : 'http'}://${host}` : 'http://any.example.org'
+    return (http?.paths ?? []).map(({ path = '/' }) => origin + (/^\/[\w/.-]*/.exec(path)?.[0] ?? '/'))
   })
 }

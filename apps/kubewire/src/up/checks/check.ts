@@ -14,6 +14,7 @@ export interface Check<World = DemoWorld> {
   readonly expected: string | RegExp
   /** Shown by the tour. */
   readonly isInTour?: boolean
+  readonly isDnsQuery?: boolean
   /** Only the real network can answer it. */
   readonly needsNode?: boolean
   /** Why it cannot be asked here; `undefined` when it can. */
@@ -33,10 +34,15 @@ export async function runCheck<World>(check: Check<World>, world: World, number:
   if (why !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${why}` }
   const answer = await check.ask(world).catch((error: unknown) => `error: ${(error as Error).message}`)
   const { expected } = check
-  const isOk = typeof expected === 'string' ? answer === expected : expected.test(answer)
+  const isOk = isExpected(check, answer)
   const verdict = isOk ? 'ok' : 'not ok'
   const wanted = isOk ? '' : ` (expected ${expected instanceof RegExp ? String(expected) : JSON.stringify(expected)})`
   return { verdict, line: `${verdict} ${number} - ${check.name}: ${check.asked(world)} → ${oneLine(answer)}${wanted}` }
+}
+
+/** Whether an answer passes the check. */
+export function isExpected({ expected }: Pick<Check, 'expected'>, answer: string): boolean {
+  return typeof expected === 'string' ? answer === expected : expected.test(answer)
 }
 
 /** What happens to the output before it is compared. */

@@ -66,7 +66,6 @@ export const proxyChecks: readonly Check[] = [
     'client',
     curl('http://10.96.10.7/', '-o', '/dev/null', '-w', 'exit %{exitcode} in %{time_total} s'),
     /^exit 7 in 0\./,
-    { isInTour: true },
   ),
   programCheck(
     'sessionAffinity keeps a client on one endpoint',

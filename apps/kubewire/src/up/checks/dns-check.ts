@@ -1,0 +1,45 @@
+// A DNS query as a check. dig asks it, or Node where there is no dig.
+
+import { printRecord, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
+import { demoNetwork } from '../plan.ts'
+import { type Check, type ProgramCheckOptions, programCheck } from './check.ts'
+
+/** How a query is asked, and what is compared. */
+export interface DnsCheckOptions extends ProgramCheckOptions {
+  readonly usesTcp?: boolean
+  /** The response code takes the place of the records. */
+  readonly showsStatus?: boolean
+}
+
+type Question = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
+
+/** The answer has the data of one record on each line, as `dig +short` prints it. */
+export function dnsCheck(
+  name: string,
+  question: Question,
+  expected: string | RegExp,
+  options: DnsCheckOptions = {},
+): Check {
+  const [dnsName, type = 'A'] = question
+  const { usesTcp = false, showsStatus = false, digest } = options
+  const flags = [...(showsStatus ? ['+noall', '+comments'] : ['+short']), ...(usesTcp ? ['+tcp'] : [])]
+  const command = ['dig', ...flags, `@${demoNetwork.dnsService}`, dnsName, type] as const
+  const dig = programCheck(name, 'client', command, expected, showsStatus ? { digest: statusOf } : options)
+  return {
+    ...dig,
+    isDnsQuery: true,
+    asked: (world) => (world.askDns === undefined ? dig.asked(world) : `${dnsName} ${type}`),
+    ask: async (world) => {
+      if (world.askDns === undefined) return dig.ask(world)
+      const reply = await world.askDns(queryOf(dnsName, rrType[type]), usesTcp)
+      if (typeof reply === 'string') return reply
+      if (showsStatus) return rcodeName(reply.rcode)
+      const records = reply.answer.map((record) => printRecord(record, '\t').split('\t').at(-1)).join('\n')
+      return digest?.(records, 0) ?? records
+    },
+  }
+}
+
+function statusOf(output: string): string {
+  return /status: (\w+)/.exec(output)?.[1] ?? output
+}

@@ -1,0 +1,47 @@
+// The demo without root: DNS and, with nginx, the ingress answer on high ports of this machine.
+
+import { chmod, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startApi } from './api-server.ts'
+import { type Demo, startInOrder } from './demo.ts'
+import { findHighPorts, highPortWorld } from './high-port.ts'
+import { startHighPortDns } from './high-port-dns.ts'
+import { hasNginx, startHighPortIngress } from './high-port-ingress.ts'
+import { loopbackPods } from './high-port-slices.ts'
+import type { DemoPlan } from './plan.ts'
+import { startPods } from './pods.ts'
+import { startSliceRelay } from './slice-relay.ts'
+import { startWorkloads } from './workloads.ts'
+import { demoWorld } from './world.ts'
+
+/** Takes the place of `startDemo`. */
+export function startHighPortDemo(
+  plan: DemoPlan,
+  manifests: string,
+  say: (text: string) => void,
+  signal: AbortSignal,
+): Promise<Demo> {
+  return startInOrder(async (closers) => {
+    const stateFolder = await mkdtemp(join(tmpdir(), 'kubewire-'))
+    closers.push(() => rm(stateFolder, { recursive: true, force: true }))
+    // nginx's workers pass through it when root runs this; what is secret in it has modes of its own.
+    await chmod(stateFolder, 0o711)
+    const ports = await findHighPorts()
+    const api = await startApi(stateFolder, manifests, say)
+    closers.push(api.close)
+    closers.push((await startWorkloads(api.cluster, say, signal)).close)
+    const dns = await startHighPortDns(stateFolder, api, ports.dns)
+    closers.push(dns.close)
+    const world = highPortWorld(demoWorld({ ...plan, stateFolder }, api.cluster, manifests), ports, hasNginx())
+    if (!world.hasIngress) return { world, api, crashed: dns.crashed }
+
+    const pods = loopbackPods(ports.endpoints)
+    closers.push((await startPods(pods, api.cluster, say, signal)).close)
+    const relay = await startSliceRelay(api, pods.move)
+    closers.push(relay.close)
+    const ingress = await startHighPortIngress(stateFolder, api.kubeconfigFor(relay.url), ports)
+    closers.push(ingress.close)
+    return { world, api, crashed: Promise.race([dns.crashed, ingress.crashed]) }
+  })
+}

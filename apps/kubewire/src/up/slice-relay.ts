@@ -1,0 +1,48 @@
+// The demo's API server at a second port, where EndpointSlices are rewritten. Everything else passes as it is, credentials too.
+
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { createServer, request } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream'
+import type { EndpointSlice } from '@kubewire/kube-model'
+import type { DemoApi } from './api-server.ts'
+
+type Move = (slice: EndpointSlice) => EndpointSlice
+
+/** Listens on loopback. */
+export async function startSliceRelay(api: DemoApi, move: Move): Promise<{ url: string; close(): Promise<void> }> {
+  const server = createServer(api.certificate, (asked, response) => {
+    const { method, url: path = '' } = asked
+    const hasSlices = path.includes('/endpointslices')
+    const headers = {
+      ...asked.headers,
+      ...(hasSlices && { accept: 'application/json', 'accept-encoding': 'identity' }),
+    }
+    const forwarded = request({ host: '127.0.0.1', port: api.port, ca: api.certificate.cert, method, path, headers })
+    forwarded.once('response', (answer) => {
+      const { 'content-length': _length, ...rest } = answer.headers
+      response.writeHead(answer.statusCode ?? 502, rest).flushHeaders()
+      pipeline(hasSlices ? movedLines(answer, move) : answer, response, () => {})
+    })
+    forwarded.on('error', () => response.destroy())
+    response.once('close', () => forwarded.destroy())
+    asked.pipe(forwarded)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return {
+    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    close: async () => server.close().closeAllConnections(),
+  }
+}
+
+/** A list is one line, and a watch has a line for each event. */
+async function* movedLines(input: IncomingMessage, move: Move): AsyncGenerator<string> {
+  for await (const line of createInterface({ input })) {
+    const moved: unknown = JSON.parse(line, (_key, value) =>
+      value?.addressType && value.metadata ? move(value) : value,
+    )
+    yield `${JSON.stringify(moved)}\n`
+  }
+}
