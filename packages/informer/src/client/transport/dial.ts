@@ -1,15 +1,16 @@
 // Opens one connection: TCP, the proxy's tunnel, TLS, and then the protocol that the server chose.
 
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { cancellable } from './cancellable.ts'
 import { connectTcp } from './connect-tcp.ts'
-import { type Connection, connectionError } from './connection.ts'
+import { type Connection, connectionError, errorCode } from './connection.ts'
 import { http1Connection } from './http1.ts'
 import { http2Connection } from './http2.ts'
 import type { Environment } from './proxy-of.ts'
-import { proxyTrust, serverTrust, type TlsMaterial } from './trust.ts'
+import { anyUsageTrust, proxyTrust, serverTrust, type TlsMaterial } from './trust.ts'
 import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
 
 /** The limits of client-go's transport/cache.go and Go's net/http. For the settings, they are those of its health check. */
@@ -19,6 +20,9 @@ const limitsMs = {
   "the proxy's tunnel": 60_000,
   'the HTTP/2 settings': 45_000,
 }
+
+/** The certificate that an INVALID_PURPOSE error is about. */
+const refusedForUsage = new WeakMap<Error, X509Certificate>()
 
 /** How a server is reached. */
 export interface Route {
@@ -39,7 +43,7 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   const direct = { headers: { host: server.host }, pathPrefix: '' }
 
-  const negotiate = async (tcp: Socket, signal: AbortSignal): Promise<Connection> => {
+  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = toServer): Promise<Connection> => {
     const socket = toProxy ? await step('the TLS handshake', signal, () => handshake(tcp, toProxy)) : tcp
     if (proxy && !isSocks(proxy) && !toServer)
       return http1Connection(socket, {
@@ -48,20 +52,24 @@ export function createDial({ server, proxy, tls, env }: Route): Dial {
       })
     if (proxy) await step("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
     if (!toServer) return http1Connection(socket, direct)
-    const secure = await step('the TLS handshake', signal, () => handshake(socket, { ...toServer, ALPNProtocols }))
+    const secure = await step('the TLS handshake', signal, () => handshake(socket, { ...trust, ALPNProtocols }))
     if (secure.alpnProtocol !== 'h2') return http1Connection(secure, direct)
     return step('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
-  return async (signal) => {
+  const dial = async (signal: AbortSignal, trust?: ConnectionOptions): Promise<Connection> => {
     const { host, port } = socketAddress(proxy ?? server)
     const tcp = await step('the TCP connection', signal, (stop) => connectTcp(host, port, stop))
     try {
-      return await negotiate(tcp, signal)
+      return await negotiate(tcp, signal, trust)
     } catch (error) {
       tcp.destroy()
-      throw error
+      const peer = trust === undefined && error instanceof Error ? refusedForUsage.get(error) : undefined
+      const second = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
+      if (second === undefined) throw error
+      return dial(signal, second)
     }
   }
+  return (signal) => dial(signal)
 }
 
 async function step<T>(
@@ -85,6 +93,14 @@ async function handshake(socket: Socket, options: ConnectionOptions): Promise<TL
   const secure = connectTls({ ...options, socket }).on('error', () => undefined)
   // After a reset at the end of the handshake, Node may never finish a write, and so never close the socket by itself.
   secure.once('end', () => secure.destroy())
-  await once(secure, 'secureConnect')
+  // Node's own listener destroys the socket of a peer that it refuses.
+  let peer: Buffer | undefined
+  secure.prependOnceListener('secure', () => {
+    peer = secure.getPeerCertificate().raw
+  })
+  await once(secure, 'secureConnect').catch((error: Error) => {
+    if (peer && errorCode(error) === 'INVALID_PURPOSE') refusedForUsage.set(error, new X509Certificate(peer))
+    throw error
+  })
   return secure
 }

@@ -26,7 +26,7 @@ export function systemAuthorities(env: Environment = {}): string[] {
   return [...new Set([...(file ? readCertificates(file) : defaultBundle()), ...files.flatMap(readCertificates)])]
 }
 
-/** The certificates in a PEM text. */
+/** The certificates in a PEM text. OpenSSL stops reading a text at a damaged one, so it must get them one by one. */
 export function certificatesIn(text: string): string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
 }
