@@ -2,6 +2,9 @@
 
 export { clientIdentity, compressedList } from './api-client.ts'
 export { createContactMetric, type TrackContact } from './api-contact.ts'
+export { wallMs } from './clock.ts'
 export { guardSignals } from './guard-signals.ts'
 export { describeImportError } from './import-error.ts'
+export { logWriter } from './log.ts'
 export { readText } from './read-text.ts'
+export { isShortage, startProgram } from './run-command.ts'

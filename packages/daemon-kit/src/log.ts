@@ -3,7 +3,7 @@
 // from the network can forge a line. Secrets cannot be logged by accident: fields take plain values only.
 
 import type { Clock } from './clock.ts'
-import { systemClock } from './clock.ts'
+import { wallMs } from './clock.ts'
 
 /** From noisy to quiet. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -44,11 +44,23 @@ export interface LogOptions {
 
 const order: { readonly [L in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3 }
 
+const maxUnwrittenBytes = 2 * 1024 * 1024
+const guarded = new WeakSet<object>()
+
+/** Writes to standard output or error. A full disk, or a reader that is stuck or gone, costs lines and nothing else. */
+export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
+  if (!guarded.has(stream)) stream.on('error', () => {})
+  guarded.add(stream)
+  return (lines) => {
+    if (stream.writableLength > maxUnwrittenBytes) onDrop?.()
+    else stream.write(lines)
+  }
+}
+
 /** Creates a log. */
 export function createLog(options: LogOptions): Log {
-  const { format, level = 'info', clock = systemClock, processId = process.pid } = options
-  const stream = format === 'coredns' ? process.stdout : process.stderr
-  const write = options.write ?? ((lines: string) => void stream.write(lines))
+  const { format, level = 'info', clock, processId = process.pid } = options
+  const write = options.write ?? logWriter(format === 'coredns' ? process.stdout : process.stderr)
   const waiting: string[] = []
   let isScheduled = false
   const flush = (): void => {
@@ -58,7 +70,7 @@ export function createLog(options: LogOptions): Log {
   const log = (name: string): Log => {
     const emit = (at: LogLevel) => (message: string, fields?: LogFields) => {
       if (order[at] < order[level]) return
-      waiting.push(printLine[format]({ level: at, message, fields, name, nowMs: clock.nowMs(), processId }))
+      waiting.push(printLine[format]({ level: at, message, fields, name, nowMs: wallMs(clock), processId }))
       if (waiting.length >= 1000) return flush()
       if (!isScheduled) setImmediate(flush)
       isScheduled = true

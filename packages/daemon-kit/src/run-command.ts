@@ -1,7 +1,7 @@
 // Runs a program with standard input, a time limit and an output limit. An exit code is a value, not an error:
 // only a program that could not run, or had to be stopped, throws.
 
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, type SpawnOptions, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
 /** How a program is run. */
@@ -50,7 +50,41 @@ export class CommandError extends Error {
     this.code = code
     this.command = command
     this.stderr = stderr
-    this.isRetryable = code === 'KIT_COMMAND_TIMEOUT'
+    this.isRetryable = code === 'KIT_COMMAND_TIMEOUT' || isShortage(cause)
+  }
+}
+
+/** Whether an error of Node says that the machine is out of processes, memory or descriptors. */
+export function isShortage(error: unknown): boolean {
+  return ['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE'].includes(errnoOf(error))
+}
+
+function errnoOf(cause: unknown): string {
+  return cause instanceof Error && 'code' in cause ? String(cause.code) : ''
+}
+
+/**
+ * Starts a program. If that fails it returns nothing, and `onFailure` gets the reason. Node itself throws some failures,
+ * emits others later, and leaves out the pipes when it has no descriptors.
+ */
+export function startProgram<O extends SpawnOptions>(
+  program: string,
+  args: readonly string[],
+  options: O,
+  onFailure: (error: CommandError) => void,
+): (O['stdio'] extends 'pipe' ? ChildProcessWithoutNullStreams : ChildProcess) | undefined {
+  const fail = (cause: unknown): void => {
+    const message = `${program} could not be started: ${errnoOf(cause)}`
+    onFailure(new CommandError('KIT_COMMAND_MISSING', message, [program, ...args], '', cause))
+  }
+  try {
+    const child = spawn(program, args, options).on('error', fail)
+    // A program that exits early closes its end: without a listener the EPIPE would end this process.
+    child.stdin?.on('error', () => {})
+    return child.pid === undefined ? undefined : (child as ChildProcessWithoutNullStreams)
+  } catch (cause) {
+    fail(cause)
+    return undefined
   }
 }
 
@@ -70,11 +104,8 @@ export function runCommand(
   const command = [program, ...args]
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(new CommandError('KIT_COMMAND_ABORTED', `${program} was not started`, command))
-    const child = spawn(program, args, {
-      stdio: 'pipe',
-      ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-      ...(options.env === undefined ? {} : { env: options.env }),
-    })
+    const child = startProgram(program, args, { stdio: 'pipe', cwd: options.cwd, env: options.env }, reject)
+    if (child === undefined) return
     let stopped: CommandError | undefined
     const stop = (code: CommandError['code'], why: string): void => {
       stopped ??= new CommandError(code, `${program} ${why}`, command, stderr.text())
@@ -102,9 +133,6 @@ export function runCommand(
       signal?.removeEventListener('abort', abort)
       settle()
     }
-    child.on('error', (cause) =>
-      end(() => reject(new CommandError('KIT_COMMAND_MISSING', `${program} could not be started`, command, '', cause))),
-    )
     child.on('close', (exitCode, bySignal) =>
       end(() => {
         if (stopped) return reject(stopped)
@@ -126,8 +154,6 @@ async function writeInput(
   input: CommandInput,
   after: Promise<unknown> | undefined,
 ): Promise<void> {
-  // A program that exits early closes its end: without a listener the EPIPE would end this process.
-  stdin.on('error', () => {})
   if (after !== undefined) await after
   if (typeof input === 'string' || input instanceof Uint8Array) return void stdin.end(input)
   let wake = (): void => {}

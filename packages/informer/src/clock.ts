@@ -30,6 +30,11 @@ export const systemClock: Clock = {
     }),
 }
 
+/** The time for dates, which follows the system time when that is set. An injected clock stands for both times. */
+export function wallMs(clock: Pick<Clock, 'nowMs'> = systemClock): number {
+  return clock === systemClock ? Date.now() : clock.nowMs()
+}
+
 /** Lets other work of the process run: resolves in a later turn of the event loop. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))

@@ -4,7 +4,7 @@
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
 import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
-import { type Clock, systemClock } from '../clock.ts'
+import { type Clock, systemClock, wallMs as wallMsOf } from '../clock.ts'
 import {
   canClaim,
   claimedLease,
@@ -34,7 +34,7 @@ export interface LeaseOptions {
   readonly releaseOnAbort?: boolean
   readonly clock?: Clock
   readonly random?: () => number
-  /** Time written into the lease, milliseconds since the epoch; default the clock's. */
+  /** Time written into the lease, milliseconds since the epoch; default that of `clock`, or else the system time. */
   readonly wallMs?: () => number
   /** Called for every failed request. The election continues. */
   readonly onError?: (error: WatchError) => void
@@ -159,7 +159,7 @@ function electionOf(options: LeaseOptions): Election {
     isReleased: options.releaseOnAbort !== false,
     clock,
     random,
-    wallMs: options.wallMs ?? (() => clock.nowMs()),
+    wallMs: options.wallMs ?? (() => wallMsOf(clock)),
     onError: options.onError ?? (() => undefined),
   }
 }

@@ -93,7 +93,8 @@ function pluginOutput(
     const timer = setTimeout(() => fail(`no result after ${timeoutMs / 1000} s`), timeoutMs)
     let output = ''
     child.on('error', (error) => fail(errorCode(error) === 'ENOENT' ? installHint : error.message))
-    child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+    // Without free descriptors it has no pipes, and the error follows.
+    child.stdout?.setEncoding('utf8').on('data', (chunk: string) => {
       output += chunk
       if (output.length > maxOutputBytes) fail('its output is too long')
     })
