@@ -2,6 +2,7 @@
 // share nothing but the health server.
 
 import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import {
   type BuiltRuleset,
   countRules,
@@ -12,13 +13,11 @@ import {
   type ProxySnapshot,
 } from '@kubewire/iptables-gen'
 import { createUdpFlowTracker, servesNodePorts, type UdpFlowTracker } from '@kubewire/iptables-gen/internal'
-import { deepEqual, type EndpointSlice, type IpFamily, type Service } from '@kubewire/kube-model'
+import { deepEqual, type EndpointSlice, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
 import { createFlowCleaner } from './flow-cleaner.ts'
 import { countsOf, type HealthPorts } from './health/health-ports.ts'
 import type { Conntrack } from './kernel/conntrack.ts'
 import { localAddressTest } from './kernel/interface-addresses.ts'
-import { IptablesError } from './kernel/iptables.ts'
-import { NftError } from './kernel/nft.ts'
 import type { RuleBackend, WrittenRules } from './kernel/rule-backend.ts'
 import type { ProxyMetrics } from './metrics.ts'
 import { createTriggerTimes } from './trigger-times.ts'
@@ -28,6 +27,7 @@ export interface FamilyProxierOptions {
   readonly family: IpFamily
   /** Brings the kernel in line: iptables or nftables. */
   readonly backend: RuleBackend
+  readonly isNftables?: boolean
   readonly conntrack: Conntrack
   /** For a caller that tells it about the rules of an earlier run. */
   readonly flows?: UdpFlowTracker
@@ -48,6 +48,8 @@ export interface FamilyProxier {
   serviceChanged(service: Service, isDeleted: boolean): boolean
   /** Whether the change asks for a sync. */
   sliceChanged(slice: EndpointSlice, isDeleted: boolean): boolean
+  /** Whether any Service has a cluster IP of this family. */
+  hasServices(): boolean
   /** The next sync trusts nothing: it reads the kernel's own state and makes every chain anew. */
   forceFull(): void
   /** Brings the kernel in line. Never throws; false when it could not. */
@@ -64,7 +66,8 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const ip_family = family === 4 ? 'IPv4' : 'IPv6'
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
-  const triggers = createTriggerTimes(clock.nowMs())
+  const triggers = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
+  const served = new Set<string>()
   const builder = createRulesetBuilder()
   const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
   let settled: Promise<unknown> = Promise.resolve()
@@ -74,7 +77,10 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => settled)
   return {
     cleaner,
+    hasServices: () => served.size > 0,
     serviceChanged(service, isDeleted) {
+      if (!isDeleted && hasClusterIp(service, family)) served.add(keyOf(service))
+      else served.delete(keyOf(service))
       metrics.serviceChanges.inc()
       const isPending = services.update(service, isDeleted)
       metrics.serviceChangesPending.set(services.pending)
@@ -126,7 +132,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         if (isFull) state.lastFullMs = startMs
         tellSuccess({ built, isFull, startMs, written, ip_family }, options)
         for (const ms of triggers.take())
-          metrics.programmingSeconds.observe({ ip_family }, Math.max(0, clock.nowMs() - ms) / 1000)
+          metrics.programmingSeconds.observe({ ip_family }, Math.max(0, wallMs(clock) - ms) / 1000)
         await updateHealthPorts(built, options)
         return true
       } catch (error) {
@@ -170,7 +176,7 @@ function tellSuccess(
   metrics.noLocalEndpoints.set({ traffic_policy: 'external', ip_family }, built.noLocalEndpoints.external)
   const seconds = (clock.nowMs() - startMs) / 1000
   ;(isFull ? metrics.fullSyncSeconds : metrics.partialSyncSeconds).observe({ ip_family }, seconds)
-  metrics.lastSync.set({ ip_family }, clock.nowMs() / 1000)
+  metrics.lastSync.set({ ip_family }, wallMs(clock) / 1000)
   if (isFull)
     for (const problem of built.problems)
       log.warn(
@@ -179,13 +185,17 @@ function tellSuccess(
   onSuccess()
 }
 
-function tellFailure(error: unknown, isFull: boolean, ip_family: string, { metrics, log }: FamilyProxierOptions): void {
-  const isNft = error instanceof NftError
-  const isRestore = error instanceof IptablesError && (error.code === 'IPT_RESTORE' || error.code === 'IPT_LOCK')
-  if (isNft) metrics.nftSyncFailures.inc({ ip_family })
-  if (isRestore) metrics.restoreFailures.inc({ ip_family })
-  if (isRestore && !isFull) metrics.partialRestoreFailures.inc({ ip_family })
-  log.error(`Failed to sync ${isNft ? 'nftables' : 'iptables'} rules; will retry`, {
+function hasClusterIp({ spec }: Service, family: IpFamily): boolean {
+  const isOfFamily = (text = ''): boolean => text.includes(family === 4 ? '.' : ':')
+  return isOfFamily(spec?.clusterIP) || (spec?.clusterIPs ?? []).some(isOfFamily)
+}
+
+function tellFailure(error: unknown, isFull: boolean, ip_family: string, options: FamilyProxierOptions): void {
+  const { metrics, log, isNftables } = options
+  if (isNftables) metrics.nftSyncFailures.inc({ ip_family })
+  else metrics.restoreFailures.inc({ ip_family })
+  if (!isNftables && !isFull) metrics.partialRestoreFailures.inc({ ip_family })
+  log.error(`Failed to sync ${isNftables ? 'nftables' : 'iptables'} rules; will retry`, {
     family: ip_family,
     err: messageOf(error),
   })

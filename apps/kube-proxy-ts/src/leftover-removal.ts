@@ -24,7 +24,7 @@ export function createLeftoverRemoval(
   })
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
-    const errors = await remove()
+    const errors = await remove().catch((error: unknown) => [String(error)])
     if (errors.length === 0) return onDone()
     metrics.leftoverFailures.inc()
     log.warn('Failed to remove the leftovers of another proxy mode; retrying', { err: errors.join('; ') })

@@ -76,7 +76,10 @@ async function main(argv: readonly string[]): Promise<number> {
 }
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
-  const problems = [...(await cleanUpEverything()), ...(await cleanUpIpvs(configuration))]
+  const problems = [
+    ...(await cleanUpEverything().catch((error) => [String(error)])),
+    ...(await cleanUpIpvs(configuration)),
+  ]
   for (const problem of problems)
     log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: problem })
   return problems.length === 0 ? 0 : 1

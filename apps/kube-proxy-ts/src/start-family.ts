@@ -1,6 +1,7 @@
 // One address family of the running daemon: its health check ports, proxier and runner.
 
 import { hash } from 'node:crypto'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { Informer } from '@kubewire/informer'
 import { familyOptions } from '@kubewire/iptables-gen/config'
 import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
@@ -52,7 +53,7 @@ export interface RunningFamily {
   readonly runner: Runner
   /** Syncs without waiting for the runner, which retries a failure. */
   readonly syncNow: () => Promise<void>
-  readonly firstSuccess: Promise<void>
+  readonly ready: Promise<void>
   /** Resolves when the rules of other modes and iptables variants are gone. */
   readonly leftoversRemoved: Promise<void>
   readonly request: () => void
@@ -124,9 +125,15 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   const firstSuccess = new Promise<void>((resolve) => {
     onSuccess = resolve
   })
+  let onUnusedFailure = (): void => {}
+  // Nothing waits for a family that fails and has nothing to serve.
+  const unusedFailure = new Promise<void>((resolve) => {
+    onUnusedFailure = resolve
+  })
   const proxier: FamilyProxier = createFamilyProxier({
     family,
     backend,
+    isNftables: usable.kind === 'nftables',
     conntrack: chooseConntrack(log),
     flows,
     healthPorts,
@@ -150,7 +157,8 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
     turn = turn.then(async () => {
       if (await proxier.sync()) return healthPorts.isComplete
       // Whatever asked for the sync, the rules are overdue from now on.
-      state.health = healthQueued(state.health, name, clock.nowMs())
+      state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
+      if (!proxier.hasServices()) onUnusedFailure()
       return false
     })
     return turn
@@ -160,24 +168,24 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   shutdown.defer(`sync loop ${name}`, () => runner.close())
   state.health = healthUpdated(state.health, name, clock.nowMs())
   // The listing at start counts as the first request.
-  metrics.lastQueued.set({ ip_family: name }, clock.nowMs() / 1000)
+  metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
   const request = (): void => {
-    state.health = healthQueued(state.health, name, clock.nowMs())
-    metrics.lastQueued.set({ ip_family: name }, clock.nowMs() / 1000)
+    state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
+    metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
     runner.request()
   }
   return {
     family,
     proxier,
     runner,
-    firstSuccess,
+    ready: Promise.race([firstSuccess, unusedFailure]),
     request,
     audit: backend.audit,
     async syncNow() {
       if (!(await sync())) runner.request()
     },
     haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, serving),
-    leftoversRemoved: removal.done,
+    leftoversRemoved: Promise.race([removal.done, unusedFailure]),
   }
 }
 

@@ -110,14 +110,32 @@ it.each(['services', 'slices'])('leaves the rules alone, and is not ready, until
   expect(events).toEqual(['KubeProxyDefaultMode', 'Starting'])
 })
 
-it('is ready only when every family has its rules, and retries a first sync by itself', async () => {
-  const { kernels, clock, state, isHealthy } = await running({ brokenFamily: 6 })
+it('is ready only when every family in use has its rules, and retries a first sync by itself', async () => {
+  const { kernels, clock, state, isHealthy } = await running({ brokenFamily: 4 })
   await clock.advance(2 * periodMs)
   expect([state.hasSynced, isHealthy()]).toEqual([false, false])
-  kernels[1].isBroken = false
+  kernels[0].isBroken = false
   await clock.advance(periodMs)
   // It looks for the rules of other modes first.
   await vi.waitUntil(() => state.hasSynced, { timeout: 60_000, interval: 2 })
+  expect(isHealthy()).toBe(true)
+})
+
+it('logs the failures of a family without Services, and fails health only while it has one', async () => {
+  const { services, clock, state, isHealthy, log } = await running({ brokenFamily: 6 })
+  services.add(service('shop/headless', { clusterIP: 'None', ipFamilies: ['IPv6'] }))
+  await clock.advance(3 * periodMs)
+  expect([state.hasSynced, isHealthy(), log.error.mock.lastCall[1].family]).toEqual([true, true, 'IPv6'])
+  const dual = service('shop/dual', {
+    clusterIP: '10.96.4.5',
+    clusterIPs: ['10.96.4.5', 'fd00::5'],
+    ipFamilies: ['IPv4', 'IPv6'],
+  })
+  services.add(dual)
+  await clock.advance(1000)
+  expect(isHealthy()).toBe(false)
+  services.delete(dual)
+  await clock.advance(1000)
   expect(isHealthy()).toBe(true)
 })
 

@@ -42,7 +42,7 @@ export async function startProxying(
   })
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
   hasStarted = true
-  void Promise.all(running.map(({ firstSuccess }) => firstSuccess)).then(() => {
+  void Promise.all(running.map(({ ready }) => ready)).then(() => {
     shared.state.hasSynced = true
   })
   // IPVS serves both families, and their iptables rules hold its ipsets.

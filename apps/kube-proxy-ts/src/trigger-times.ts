@@ -13,8 +13,8 @@ export interface TriggerTimes {
   take(): readonly number[]
 }
 
-/** Times up to `startMs` are somebody else's business and ignored. */
-export function createTriggerTimes(startMs: number): TriggerTimes {
+/** Times up to `startMs` are somebody else's business and ignored. `stepMs` is how far the system time was set since. */
+export function createTriggerTimes(startMs: number, stepMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()
   return {
     note(slice, isDeleted) {
@@ -24,7 +24,7 @@ export function createTriggerTimes(startMs: number): TriggerTimes {
         return
       }
       const ms = Date.parse(slice.metadata?.annotations?.[annotation] ?? '')
-      if (Number.isNaN(ms) || ms <= startMs) return
+      if (Number.isNaN(ms) || ms <= startMs + stepMs()) return
       times.set(key, [...(times.get(key) ?? []), ms])
     },
     take() {

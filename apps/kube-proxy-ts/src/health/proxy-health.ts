@@ -7,6 +7,8 @@ import type { Node } from '@kubewire/kube-model'
 export interface FamilyHealth {
   readonly updatedAtMs?: number
   readonly queuedAtMs?: number
+  /** It has no Service, so no client misses its rules. */
+  readonly isUnused?: boolean
 }
 
 /** Health of all families that reported. */
@@ -30,15 +32,15 @@ export function healthUpdated(health: ProxyHealth, family: string, nowMs: number
 }
 
 /** A sync of the family was asked for; the start of the wait does not move. */
-export function healthQueued(health: ProxyHealth, family: string, nowMs: number): ProxyHealth {
+export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
   const known = health.families[family]
-  if (known?.queuedAtMs !== undefined) return health
-  return { families: { ...health.families, [family]: { ...known, queuedAtMs: nowMs } } }
+  if (known?.queuedAtMs !== undefined && known.isUnused === isUnused) return health
+  return { families: { ...health.families, [family]: { queuedAtMs: nowMs, ...known, isUnused } } }
 }
 
 /** Whether the family is in time. */
 function isFamilyHealthy(family: FamilyHealth, nowMs: number, syncPeriodMs: number): boolean {
-  return family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
+  return family.isUnused || family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
 }
 
 /** Whether every family that ever reported is in time. */

@@ -74,7 +74,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
         ? { '/flagz': (request) => flagzReply(request, options.process) }
         : {}),
       ...(hasGate(configuration, 'ComponentStatusz')
-        ? { '/statusz': (request) => statuszReply(request, options.process, options.wallMs()) }
+        ? { '/statusz': (request) => statuszReply(request, options.process, options.clock.nowMs()) }
         : {}),
       '/proxyMode': () => ({ body: configuration.mode, headers }),
       '/configz': () => ({

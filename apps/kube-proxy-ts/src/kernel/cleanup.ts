@@ -14,6 +14,7 @@ import { createIptables, type Iptables, type IptablesVariant } from './iptables.
 import { savedTable } from './iptables-variant.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
+import { throwIfUnanswered } from './unanswered.ts'
 
 /** Gets the listing of rules that are about to be removed. */
 type OnListed = (listing: string) => void
@@ -98,7 +99,7 @@ export async function cleanUpOtherModes(used: UsableFamily, onListed: OnListed):
     ]
   const iptables = createIptables(family)
   // Without the program, or without a rule of ours, there is nothing to remove.
-  const saved = await iptables.save().catch(() => '')
+  const saved = (await iptables.save().catch(throwIfUnanswered)) ?? ''
   return [
     ...(saved.includes('KUBE-') ? await cleanUpIptables(iptables, onListed) : []),
     ...(await cleanUpVariants(family, ['nft', 'legacy'], onListed)),

@@ -4,6 +4,7 @@
 import { readFile } from 'node:fs/promises'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type IptablesVariant } from './iptables.ts'
+import { throwIfUnanswered } from './unanswered.ts'
 
 const hintChain = /^:KUBE-(?:IPTABLES-HINT|KUBELET-CANARY) /m
 
@@ -23,7 +24,5 @@ export async function savedTable(family: IpFamily, variant: IptablesVariant, tab
     const tables = await readFile(`/proc/net/${family === 4 ? 'ip' : 'ip6'}_tables_names`, 'utf8').catch(() => '')
     if (!tables.includes(table)) return ''
   }
-  return createIptables(family, variant)
-    .save(table)
-    .catch(() => '')
+  return (await createIptables(family, variant).save(table).catch(throwIfUnanswered)) ?? ''
 }

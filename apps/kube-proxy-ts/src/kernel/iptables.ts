@@ -96,6 +96,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   const command = async (args: readonly string[]): Promise<CommandResult> => {
     const result = await run(name, [...lockWords, ...args])
     if (result.exitCode === 4) throw failure('IPT_LOCK', `${name} ${args.join(' ')}`, result)
+    if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     return result
   }
   // `-C` and `-D` give up at the first native nft rule that they meet, so nft has to find the jump.
@@ -112,7 +113,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   return {
     family,
     async version() {
-      const { stdout } = await run(name, ['--version'])
+      const result = await run(name, ['--version'])
+      if (result.signal !== undefined) throw failure('IPT_COMMAND', `${name} --version`, result)
+      const { stdout } = result
       const version = /v([0-9]+(?:\.[0-9]+)+)/.exec(stdout)?.[1] ?? '0'
       return { version, backend: stdout.includes('nf_tables') ? 'nft' : 'legacy' }
     },
@@ -190,7 +193,7 @@ async function asIptables<T extends CommandResult>(command: Promise<T>): Promise
   try {
     return await command
   } catch (cause) {
-    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING'
+    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
     const message = cause instanceof Error ? cause.message : String(cause)
     throw new IptablesError(isMissing ? 'IPT_MISSING' : 'IPT_COMMAND', message, undefined, cause)
   }
@@ -202,6 +205,7 @@ function failure(code: IptablesError['code'], what: string, result: CommandResul
     code,
     `${what} exited with status ${result.exitCode ?? result.signal}: ${text}`,
     result.exitCode,
+    result.signal,
   )
 }
 

@@ -4,6 +4,7 @@ import { CommandError, type CommandOptions, type CommandResult, type Log, runCom
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { fitsSession, startNftSession } from './nft-session.ts'
+import { throwIfUnanswered } from './unanswered.ts'
 
 /** nft said no, or could not be run. */
 export class NftError extends Error {
@@ -67,7 +68,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return next
     },
     async hasTable(family) {
-      return (await run(['-t', 'list', ...tableOf(family)]).catch(() => undefined))?.exitCode === 0
+      return (await run(['-t', 'list', ...tableOf(family)]).catch(throwIfUnanswered))?.exitCode === 0
     },
     async deleteTable(family) {
       const { exitCode, stderr } = await run(['delete', ...tableOf(family)])
@@ -123,7 +124,8 @@ function nftWithFallback(
     const result = await runProgram(tried, args, input)
     if (result.signal === undefined) return result
     const killed = `${tried} ${args.join(' ')} was killed by ${result.signal}`
-    if (result.signal !== 'SIGSEGV' || tried === fallbackProgram) throw new NftError('IPT_NFT', killed)
+    if (result.signal !== 'SIGSEGV' || tried === fallbackProgram)
+      throw new NftError('IPT_NFT', killed, undefined, result.signal)
     const crashed = `${killed}, probably on a set written by a newer nft`
     const repeated = await runProgram(fallbackProgram, args, input).catch((error: NftError) => {
       throw error.code === 'IPT_NFT_MISSING'
@@ -140,7 +142,7 @@ async function runProgram(program: string, args: readonly string[], input: Comma
   try {
     return await runCommand(program, args, { ...input, timeoutMs: 5 * 60_000, maxOutputBytes: 512 * 1024 * 1024 })
   } catch (cause) {
-    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING'
+    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
     throw new NftError(
       isMissing ? 'IPT_NFT_MISSING' : 'IPT_NFT',
       cause instanceof Error ? cause.message : String(cause),

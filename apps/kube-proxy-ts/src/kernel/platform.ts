@@ -12,6 +12,7 @@ import { hintedVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
 import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
+import { throwIfUnanswered } from './unanswered.ts'
 
 /** A family whose rules can be written, and by what. */
 export type UsableFamily =
@@ -95,6 +96,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
       log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
       found.push({ kind: 'iptables', family, iptables, variant: backend, keepsProgram })
     } catch (error) {
+      throwIfUnanswered(error)
       reasons.push(messageOf(error))
       log.info('No iptables support for family', { ipFamily: familyName(family), err: messageOf(error) })
     }

@@ -2,8 +2,9 @@
 // start one: to fork a process of some hundred megabytes takes as long as everything else that is done for a change.
 // Knows nothing about iptables; one text at a time.
 
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { CommandError, type CommandResult } from '@kubewire/daemon-kit'
+import { startProgram } from '@kubewire/daemon-kit/internal'
 
 /** What the program did with one text. */
 export interface FedResult extends CommandResult {
@@ -42,16 +43,17 @@ export function createStandingProgram(
   { doneLine, askLine = doneLine, timeoutMs, maxTexts = 1000 }: StandingOptions,
 ): StandingProgram {
   let running: Running | undefined
-  const feed = (text: string, limitMs: number): Promise<FedResult> => {
-    const one = running ?? start(program, args, doneLine)
-    running = one
-    one.texts += 1
-    const linesBefore = one.lines
-    const input = `${text}${askLine}\n`
-    one.lines += countLines(input)
-    one.output = { stdout: '', stderr: '' }
-    hold(one.child, true)
-    return new Promise<FedResult>((resolve, reject) => {
+  const feed = (text: string, limitMs: number): Promise<FedResult> =>
+    new Promise((resolve, reject) => {
+      const one = running ?? start(reject)
+      if (one === undefined) return
+      running = one
+      one.texts += 1
+      const linesBefore = one.lines
+      const input = `${text}${askLine}\n`
+      one.lines += countLines(input)
+      one.output = { stdout: '', stderr: '' }
+      hold(one.child, true)
       let timeout: CommandError | undefined
       const timer = setTimeout(() => {
         timeout = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
@@ -63,14 +65,12 @@ export function createStandingProgram(
         hold(one.child, false)
         if (end !== 'done' || one.texts >= maxTexts) running = undefined
         if (running === undefined) one.child.stdin.end()
-        if (end instanceof CommandError) return reject(end)
         if (timeout !== undefined) return reject(timeout)
         const ending = end === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : end
         resolve({ ...one.output, ...ending, linesBefore })
       }
       one.child.stdin.write(input)
     })
-  }
   return {
     feed: (text) => feed(text, timeoutMs),
     answers: (limitMs) =>
@@ -80,8 +80,10 @@ export function createStandingProgram(
       ),
   }
 
-  function start(...how: Parameters<typeof startProgram>): Running {
-    const one = startProgram(...how)
+  function start(onFailure: (error: CommandError) => void): Running | undefined {
+    const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
+    if (child === undefined) return undefined
+    const one = follow(child, doneLine)
     // Ended while nobody waited: the next text finds it gone.
     one.child.on('exit', () => {
       if (running === one && one.tell === undefined) running = undefined
@@ -90,7 +92,7 @@ export function createStandingProgram(
   }
 }
 
-type End = 'done' | Pick<CommandResult, 'exitCode' | 'signal'> | CommandError
+type End = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 
 interface Running {
   readonly child: ChildProcessWithoutNullStreams
@@ -104,11 +106,8 @@ interface Running {
 
 const maxOutput = 65_536
 
-function startProgram(program: string, args: readonly string[], doneLine: string): Running {
-  const child = spawn(program, args, { stdio: 'pipe' })
+function follow(child: ChildProcessWithoutNullStreams, doneLine: string): Running {
   const one: Running = { child, texts: 0, lines: 0, output: { stdout: '', stderr: '' }, tell: undefined }
-  // A program that ended closes its side: without a listener the EPIPE would end this process.
-  child.stdin.on('error', () => {})
   child.stdout.on('data', (chunk: Buffer) => {
     const { output } = one
     output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
@@ -116,9 +115,6 @@ function startProgram(program: string, args: readonly string[], doneLine: string
   })
   child.stderr.on('data', (chunk: Buffer) => {
     one.output.stderr = (one.output.stderr + chunk.toString('utf8')).slice(0, maxOutput)
-  })
-  child.on('error', (cause) => {
-    one.tell?.(new CommandError('KIT_COMMAND_MISSING', `${program} could not be started`, [program], '', cause))
   })
   child.on('close', (exitCode, signal) => {
     one.tell?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })

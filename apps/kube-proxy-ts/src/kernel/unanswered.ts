@@ -1,0 +1,10 @@
+// A program that is not installed, or that says no, tells what the node has. One that could not run to its end does not.
+
+import { CommandError } from '@kubewire/daemon-kit'
+
+/** Throws an error of iptables or nft again if the machine kept the program from answering. */
+export function throwIfUnanswered(error: unknown): undefined {
+  const cause = error instanceof Error ? error.cause : undefined
+  if (cause === 'SIGKILL' || (cause instanceof CommandError && cause.isRetryable)) throw error
+  return undefined
+}
