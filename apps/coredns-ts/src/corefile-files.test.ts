@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -19,6 +19,13 @@ describe('files of a Corefile', () => {
     expect(read('custom/none*')).toEqual([])
     expect(read('custom/a.server')).toEqual(['a.server'])
     expect(read('custom/none')).toEqual([])
+  })
+
+  it('fail an import if they cannot be read, unlike a directory or a pattern without a match', () => {
+    const read = (pattern) => processSurroundings.files.read(pattern, join(dir, 'Corefile'))
+    symlinkSync('loop', join(dir, 'loop'))
+    for (const pattern of ['loop', 'lo*', 'loop/*']) expect(() => read(pattern)).toThrow(join(dir, 'loop'))
+    expect([read('cust*'), read('none/*')]).toEqual([[], []])
   })
 
   it('are named in the words of the original when they are missing', () => {

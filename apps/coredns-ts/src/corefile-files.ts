@@ -1,8 +1,9 @@
 // The Corefile and what it imports, from disk or standard input.
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import type { CorefileSurroundings } from '@kubewire/dns-core/corefile'
+import { fileErrorOf } from './file-error.ts'
 
 /** What CoreDNS serves when there is no Corefile at all. */
 const defaultCorefile = '.:53 {\n    whoami\n    log\n}\n'
@@ -17,21 +18,17 @@ export interface CorefileText {
 export function readCorefile(path: string | CorefileText, defaultPort: number): CorefileText {
   if (typeof path !== 'string') return path
   if (path === 'stdin') return { text: readFileSync(0, 'utf8'), fileName: 'stdin' }
-  if (path === '' && !existsSync('Corefile')) {
-    return { text: defaultCorefile.replace('53', String(defaultPort)), fileName: 'Corefile' }
-  }
   const fileName = path === '' ? 'Corefile' : path
   try {
     return { text: readFileSync(fileName, 'utf8'), fileName }
   } catch (cause) {
-    const code = (cause as { readonly code?: string }).code
-    const reason =
-      code === 'ENOENT' ? 'no such file or directory' : code === 'EACCES' ? 'permission denied' : String(code)
-    throw new Error(`loading Caddyfile via flag: open ${fileName}: ${reason}`)
+    const { code, message } = fileErrorOf(fileName, cause)
+    if (path === '' && code === 'ENOENT') return { text: defaultCorefile.replace('53', String(defaultPort)), fileName }
+    throw new Error(`loading Caddyfile via flag: ${message}`)
   }
 }
 
-/** Environment and imported files of this process. */
+/** Environment and imported files of this process. Reading throws if a file or directory is there and cannot be read. */
 export const processSurroundings: CorefileSurroundings = {
   environment: (name) => process.env[name],
   files: {
@@ -40,8 +37,11 @@ export const processSurroundings: CorefileSurroundings = {
       return expandGlob(path).flatMap((file) => {
         try {
           return [{ file, text: readFileSync(file, 'utf8') }]
-        } catch {
-          return []
+        } catch (cause) {
+          const { code, isAbsent, message } = fileErrorOf(file, cause)
+          // The parser reports a named file that is missing. A pattern also matches directories, such as a volume's `..data`.
+          if (file === path ? isAbsent : code === 'EISDIR') return []
+          throw new Error(`${importingFile} - Error during parsing: Could not import ${file}: ${message}`)
         }
       })
     },
@@ -60,9 +60,18 @@ function matchesIn(folder: string, pattern: string): string[] {
     .replaceAll('*', '[^/]*')
     .replaceAll('?', '[^/]')
   const expression = new RegExp(`^${escaped}$`)
-  if (!existsSync(folder) || !statSync(folder).isDirectory()) return []
-  return readdirSync(folder)
+  return namesIn(folder)
     .filter((name) => expression.test(name))
     .sort()
     .map((name) => join(folder, name))
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder)
+  } catch (cause) {
+    const { isAbsent, message } = fileErrorOf(folder, cause)
+    if (isAbsent) return []
+    throw new Error(`Could not import from ${folder}: ${message}`)
+  }
 }

@@ -1,6 +1,7 @@
 // The log on standard output, as text or as the JSON of CoreDNS's `-log-format json`.
 
 import { createLog, type Log, type LogFields } from '@kubewire/daemon-kit'
+import { logWriter } from '@kubewire/daemon-kit/internal'
 
 /** The daemon's log. */
 export interface DaemonLog extends Log {
@@ -13,17 +14,9 @@ export interface DaemonLog extends Log {
   onDrop: () => void
 }
 
-const maxUnwrittenBytes = 2 * 1024 * 1024
-
 /** Creates the log. Its lines go to `sink`, or else to standard output. */
 export function createDaemonLog(isJson: boolean, sink?: (lines: string) => void): DaemonLog {
-  // A log collector that goes away must not take DNS with it.
-  if (sink === undefined) process.stdout.on('error', () => {})
-  const write = (lines: string): void => {
-    if (sink !== undefined) sink(lines)
-    else if (process.stdout.writableLength > maxUnwrittenBytes) log.onDrop()
-    else process.stdout.write(lines)
-  }
+  const write = sink ?? logWriter(process.stdout, () => log.onDrop())
   const base = isJson ? createJsonLog(write) : createLog({ format: 'coredns', level: 'debug', write })
   const writeNow = (text: string): void => {
     base.flush()

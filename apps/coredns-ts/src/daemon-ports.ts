@@ -1,8 +1,7 @@
 // The world as plugins see it in the daemon: real clock, files, sockets and clusters.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'
-import { join, relative } from 'node:path'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
@@ -11,6 +10,7 @@ import type { DaemonLog } from './daemon-log.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
 import type { MetricStore } from './metrics/metric-store.ts'
+import type { PluginFiles } from './plugin-files.ts'
 import { createHostResolver } from './upstream/resolve-hosts.ts'
 import type { UpstreamClient, UpstreamOptions } from './upstream/upstream.ts'
 
@@ -18,6 +18,7 @@ import type { UpstreamClient, UpstreamOptions } from './upstream/upstream.ts'
 export interface PortsOptions extends UpstreamOptions {
   readonly log: DaemonLog
   readonly cacheBytes: number
+  readonly files: PluginFiles['ports']
   readonly metrics: MetricStore
   readonly upstreams: UpstreamClient
   /** For questions to itself, which nobody counts. */
@@ -38,6 +39,7 @@ export function daemonPorts(options: PortsOptions): Ports {
   const count = createRequestCounter(metrics)
   return {
     nowMs: monotonicMs,
+    wallMs,
     random: Math.random,
     log: (level, message) => {
       if (level !== 'debug' || isDebugging) log[level === 'warning' ? 'warn' : level](message)
@@ -48,14 +50,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     pendingQueries: options.limits.pendingQueries,
     interfaceAddresses,
     ...(log.isJson ? { logQuery: log.info } : {}),
-    readFile: (path) => quietly(() => readFileSync(path, 'utf8')),
-    readBytes: (path) => quietly(() => readFileSync(path)),
-    fileStamp: (path) =>
-      quietly(() => {
-        const { size, mtimeMs } = statSync(path)
-        return `${size} ${mtimeMs}`
-      }),
-    listDirectory: (path) => quietly(() => filesBelow(path)) ?? [],
+    ...options.files,
     ...options.watches,
     watchCluster() {
       throw new Error('the daemon feeds only shared indexes')
@@ -104,20 +99,4 @@ function localAddresses(): string[] {
   // Addresses on `lo` that are not of the loopback network count: the original looks at the address, not the device.
   const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
   return all.map(({ address }) => address).filter((address) => !isLoopback(address))
-}
-
-/** Paths of the files below a directory, relative to it; links to directories are not followed (Go filepath.Walk). */
-function filesBelow(directory: string): string[] {
-  const entries = readdirSync(directory, { recursive: true, withFileTypes: true })
-  return entries.flatMap((entry) =>
-    entry.isDirectory() ? [] : [relative(directory, join(entry.parentPath, entry.name))],
-  )
-}
-
-function quietly<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
 }

@@ -23,6 +23,7 @@ import { daemonPorts } from './daemon-ports.ts'
 import { type Extension, loadExtension } from './extension-file.ts'
 import { interfaceAddresses } from './machine-addresses.ts'
 import type { MetricStore } from './metrics/metric-store.ts'
+import { createPluginFiles, type PluginFiles } from './plugin-files.ts'
 import type { ClusterLease } from './shared-clusters.ts'
 import { resolveHosts } from './upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamOptions } from './upstream/upstream.ts'
@@ -33,6 +34,7 @@ export interface Instance {
   readonly plans: readonly ServerPlan[]
   /** SHA-512 of the parsed configuration, comments and layout left out. */
   readonly hash: string
+  readonly files: PluginFiles
   readonly extension: Extension
   /** Resolves when the clusters have synced or `startup_timeout` has passed. */
   waitForClusters(): Promise<void>
@@ -93,8 +95,10 @@ async function startPlans(
   const listening = new Promise<void>((resolve) => {
     onListening = resolve
   })
+  const files = createPluginFiles()
   const ports = daemonPorts({
     ...options,
+    files: files.ports,
     cacheBytes: limits.cacheBytes / Math.max(1, caches),
     hosts: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
     upstreams,
@@ -119,6 +123,7 @@ async function startPlans(
     server,
     plans,
     hash: hashPlans(plans),
+    files,
     extension,
     waitForClusters: () => waitForSync(server, log),
     hasSynced: () => watchersOf(server).every(({ hasSynced }) => hasSynced()),

@@ -1,6 +1,7 @@
 // The daemon from top to bottom: watch the cluster, make a server of the Corefile, answer with it, and do so again
 // whenever the Corefile changes.
 
+import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
 import { Subject } from 'rxjs'
 import { readCorefile } from './corefile-files.ts'
@@ -34,12 +35,19 @@ const changed = 'plugin/reload: Corefile changed but reload failed'
 
 /** Starts serving. Rejects with a message for standard error when the start fails. */
 export async function serve(options: ServeOptions): Promise<Serving> {
-  const { conf, defaultPort, group, log } = options
+  const { defaultPort, group, log } = options
+  // The built-in configuration must not replace a Corefile that goes missing.
+  const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
   // Watch: the Corefile, and the objects that its plugins ask for.
   const parts = createProcessParts(options)
   const corefileChanges$ = new Subject<void>()
-  const corefileWatch = createCorefileWatch(options, () => corefileChanges$.next())
+  const countFailure = (): void => parts.metrics.add('coredns_reload_failed_total', [])
+  const onUnreadable = (reason: string): void => {
+    countFailure()
+    log.error(`Restart failed: ${reason}`)
+  }
+  const corefileWatch = createCorefileWatch({ ...options, conf, onUnreadable }, () => corefileChanges$.next())
 
   // Generate: a server from the Corefile. Its plugins follow the cluster by themselves.
   const generate = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), parts)
@@ -53,12 +61,13 @@ export async function serve(options: ServeOptions): Promise<Serving> {
     running: frontend.running,
     prepare: generate,
     async switchTo(next) {
+      next.files.requireFilesOf(frontend.running().files)
       await frontend.switchTo(next)
       corefileWatch.enter(next)
     },
     onStart: corefileWatch.stop,
     onFailure() {
-      parts.metrics.add('coredns_reload_failed_total', [])
+      countFailure()
       corefileWatch.goOn()
     },
     retry: () => (group === undefined ? corefileChanges$.next() : group.reportChange()),

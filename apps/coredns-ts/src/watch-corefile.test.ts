@@ -59,6 +59,15 @@ describe('a watched Corefile', () => {
     expect(after(block('reload 2s 0\nlog'))).toBe(2)
   })
 
+  it.each([
+    ['log', 2],
+    ['nosuch', 1],
+  ])('with %s, whose reload has failed, is tried %i times in 20 s', (line, count) => {
+    const { after } = setUp(started)
+    after(block(line))
+    expect(after(block(line))).toBe(count)
+  })
+
   it('is not looked at without the plugin reload', () => {
     expect(setUp(block('')).after(block('log'))).toBe(0)
   })

@@ -1,5 +1,5 @@
-// Looks whether the Corefile changed, as the plugin reload says. A file that cannot be served is tried once and not again
-// until it changes.
+// Looks whether the Corefile changed, as the plugin reload says. An invalid file is tried once. A valid one is tried until
+// it is served, because what stopped it may pass, such as a port in use or a name that does not resolve.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
@@ -17,6 +17,8 @@ export interface CorefileWatchOptions {
   /** The other processes that serve with this one; the first looks for all. */
   readonly group?: Group
   readonly log: Log
+  /** Called at each look that cannot read the Corefile, an import or the extension. */
+  readonly onUnreadable?: (reason: string) => void
 }
 
 /** Watches while a configuration runs. */
@@ -24,48 +26,68 @@ export interface CorefileWatch {
   /** From now on this configuration runs, and its interval counts. */
   enter(instance: Instance): void
   stop(): void
-  /** Goes on after a stop, with what was seen before. */
+  /** Goes on after a reload that failed, with what was seen before. */
   goOn(): void
 }
 
+const retryMs = 10_000
+
 /** A watch that calls back when the Corefile changed; in a group it tells the group instead. */
 export function createCorefileWatch(
-  { conf, defaultPort, extension = '', group, log }: CorefileWatchOptions,
+  { conf, defaultPort, extension = '', group, log, onUnreadable }: CorefileWatchOptions,
   changed: () => void,
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
   let everyMs: number | undefined
   let seen = ''
   let loaded: Extension | undefined
+  let served = ''
+  let sinceFailureMs: number | undefined
+  const isFirst = group?.isFirst !== false
+  const isDue = (): boolean => {
+    const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
+    const ofExtension = extensionHash(extension)
+    const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + ofExtension
+    const isNew = hash !== seen
+    seen = hash
+    // Another extension may define the plugin that is missing.
+    const mayBeValid = problems.length === 0 || ofExtension !== (loaded?.hash ?? '')
+    return (isNew && isFirst) || (mayBeValid && hash !== served && (sinceFailureMs ?? 0) >= retryMs)
+  }
   const look = (): void => {
-    let hash = seen
+    if (sinceFailureMs !== undefined) sinceFailureMs += everyMs ?? 0
     try {
-      const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loaded)
-      hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + extensionHash(extension)
-    } catch {
+      if (!isDue()) return
+    } catch (error) {
+      onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
     }
-    if (hash === seen) return
-    seen = hash
     if (group === undefined) changed()
     else group.reportChange()
   }
   const stop = (): void => clearInterval(timer)
-  const goOn = (): void => {
+  const start = (): void => {
     stop()
-    if (everyMs !== undefined && group?.isFirst !== false) timer = setInterval(look, everyMs)
+    if (everyMs === undefined || conf === 'stdin') return
+    // The other workers look only while their own reload has failed.
+    if (isFirst || sinceFailureMs !== undefined) timer = setInterval(look, everyMs)
   }
   return {
     enter(instance) {
       loaded = instance.extension
       seen = instance.hash + (loaded?.hash ?? '')
+      served = seen
+      sinceFailureMs = undefined
       const [config] = configsOf<ReloadConfig>(instance, 'reload')
       // INTERVAL plus a random part of JITTER, drawn at each load (CoreDNS plugin/reload).
       everyMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
       if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.hash}`)
-      goOn()
+      start()
     },
     stop,
-    goOn,
+    goOn() {
+      sinceFailureMs = 0
+      start()
+    },
   }
 }

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
 import { certificatesIn, checkName, systemAuthorities } from '@kubewire/informer/internal'
+import { fileErrorOf } from '../file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
 
@@ -67,8 +68,6 @@ function read(path: string, failure: string): string {
   try {
     return readFileSync(path, 'latin1')
   } catch (cause) {
-    const { code } = cause as { readonly code?: string }
-    const reason = code === 'ENOENT' ? 'no such file or directory' : code === 'EACCES' ? 'permission denied' : code
-    throw new Error(`${failure}: open ${path}: ${reason}`, { cause })
+    throw new Error(`${failure}: ${fileErrorOf(path, cause).message}`, { cause })
   }
 }

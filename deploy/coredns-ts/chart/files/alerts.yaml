@@ -54,7 +54,7 @@ groups:
         expr: increase(coredns_reload_failed_total[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} failed to reload its Corefile"
+          summary: "{{ $labels.instance }} failed to reload its Corefile, or a hosts or zone file"
           description: The previous configuration stays active, but new Pods may fail to start. The log has the reason.
       - alert: DnsProgrammingSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(coredns_kubernetes_dns_programming_duration_seconds_bucket[10m]))) > 30

@@ -265,6 +265,8 @@ export interface MetricsPort {
 export interface Ports {
   /** Milliseconds since the epoch, from a clock that never steps: TTLs and timeouts are measured with it. */
   nowMs(): number
+  /** The system time, for dates. Absent: `nowMs`. */
+  wallMs?(): number
   /** 0 ≤ x < 1 */
   random(): number
   log(level: 'debug' | 'info' | 'warning' | 'error', message: string): void
@@ -283,6 +285,8 @@ export interface Ports {
   readFile(path: string): string | undefined
   /** Preferred for zone files, which need not be UTF-8. */
   readBytes?(path: string): Uint8Array | undefined
+  /** Why the read of this path has just failed. Without it, a file that cannot be read counts as absent. */
+  fileError?(path: string): { readonly message: string; readonly isAbsent: boolean } | undefined
   /** Size and modification time of a file as one text, to notice changes; `undefined` when there is none. */
   fileStamp(path: string): string | undefined
   /** Paths of the files below a directory, relative to it. */

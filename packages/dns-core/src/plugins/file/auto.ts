@@ -84,7 +84,13 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
       const name = zoneNameOf(fileName, config)
       if (name !== undefined && !found.has(name)) found.set(name, `${directory}/${fileName}`)
     }
-    for (const name of [...zones.keys()]) {
+    const unlisted = ports.fileError?.(directory)
+    if (unlisted?.isAbsent === false) {
+      ports.metrics.add('coredns_reload_failed_total', [])
+      ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${unlisted.message}`)
+    }
+    for (const [name, { source }] of zones) {
+      if (!found.has(name) && !isAbsent(source.path, ports)) found.set(name, source.path)
       if (found.has(name)) continue
       zones.delete(name)
       ports.log('info', `plugin/auto: Deleting zone \`${name}'`)
@@ -102,6 +108,12 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   }
   scan()
   return { ...serveZones(zones, { fallthrough: [], within: config.zones }), close: pollEvery(ports, reloadMs, scan) }
+}
+
+/** A file is also missing from the listing while its directory cannot be read. */
+function isAbsent(path: string, ports: Ports): boolean {
+  if (ports.fileError === undefined) return true
+  return ports.readFile(path) === undefined && ports.fileError(path)?.isAbsent === true
 }
 
 /** The zone of a file; `undefined` when its name does not fit or the zone is not one of ours. */

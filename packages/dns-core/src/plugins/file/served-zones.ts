@@ -10,6 +10,7 @@ import { emptyReply } from '../../message/reply.ts'
 import { decodeZoneText } from '../../zone/words.ts'
 import { parseZoneFile, type ZoneData, zoneSerial } from '../../zone/zone-data.ts'
 import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
+import { FollowedFile } from '../shared/followed-file.ts'
 import { durationProblem, fallsThrough } from '../shared/zone-arguments.ts'
 
 /** How often zone files are checked without a `reload` line. */
@@ -39,12 +40,12 @@ export interface ZoneSource {
 export interface ServedZone {
   readonly source: ZoneSource
   data: ZoneData | undefined
-  stamp: string | undefined
+  readonly file: FollowedFile
 }
 
 /** A zone of which nothing was read yet. */
 export function servedZone(source: ZoneSource): ServedZone {
-  return { source, data: undefined, stamp: undefined }
+  return { source, data: undefined, file: new FollowedFile() }
 }
 
 /** The interval of the last `reload` line; without one it is `otherwise`. */
@@ -69,23 +70,21 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
  */
 export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByTime } = zone.source
-  const stamp = ports.fileStamp(path)
-  if (stamp !== undefined && stamp === zone.stamp) return undefined
-  zone.stamp = stamp
-  const read = (file: string): string | undefined => {
-    const bytes = ports.readBytes?.(file)
-    return bytes === undefined ? ports.readFile(file) : decodeZoneText(bytes)
-  }
+  const { file } = zone
+  if (!file.beginLoad(ports)) return undefined
+  const read = (name: string): string | undefined => file.read(ports, name, decodeZoneText)
   const text = read(path)
   if (text === undefined) {
     // COMPAT: a file that is not there fails the start only where nobody looks for it again (CoreDNS plugin/file).
-    if (reloadMs === 0) return `plugin/file: open ${path}: no such file or directory`
-    const missing = `"open ${path}: no such file or directory"`
-    ports.log('warning', `plugin/file: Failed to open ${missing}: trying again in ${reloadMs / 1000}s`)
+    if (reloadMs === 0) return `plugin/file: ${file.error}`
+    ports.log('warning', `plugin/file: Failed to open "${file.error}": trying again in ${reloadMs / 1000}s`)
     return undefined
   }
   const parsed = parseZoneFile(text, path, name, read)
-  if ('error' in parsed) return parsed.error
+  if ('error' in parsed) {
+    if (zone.data !== undefined) file.fail(ports)
+    return parsed.error
+  }
   const hasNewSerial = zone.data === undefined || zoneSerial(zone.data) !== zoneSerial(parsed.zone)
   if (!hasNewSerial && !reloadsByTime) return undefined
   if (zone.data !== undefined) {

@@ -13,6 +13,7 @@ import type { Query } from '../../message/query.ts'
 import { addressRecord, nameRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { authoritativeReply } from '../../message/reply.ts'
+import { FollowedFile } from '../shared/followed-file.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import {
   durationProblem,
@@ -108,16 +109,22 @@ function configureHosts(input: ConfigureInput): HostsConfig {
 }
 
 function createHosts(config: HostsConfig, ports: Ports): Plugin {
-  let stamp = ports.fileStamp(config.path)
-  let tables = readTables(config, ports)
+  const file = new FollowedFile()
+  const readChanged = (): string | undefined => {
+    const text = file.beginLoad(ports) ? file.read(ports, config.path) : undefined
+    if (file.isFailing)
+      ports.log('warning', `plugin/hosts: Failed to read the hosts file, keeping its last contents: ${file.error}`)
+    return text
+  }
+  let tables = parseTables(readChanged() ?? '', config, ports)
+  if (file.error !== undefined && !file.isFailing)
+    ports.log('warning', `plugin/hosts: File does not exist: ${config.path}`)
   const listeners: (() => void)[] = []
   const poll = (): void => {
-    const now = ports.fileStamp(config.path)
-    if (now !== stamp) {
-      stamp = now
-      tables = readTables(config, ports)
-      for (const listener of listeners) listener()
-    }
+    const text = readChanged()
+    if (text === undefined) return
+    tables = parseTables(text, config, ports)
+    for (const listener of listeners) listener()
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
@@ -132,13 +139,13 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
 }
 
 /** What the file and the Corefile say, in the order of answers. */
-function readTables(config: HostsConfig, ports: Ports): readonly HostsTable[] {
-  const [inFile, inline] = [ports.readFile(config.path) ?? '', config.inline].map((text) =>
+function parseTables(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
+  const [inFile, inline] = [fileText, config.inline].map((text) =>
     parseHosts(text, config.zones, config.hasReverse),
   ) as [HostsTable, HostsTable]
   ports.metrics.set('coredns_hosts_entries', [config.path], countEntries(inline) + countEntries(inFile))
   ports.log('debug', `plugin/hosts: Parsed hosts file into ${countEntries(inFile)} entries`)
-  ports.metrics.set('coredns_hosts_reload_timestamp_seconds', [], ports.nowMs() / 1000)
+  ports.metrics.set('coredns_hosts_reload_timestamp_seconds', [], (ports.wallMs?.() ?? ports.nowMs()) / 1000)
   return [inFile, inline]
 }
 

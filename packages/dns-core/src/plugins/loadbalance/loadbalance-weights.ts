@@ -7,6 +7,7 @@ import { parseGoIp } from '../../kube/go-ip.ts'
 import { absoluteName, foldName, type Name } from '../../message/name.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rrType } from '../../message/record-types.ts'
+import { FollowedFile } from '../shared/followed-file.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import { durationArgument, pathAtRoot } from '../shared/zone-arguments.ts'
 
@@ -46,12 +47,10 @@ export function weightedSource(
 /** Reads the file now and again after each interval; a file that does not parse leaves the weights before it. */
 export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
   let table: WeightTable = new Map()
-  let stamp: string | undefined
+  const file = new FollowedFile()
   const load = (): string | undefined => {
-    const found = ports.fileStamp(path)
-    if (found !== undefined && found === stamp) return undefined
-    stamp = found
-    const text = ports.readFile(path)
+    if (!file.beginLoad(ports)) return undefined
+    const text = file.read(ports, path)
     if (text === undefined) {
       const again = `Will try again in ${reloadMs / 1000}s`
       ports.log('warning', `plugin/loadbalance: Failed to open weight file:weight file open error. ${again}`)
@@ -64,7 +63,9 @@ export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports):
   }
   const poll = (): void => {
     const error = load()
-    if (error !== undefined) ports.log('error', `plugin/loadbalance: ${error}`)
+    if (error === undefined) return
+    file.fail(ports)
+    ports.log('error', `plugin/loadbalance: ${error}`)
   }
   const startError = load()
   return {

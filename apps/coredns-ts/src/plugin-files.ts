@@ -1,0 +1,65 @@
+// The files that the plugins of one configuration read, such as hosts and zone files.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Ports } from '@kubewire/dns-core'
+import { type FileError, fileErrorOf } from './file-error.ts'
+
+/** The ports, and what became of the reads. */
+export interface PluginFiles {
+  readonly ports: Pick<Ports, 'readFile' | 'readBytes' | 'fileStamp' | 'listDirectory' | 'fileError'>
+  hasRead(path: string): boolean
+  /** Throws if `running` serves a file that is still there, and that these plugins could not read. */
+  requireFilesOf(running: PluginFiles): void
+}
+
+/** Creates them. */
+export function createPluginFiles(): PluginFiles {
+  const read = new Set<string>()
+  const errors = new Map<string, FileError>()
+  const attempt = <T>(path: string, reader: () => T): T | undefined => {
+    try {
+      const content = reader()
+      read.add(path)
+      errors.delete(path)
+      return content
+    } catch (cause) {
+      const error = fileErrorOf(path, cause)
+      if (error.isAbsent) read.delete(path)
+      errors.set(path, error)
+      return undefined
+    }
+  }
+  // Links to directories are not followed (Go filepath.Walk).
+  const listDirectory = (path: string): string[] =>
+    (attempt(path, () => readdirSync(path, { withFileTypes: true })) ?? []).flatMap((entry) =>
+      entry.isDirectory() ? listDirectory(join(path, entry.name)).map((name) => join(entry.name, name)) : entry.name,
+    )
+  return {
+    ports: {
+      readFile: (path) => attempt(path, () => readFileSync(path, 'utf8')),
+      readBytes: (path) => attempt(path, () => readFileSync(path)),
+      fileError(path) {
+        const error = errors.get(path)
+        if (error?.isAbsent) errors.delete(path)
+        return error
+      },
+      fileStamp,
+      listDirectory,
+    },
+    hasRead: (path) => read.has(path),
+    requireFilesOf(running) {
+      for (const [path, { isAbsent, message }] of errors)
+        if (!isAbsent && !read.has(path) && running.hasRead(path)) throw new Error(message)
+    },
+  }
+}
+
+function fileStamp(path: string): string | undefined {
+  try {
+    const { size, mtimeMs } = statSync(path)
+    return `${size} ${mtimeMs}`
+  } catch {
+    return undefined
+  }
+}
