@@ -285,6 +285,19 @@ it('quarantines an Ingress that nginx rejects, and serves it after its repair', 
   expect(await page('/metrics')).toMatch(/controller_old_workers{.*} 0/)
 })
 
+it('reports a configuration that it cannot write, and pushes endpoints meanwhile', async () => {
+  const { api, worker, start, at, warnings } = await createWorld()
+  const { page } = await start({ configmap: 'edge/settings' })
+  mkdirSync(at('run/control/routes'))
+  api.put(configMap('settings', { 'keep-alive': '70' }))
+  await eventually(warnings).toContain('RELOAD')
+  api.put(endpointSlice('shop/tea', ['10.244.1.6']))
+  await eventually(() => worker.pushed).toContain('10.244.1.6')
+  expect(await page('/metrics')).toMatch(/last_reload_successful{.*} 0/)
+  rmSync(at('run/control/routes'), { recursive: true })
+  await eventually(() => page('/metrics')).toMatch(/last_reload_successful{.*} 1/)
+})
+
 it('fails its probe through the grace period, then lets both nginx finish, and waits again before it exits', async () => {
   const { api, start, lines } = await createWorld()
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
@@ -398,6 +411,9 @@ it('restarts the nginx for streams, and reports a stream that it rejects', async
   await eventually(warnings).toContain('RELOAD')
   expect(await page('/metrics')).toMatch(/controller_errors{.*} [1-9]/)
   expect(await progress()).toMatchObject({ streams: { isSettled: false }, versions: { configmaps: '1' } })
+  api.put(front('shop/more', 'more.test'))
+  await eventually(() => api.written(/more\/status/).length).toBe(1)
+  expect(await page('/metrics')).toMatch(/last_reload_successful{.*} 0/)
   api.put(configMap('tcp', { 5433: 'shop/tea:80' }))
   await eventually(progress).toMatchObject({ streams: { isSettled: true }, versions: { configmaps: '3' } })
 })
@@ -467,7 +483,7 @@ it('writes only Events while another replica holds the Lease', async () => {
 })
 
 it("has its webhook refuse another namespace's host, and follows the extension", async () => {
-  const { api, start, at, read } = await createWorld()
+  const { api, start, at, read, warnings } = await createWorld()
   const extend = (mark) =>
     writeFileSync(
       at('extension.mjs'),
@@ -513,6 +529,7 @@ it("has its webhook refuse another namespace's host, and follows the extension",
 
   extend("'")
   await eventually(() => log.error.mock.calls.join()).toContain('keeping the previous version')
+  await eventually(warnings).toContain('RELOAD')
   extend('second')
   await eventually(() => read('run/nginx.conf')).toContain('# second')
   await stop()

@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
@@ -37,7 +38,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     log.error('expected POD_NAME and POD_NAMESPACE in the environment: they name the Lease, Events and metrics')
     return 1
   }
-  const fallbackCertificate = createFakeCertificate(systemClock.nowMs()) // on other threads, for a while
+  const fallbackCertificate = createFakeCertificate(wallMs()) // on other threads, for a while
   const base = await createBase(flags, pod, log)
   try {
     const { signal, done } = base.shutdown
@@ -63,7 +64,7 @@ interface Beginning {
 async function run(base: Base, { found, foundStreams, fallbackCertificate }: Beginning): Promise<void> {
   const { flags, log, shutdown } = base
   const extension = flags.extension === '' ? undefined : await firstExtension(flags.extension)
-  const nginxVersion = nginxVersionOf(flags['nginx-binary'])
+  const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
   const files = await prepareRunDirectory(base, found !== undefined)
   const feedback = createFeedback()
 

@@ -17,7 +17,7 @@ export async function firstExtension(file: string): Promise<NamedExtension> {
 
 /** Extends the pipeline now, and again whenever the file changes. */
 export function useExtension(
-  { log, shutdown }: Base,
+  { log, shutdown, events, pod, controllerMetrics }: Base,
   extension: NamedExtension,
   { pipeline, controller }: { readonly pipeline: Pipeline; readonly controller: Controller },
 ): void {
@@ -27,6 +27,16 @@ export function useExtension(
     pipeline.configure({}, { extension: changed })
     controller.synchronizer.dispatch({ kind: 'changed' })
   }
-  const following = followExtension(extension.file, extendAnew, log)
+  const error: typeof log.error = (message, fields) => {
+    log.error(message, fields)
+    controllerMetrics.reloaded(false, [])
+    events.tell({
+      object: { apiVersion: 'v1', kind: 'Pod', metadata: pod },
+      type: 'Warning',
+      reason: 'RELOAD',
+      message,
+    })
+  }
+  const following = followExtension(extension.file, extendAnew, { error })
   shutdown.defer('extension', () => following.close())
 }

@@ -45,6 +45,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
   const { pipeline } = parts
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: base.pod }
   let reloads = 0
+  let isFailing = false
   const onExit = (status: string): void => {
     log.error('the nginx for streams exited, restarting it', { status })
     parts.beforeRestart()
@@ -52,13 +53,16 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
   }
   const report = (news: StreamReport): void => {
     if (news.kind === 'accepted') {
+      if (isFailing) metrics.accepted('streams')
+      isFailing = false
       const before = pipeline.acceptedStreams
       pipeline.acceptedStreams = news.streams
       if (before === undefined || portsOf(before) !== portsOf(news.streams)) parts.onPorts()
     } else if (news.kind === 'failed') {
       const error = news.error instanceof Error ? news.error.message : String(news.error)
       log.error('failed to update the nginx for streams, retrying', { error })
-      metrics.reloaded(false, [])
+      isFailing = true
+      metrics.reloaded(false, [], 'streams')
       events.tell({
         object: pod,
         type: 'Warning',
@@ -69,7 +73,7 @@ export function startStreams(base: Base, parts: StreamParts): Streams {
     else {
       reloads++
       log.info(`the nginx for streams ${news.kind}`)
-      metrics.reloaded(true, ['stream'])
+      metrics.reloaded(true, ['stream'], 'streams')
       if (news.kind === 'started' && pipeline.options.streamNginx?.script === undefined)
         log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
     }

@@ -8,6 +8,8 @@ import type { ReloadCause } from '@kubewire/nginx-gen/internal'
 type Gauge = ReturnType<Metrics['gauge']>
 type Counter = ReturnType<Metrics['counter']>
 
+type Nginx = 'http' | 'streams'
+
 /** The labels that every series carries. */
 export interface ControllerLabels {
   readonly controller_namespace: string
@@ -17,11 +19,11 @@ export interface ControllerLabels {
 
 /** Values the controller reports. */
 export interface ControllerMetrics {
-  reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][]): void
+  reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: Nginx): void
   /** The replaced workers that run, and those that were stopped just now. */
   oldWorkers(running: number, stopped: number): void
   /** What was wanted is in force, also where that took no reload. */
-  accepted(): void
+  accepted(nginx?: Nginx): void
   configHash(hash: number): void
   /** The result of pushing one kind of data to nginx. */
   pushed(kind: string, isAccepted: boolean): void
@@ -96,6 +98,12 @@ export function createControllerMetrics(
     'ConfigMap keys whose value is invalid or rejected by nginx.',
     [...common, 'key'],
   )
+  // What one nginx accepts must not hide that the other fails.
+  const isCurrent = { http: true, streams: true }
+  const setCurrent = (nginx: Nginx, isAccepted: boolean): void => {
+    isCurrent[nginx] = isAccepted
+    successful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
+  }
   const checkedMs = new Map<ObjectKey, number>()
   return {
     forgetChecks: (isServed) => {
@@ -108,8 +116,8 @@ export function createControllerMetrics(
     },
     pushed: (kind, isAccepted) => failing.set({ ...labels, kind }, isAccepted ? 0 : 1),
     rejectedSettings: (keys) => rejected(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
-    reloaded: (isAccepted, causes) => {
-      successful.set({ ...labels }, isAccepted ? 1 : 0)
+    reloaded: (isAccepted, causes, nginx = 'http') => {
+      setCurrent(nginx, isAccepted)
       if (isAccepted) for (const reason of new Set(causes)) because.inc({ ...labels, reason })
       if (!isAccepted) return errors.inc({ ...labels })
       successTime.set({ ...labels }, Math.floor(Date.now() / 1000))
@@ -119,7 +127,7 @@ export function createControllerMetrics(
       series.oldWorkers.set({ ...labels }, running)
       series.stoppedWorkers.inc({ ...labels }, stopped)
     },
-    accepted: () => successful.set({ ...labels }, 1),
+    accepted: (nginx = 'http') => setCurrent(nginx, true),
     configHash: (value) => hash.set({ ...labels }, value),
     admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
       checkedMs.set(objectKey(namespace, ingress), systemClock.nowMs())

@@ -1,11 +1,11 @@
 // The nginx we run: test of a file, start, reload, quit. In its own process group, so that a Ctrl-C meant for us does
 // not reach it before we have said goodbye.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
-import { type Log, runCommand } from '@kubewire/daemon-kit'
-import { endOf, killGroup, workersOf } from './running-nginx.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CommandError, type Log, runCommand } from '@kubewire/daemon-kit'
+import { startProgram } from '@kubewire/daemon-kit/internal'
+import { endOf, hasWorker, killGroup, workersOf } from './running-nginx.ts'
 
 /** How nginx is called. */
 export interface NginxOptions {
@@ -48,6 +48,8 @@ interface Master {
   readonly ended: Promise<string>
 }
 
+const workerCheckMs = 2000
+
 /**
  * Creates the handle; nothing is started.
  *
@@ -56,9 +58,20 @@ interface Master {
 export function createNginxProcess(options: NginxOptions, found?: number): NginxProcess {
   let master: Master | undefined
   let isEnding = false
+  // A master that is still starting has no workers either, and SIGHUP would end it.
+  let hasServed = false
   const follow = (followed: Master): void => {
     master = followed
+    hasServed = false
+    let misses = 0
+    const timer = setInterval(() => {
+      const isServing = hasWorker(followed.pid)
+      hasServed ||= isServing === true
+      misses = hasServed && !isEnding && isServing === false ? misses + 1 : 0
+      if (misses > 1) askForWorkers(followed.pid, options.log)
+    }, workerCheckMs).unref()
     void followed.ended.then((status) => {
+      clearInterval(timer)
       if (master === followed) master = undefined
       if (isEnding) return
       // Workers outlive a killed master and would go on answering with what they know.
@@ -78,6 +91,7 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
     },
     hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
+      hasServed = true
       if (master !== undefined) process.kill(master.pid, 'SIGHUP')
     },
     quit: async (limitMs) => {
@@ -96,20 +110,32 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
   }
 }
 
-async function startMaster(options: NginxOptions, file: string): Promise<Master> {
+/** A master that cannot fork retires its old workers all the same, and never tries again (ngx_process_cycle.c). */
+function askForWorkers(pid: number, log: Log): void {
+  log.error('nginx has no worker, reloading it', { pid })
+  try {
+    process.kill(pid, 'SIGHUP')
+  } catch {
+    // It has ended meanwhile.
+  }
+}
+
+function startMaster(options: NginxOptions, file: string): Promise<Master> {
   // In the foreground, so that its end is seen here; the file does not say so.
-  const child = spawn(options.binary, [...baseArgs(options, file), '-g', 'daemon off;'], {
-    stdio: ['ignore', 'inherit', 'inherit'],
-    detached: true,
+  const args = [...baseArgs(options, file), '-g', 'daemon off;']
+  return new Promise((resolve, reject) => {
+    const child = startProgram(
+      options.binary,
+      args,
+      { stdio: ['ignore', 'inherit', 'inherit'], detached: true },
+      reject,
+    )
+    if (child === undefined) return
+    const ended = new Promise<string>((onEnd) =>
+      child.once('exit', (code, signal) => onEnd(signal ?? `status ${code}`)),
+    )
+    resolve({ pid: child.pid ?? 0, unref: () => child.unref(), ended })
   })
-  const ended = new Promise<string>((resolve) => {
-    child.once('exit', (code, signal) => resolve(signal ?? `status ${code}`))
-  })
-  await new Promise<void>((resolve, reject) => {
-    child.once('error', reject)
-    child.once('spawn', resolve)
-  })
-  return { pid: child.pid ?? 0, unref: () => child.unref(), ended }
 }
 
 function baseArgs(options: NginxOptions, file: string): string[] {
@@ -122,15 +148,15 @@ async function testFile(options: NginxOptions, file: string): Promise<NginxRefus
   const outputFile = `${file}.log`
   writeFileSync(outputFile, '', { mode: 0o600 })
   const output = openSync(outputFile, 'a')
-  const child = spawn(options.binary, ['-t', '-q', ...baseArgs(options, file)], {
-    stdio: ['ignore', 'ignore', output],
-    timeout: 120_000,
+  const [code, signal] = await new Promise<readonly [number | null, string | null]>((resolve, reject) => {
+    const args = ['-t', '-q', ...baseArgs(options, file)]
+    const child = startProgram(options.binary, args, { stdio: ['ignore', 'ignore', output], timeout: 120_000 }, reject)
+    closeSync(output)
+    child?.once('exit', (...status) => resolve(status))
   })
-  closeSync(output)
-  const [code, signal] = await once(child, 'exit')
   if (code === 0) return undefined
   if (signal === 'SIGKILL' || signal === 'SIGTERM') throw new Error(`nginx -t was stopped by ${signal}`)
-  const text = readFileSync(outputFile, 'utf8')
+  const text = readFileSync(outputFile, 'utf8') || `nginx -t ended with ${signal ?? `status ${code}`} and no message`
   const message = (/\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1] ?? text.trim()).slice(0, 500)
   const line = new RegExp(`${escapeRegExp(file)}:(\\d+)`).exec(message)?.[1]
   return { message: message.replaceAll(file, 'nginx.conf'), line: line === undefined ? undefined : Number(line) }
@@ -141,9 +167,15 @@ function escapeRegExp(text: string): string {
 }
 
 /** The version of an nginx binary, such as `1.26.3`; `undefined` if it does not run, which its start then reports. */
-export function nginxVersionOf(binary: string): Promise<string | undefined> {
-  return runCommand(binary, ['-v']).then(
-    ({ stderr }) => /\d+\.\d+\.\d+/.exec(stderr)?.[0],
-    () => undefined,
-  )
+export async function nginxVersionOf(binary: string, log?: Log): Promise<string | undefined> {
+  // The configuration depends on the version for as long as the controller runs, so a shortage is waited out.
+  for (; ; await sleep(1000, undefined, { ref: false })) {
+    try {
+      const { stderr, signal } = await runCommand(binary, ['-v'])
+      if (signal !== 'SIGKILL') return /\d+\.\d+\.\d+/.exec(stderr)?.[0]
+    } catch (error) {
+      if (!(error instanceof CommandError && error.isRetryable)) return undefined
+    }
+    log?.warn('nginx -v could not run to its end, retrying')
+  }
 }

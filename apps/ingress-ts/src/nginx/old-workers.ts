@@ -78,7 +78,15 @@ export function createOldWorkerCheck(
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
     return workers.filter(({ pid }) => !stopping.has(pid))
   }
-  return { check, isStopping: (pid) => stopping.has(pid) }
+  const checkIfPossible: OldWorkerCheck['check'] = (masters, timeout) => {
+    try {
+      return check(masters, timeout)
+    } catch (error) {
+      log.warn('failed to look at the nginx workers, retrying', { error: String(error) })
+      return []
+    }
+  }
+  return { check: checkIfPossible, isStopping: (pid) => stopping.has(pid) }
 }
 
 function memoryUse(nginxPids: readonly number[]): MemoryUse {

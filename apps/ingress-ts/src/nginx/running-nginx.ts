@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '@kubewire/daemon-kit'
+import { isShortage } from '@kubewire/daemon-kit/internal'
 import { runningConfigId, withoutConfigId } from './config-id.ts'
 
 /** A master process of our run directory. */
@@ -28,7 +29,7 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
 
 /** Resolves when a process that is not our child has ended. A zombie has no command line. */
 export async function endOf(pid: number): Promise<string> {
-  while (readOr(`/proc/${pid}/cmdline`, '') !== '') await systemClock.sleep(200)
+  while (ifReadable(() => readOr(`/proc/${pid}/cmdline`, '')) !== '') await systemClock.sleep(200)
   return 'not there any more'
 }
 
@@ -47,6 +48,12 @@ export function workersOf(master: number): readonly { readonly pid: number; read
     const title = readOr(`/proc/${pid}/cmdline`, '')
     return title.startsWith('nginx: worker') ? { pid, isExiting: title.includes('is shutting down') } : []
   })
+}
+
+/** Whether a master has a worker that accepts connections or is about to; `undefined` if that cannot be read now. */
+export function hasWorker(master: number): boolean | undefined {
+  const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
+  return ifReadable(() => childrenOf(master).some((pid) => isWorker(readOr(`/proc/${pid}/cmdline`, ''))))
 }
 
 async function configOf(master: number, runDir: string): Promise<string | undefined> {
@@ -70,10 +77,20 @@ function childrenOf(pid: number): readonly number[] {
   return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && isChild(name) ? Number(name) : []))
 }
 
+/** Throws while this process is short of descriptors or memory, which must not pass for the end of another. */
 function readOr(file: string, fallback: string): string {
   try {
     return readFileSync(file, 'utf8')
-  } catch {
+  } catch (error) {
+    if (isShortage(error)) throw error
     return fallback
+  }
+}
+
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
   }
 }

@@ -22,7 +22,7 @@ it('relays an output that cannot be opened through one private FIFO, and removes
     return descriptor
   })
   const unref = vi.fn()
-  const spawn = vi.spyOn(childProcess, 'spawn').mockReturnValue({ unref })
+  const spawn = vi.spyOn(childProcess, 'spawn').mockReturnValue({ unref, pid: 2, on: vi.fn().mockReturnThis() })
   syncBuiltinESMExports()
   onTestFinished(() => {
     vi.restoreAllMocks()
@@ -36,7 +36,7 @@ it('relays an output that cannot be opened through one private FIFO, and removes
   expect([relay.isFIFO(), relay.mode & 0o777]).toEqual([true, 0o600])
   expect([abandoned, used].map(fs.existsSync)).toEqual([false, true])
   // The relay outlives this controller, as nginx may.
-  expect(spawn.mock.calls).toEqual([['cat', { stdio: [expect.any(Number), 'inherit', 'ignore'], detached: true }]])
+  expect(spawn.mock.calls).toEqual([['cat', [], { stdio: [expect.any(Number), 'inherit', 'ignore'], detached: true }]])
   expect(unref).toHaveBeenCalledOnce()
 })
 

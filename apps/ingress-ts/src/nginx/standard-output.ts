@@ -1,10 +1,11 @@
 // A path at which nginx can open this process's standard output. `/dev/stdout` cannot be opened when it is a socket, as
 // under systemd, or a pipe of another user; a FIFO then relays the lines.
 
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { closeSync, constants, openSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { startProgram } from '@kubewire/daemon-kit/internal'
 
 let relay: string | undefined
 
@@ -30,8 +31,10 @@ function startRelay(directory: string): string {
   // Stays open, so the relay ends only after both this process and nginx have.
   openSync(path, 'r+')
   const reader = openSync(path, 'r')
-  spawn('cat', { stdio: [reader, 'inherit', 'ignore'], detached: true }).unref()
+  const child = startProgram('cat', [], { stdio: [reader, 'inherit', 'ignore'], detached: true }, () => {})
   closeSync(reader)
+  if (child === undefined) throw new Error("cat could not be started to relay nginx's log")
+  child.unref()
   return name
 }
 

@@ -1,6 +1,6 @@
 // Kubernetes Events about what we do with objects. Best effort: bounded, and the same news is told once in a while only.
 
-import type { Log } from '@kubewire/daemon-kit'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
 import { Events } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
@@ -40,7 +40,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
         news.reason,
         news.message,
       ].join('\n')
-      const nowMs = Date.now()
+      const nowMs = systemClock.nowMs()
       for (const [old, atMs] of told) {
         if (nowMs - atMs < silenceMs && told.size <= rememberedLimit) break
         told.delete(old)

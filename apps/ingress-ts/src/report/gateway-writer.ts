@@ -1,6 +1,7 @@
 // Writes what Gateway API needs to the cluster: statuses, finalizers, and the Services and EndpointSlices of Gateways.
 
-import { createSyncLoop, type Log, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
+import { createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { gatewayResource } from '@kubewire/informer/resources'
 import { deepEqual, keyOf, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
@@ -74,7 +75,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     const state = pipeline.acceptedState(checked)
     if (state === undefined) return
     routes = new Set()
-    const now = new Date(systemClock.nowMs()).toISOString().replace(/\.\d+/, '')
+    const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
     const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
       const { object, kind } = update
       const text = textOf(object.status)

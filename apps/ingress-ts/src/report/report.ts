@@ -1,6 +1,7 @@
 // Turns the reports of the synchronizer into log lines, Events and metrics.
 
-import { type Log, systemClock } from '@kubewire/daemon-kit'
+import type { Log } from '@kubewire/daemon-kit'
+import { wallMs } from '@kubewire/daemon-kit/internal'
 import { type KubeObject, type Problem, printProblem } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/nginx-gen/internal'
@@ -44,11 +45,16 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
     hasAccepted = true
     isStale = true
     metrics.accepted()
-    expiries(certificates.map(certificateFact), systemClock.nowMs(), true)
+    expiries(certificates.map(certificateFact), wallMs(), true)
     for (const problem of withOutcomes(problems, pipeline)) tellProblem(base, pipeline, problem)
     // COMPAT: an Event for each Ingress that was taken over, new or changed (ingress-nginx 1.15 store.go).
     for (const object of flags['disable-sync-events'] ? [] : ingresses)
       events.tell({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
+  }
+  let previous: SyncReport['kind'] | undefined
+  const tellFailure = (reason: string): void => {
+    metrics.reloaded(false, [])
+    events.tell({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
   }
   const report = (news: SyncReport): void => {
     switch (news.kind) {
@@ -70,30 +76,34 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
         break
       case 'rejected':
         log.error('nginx rejected the configuration, searching for the cause', { message: news.message })
-        metrics.reloaded(false, [])
-        events.tell({
-          object: pod,
-          type: 'Warning',
-          reason: 'RELOAD',
-          message: `Error reloading NGINX: ${news.message}`,
-        })
+        tellFailure(news.message)
         break
       case 'quarantined':
         tellQuarantine(base, news.entry)
         break
       case 'extension-rejected':
-        log.error('the extension is ignored until it changes', { file: news.file, message: news.message })
+        log.error('the extension is ignored until it changes or nginx accepts it', {
+          file: news.file,
+          message: news.message,
+        })
+        tellFailure(`${news.file}: ${news.message}`)
         break
       case 'unread-secrets':
         log.info('waiting for referenced Secrets before starting nginx', { unread: news.count })
         break
+      case 'push-failed':
+        tellFailure(messageOf(news.error))
+        break
       case 'failed':
         log.error('sync failed, retrying; nginx keeps its current configuration', {
-          error: news.error instanceof Error ? news.error.message : String(news.error),
+          error: messageOf(news.error),
           failures: news.failures,
         })
+        // A rejection without a culprit is one attempt.
+        if (previous !== 'rejected') tellFailure(messageOf(news.error))
         break
     }
+    previous = news.kind
   }
   const refresh = (): void => {
     if (!hasAccepted) return
@@ -105,7 +115,7 @@ export function createReporter(base: Base, pipeline: Pipeline, requestMetrics: R
       if (requestMetrics !== undefined) isServed = servedSeries(model)
     }
     isStale = false
-    expiries(certificateFacts(model), systemClock.nowMs())
+    expiries(certificateFacts(model), wallMs())
     requestMetrics?.sweep(isServed)
     metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
     metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))
@@ -133,11 +143,11 @@ function tellQuarantine({ log, events, flags }: Base, entry: Quarantined): void 
       : entry.isDenied
         ? deniedPaths
         : 'it is not served'
-    log.error(`Ingress is quarantined until it or one of its inputs changes, ${what}`, { ingress: key, message })
+    log.error(`Ingress is quarantined until nginx accepts it, ${what}`, { ingress: key, message })
     tell(entry.ingress, `${message}; ${what}`)
   } else if (entry.kind === 'setting') {
     const [namespace = '', name = ''] = flags.configmap.split('/')
-    log.error('nginx rejected a ConfigMap value, it is not applied until the ConfigMap changes', { key, message })
+    log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })
     tell(refObject({ kind: 'ConfigMap', namespace, name }), `setting ${key}: ${message}`)
   }
 }
@@ -181,6 +191,10 @@ function refObject({ kind, namespace, name }: Problem['object']): KubeObject {
     kind,
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
   }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
 }
 
 function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {

@@ -36,9 +36,12 @@ export function createController(parts: ControllerParts): Controller {
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   let renderedVersions = {}
   let syncs = 0
+  let testMs = 0
   let timer: NodeJS.Timeout | undefined
   const parallelTests = Math.min(availableParallelism() + 1, 4)
-  const candidates = Array.from({ length: parallelTests }, (_, at) => `${files.candidateFile}.${at}`)
+  const candidates: string[] = []
+  let candidateCount = 0
+  const onRetry = (error: unknown): void => parts.report({ kind: 'push-failed', error })
   const port: SyncPort = {
     nowMs: systemClock.nowMs,
     wakeAt: (atMs) => {
@@ -56,23 +59,25 @@ export function createController(parts: ControllerParts): Controller {
       return (await state.settle()) || (!hasStarted && names !== undefined)
     },
     writeFiles: files.writeFiles,
-    pushChange: (change) => retryPush(parts, () => push.pushChange(change)),
-    pushAll: (data) => retryPush(parts, () => push.pushAll(data)),
+    pushChange: (change) => retryPush(parts, () => push.pushChange(change), onRetry),
+    pushAll: (data) => retryPush(parts, () => push.pushAll(data), onRetry),
     refusedPatterns: push.refusedPatterns,
     test: async (candidate) => {
-      const file = candidates.pop() ?? files.candidateFile
+      const file = candidates.pop() ?? `${files.candidateFile}.${candidateCount++}`
       try {
         // A TLS port that gains an HTTPS listener moves here, and a reload fails on a port that is in use.
         await streams.freePortsFor(candidate.text)
         await files.writeFiles(candidate.files)
         await files.writeCandidate(candidate.text, file)
+        const startMs = systemClock.nowMs()
         const rejection = await nginx.test(file)
+        if (rejection === undefined) testMs = systemClock.nowMs() - startMs
         return rejection && { ...rejection, statement: candidate.text.split('\n')[(rejection.line ?? 0) - 1]?.trim() }
       } finally {
         candidates.push(file)
       }
     },
-    ...createHandover(parts),
+    ...createHandover(parts, () => testMs),
     takeOver: push.takeOver,
     hasOldWorkers: nginx.hasOldWorkers,
     report: (report) => {
@@ -92,6 +97,7 @@ export function createController(parts: ControllerParts): Controller {
     parallelTests,
     found: parts.found,
   })
+  const retries = setInterval(() => synchronizer.retryQuarantined(), 1000).unref()
   return {
     synchronizer,
     note: (change) => {
@@ -107,6 +113,7 @@ export function createController(parts: ControllerParts): Controller {
     close: async () => {
       await Promise.all([synchronizer.close(), streams.close()])
       clearTimeout(timer)
+      clearInterval(retries)
     },
   }
 }

@@ -22,7 +22,7 @@ export async function loadExtension(file: string, version: number): Promise<Name
 export function followExtension(
   file: string,
   onChange: (extension: NamedExtension) => void,
-  log: Log,
+  log: Pick<Log, 'error'>,
 ): { close(): void } {
   let version = 0
   const subscription = watchFile(file).subscribe((state) => {

@@ -21,7 +21,8 @@ export interface NginxParts {
 
 /** Old workers accept connections for 100 ms after the new ones start (ngx_master_process_cycle). */
 const oldWorkersMs = 500
-const loadLimitMs = 60_000
+/** A master that fails to load tells nobody. A large configuration gets more time, by how long its test took. */
+const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testMs / 1000)
 
 /** What a reload that is under way leaves for the new workers. */
 interface Handed {
@@ -31,11 +32,16 @@ interface Handed {
 }
 
 /** Creates the functions that start or reload nginx. */
-export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'amendReload'> {
+export function createHandover(
+  parts: NginxParts,
+  testMs: () => number = () => 0,
+): Pick<SyncPort, 'reload' | 'amendReload'> {
   const { files, nginx, push } = parts
   const drainConnections = createDrain(parts)
   let previousFiles: ReadonlySet<string> = new Set()
   let current: Handed | undefined
+  /** After a reload that failed, the file no longer says what nginx runs. */
+  let textBefore: string | undefined
   const load = async (
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
     handed: Handed,
@@ -44,7 +50,7 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
       const config = withConfigId(text, files.runDir)
       await files.writeConfig(config.text)
       await act()
-      await waitForConfig(nginx, files.runDir, config.id, loadLimitMs)
+      await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(testMs()))
     }
     const steps: Record<HandoverStep, () => unknown> = {
       'remove-sockets': () => files.removeSockets(),
@@ -66,8 +72,10 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
       'await-old-workers': () => systemClock.sleep(oldWorkersMs),
       'take-over': () => push.takeOver(),
     }
-    const running = nginx.pid === undefined ? undefined : { text: readFileSync(files.configFile, 'utf8'), isForeign }
+    textBefore = nginx.pid === undefined ? undefined : (textBefore ?? readFileSync(files.configFile, 'utf8'))
+    const running = textBefore === undefined ? undefined : { text: textBefore, isForeign }
     for (const step of handoverSteps(text, running)) await steps[step]()
+    textBefore = undefined
   }
   return {
     reload: async (request) => {
@@ -86,6 +94,7 @@ export function createHandover(parts: NginxParts): Pick<SyncPort, 'reload' | 'am
     amendReload: (routes, more) => {
       if (current === undefined) return
       for (const { name } of more) current.files.add(name)
+      if (Object.keys(routes).length === 0) return
       if (current.lines === undefined) appendFileSync(files.routesFile, linesOf(routes).join(''))
       else current.lines = current.lines.concat(linesOf(routes))
     },
@@ -118,7 +127,11 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
 }
 
 /** Retries after 1 s, then 1.3 times as long each time (ingress-nginx 1.15, dynamic configuration back-off). */
-export async function retryPush(parts: NginxParts, attempt: () => Promise<void>): Promise<void> {
+export async function retryPush(
+  parts: NginxParts,
+  attempt: () => Promise<void>,
+  onRetry?: (error: unknown) => void,
+): Promise<void> {
   let delayMs = 1000
   for (let left = parts.flags['dynamic-configuration-retries']; ; left--) {
     try {
@@ -127,6 +140,7 @@ export async function retryPush(parts: NginxParts, attempt: () => Promise<void>)
       // The next sync restarts an nginx that has exited.
       const isOver = parts.nginx.pid === undefined || (error instanceof PushError && error.status === takenOver)
       if (left <= 0 || isOver) throw error
+      onRetry?.(error)
       parts.log.warn('failed to push data to nginx, retrying', {
         error: error instanceof Error ? error.message : '',
       })

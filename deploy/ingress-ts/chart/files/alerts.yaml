@@ -28,8 +28,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.controller_pod }} failed to reload nginx"
-          description: The previous configuration stays active. The Pod's log has nginx's error.
+          summary: "{{ $labels.controller_pod }} cannot apply changes to nginx"
+          description: The previous configuration stays active. The Pod's RELOAD Event has the error, such as a full disk or a name that does not resolve.
       - alert: IngressServerErrors
         expr: sum by (namespace, ingress) (rate(nginx_ingress_controller_requests{status=~"5.."}[5m])) / sum by (namespace, ingress) (rate(nginx_ingress_controller_requests[5m])) > 0.05
         for: 5m

@@ -76,6 +76,15 @@ export function withoutSettings(
   return mapSettings(snapshot, reference, (key, value) => (isLeftOut(key, value) ? undefined : value))
 }
 
+const listenerKeys = /^(?:ssl-|http2-|use-(?:proxy-protocol|http2)$|bind-address$|disable-ipv6$|reuse-port$)/
+const guardKeys =
+  /^(?:global-auth-|hsts|limit-|hide-headers$|force-ssl-redirect$|enable-real-ip$|use-forwarded-headers$)/
+
+/** Whether clients would be locked out or let in without a key: it shapes a listener, or it protects. */
+export function isVitalSetting(key: string): boolean {
+  return settingOf(key)?.protective === true || listenerKeys.test(key) || guardKeys.test(key)
+}
+
 /** The keys in an order in which each comes after those it may depend on. */
 export function keysByDependency(data: SettingTexts): readonly string[] {
   const definers = [

@@ -66,6 +66,16 @@ export class Quarantine {
     this.#notify(entry)
   }
 
+  /** The entry that is in force for the same thing. */
+  current({ kind, key }: Quarantined): Quarantined | undefined {
+    return this.#entries.get(`${kind} ${key}`)
+  }
+
+  release(entry: Quarantined): void {
+    this.#entries.delete(`${entry.kind} ${entry.key}`)
+    this.#notify(entry)
+  }
+
   list<K extends Quarantined['kind']>(kind: K): readonly OfKind<K>[] {
     return [...this.#entries.values()].filter((entry): entry is OfKind<K> => entry.kind === kind)
   }
@@ -107,11 +117,7 @@ export class Quarantine {
   noteSettings(data: SettingTexts | undefined): void {
     if (deepEqual(data, this.#settings)) return
     this.#settings = data
-    for (const [name, entry] of this.#entries) {
-      if (entry.kind === 'content') continue
-      this.#entries.delete(name)
-      this.#notify(entry)
-    }
+    for (const entry of this.#entries.values()) if (entry.kind !== 'content') this.release(entry)
   }
 
   /** Forgets the contents and Secrets that nothing uses any more. */

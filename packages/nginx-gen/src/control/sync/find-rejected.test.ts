@@ -103,14 +103,14 @@ it.each(['during', 'after'])(
   },
 )
 
-it('needs two tests for a new Ingress among accepted ones', async () => {
+it('needs five small tests for a new Ingress among accepted ones', async () => {
   const texts = []
   const cluster = changed(
     ['b', 'c', 'd'].map((name) => site(name, { 'upstream-vhost': name, 'ssl-ciphers': 'HIGH' })),
     [slow('a')],
   )
   await search(cluster, (candidate) => texts.push(candidate.text) && rejectionOf(candidate))
-  expect(texts.map((text) => text.includes('b.example.org'))).toEqual([false, false])
+  expect(texts.map((text) => text.includes('b.example.org'))).toEqual(Array(5).fill(false))
 })
 
 it('fails if nginx rejects even a configuration without settings', async () => {
@@ -143,8 +143,8 @@ it('fails if leaving a setting out has not helped', async () => {
   const cluster = changed([], [settings({ 'global-auth-url': 'http://auth.example.org/' })])
   const answers = () => {
     let count = 0
-    // Only the second test of a search, which has no settings, passes.
-    return () => (++count === 2 ? undefined : { message: 'no' })
+    // Only the tests without settings pass: two of the search, and two of the proof.
+    return () => ([2, 3, 4, 6].includes(++count) ? undefined : { message: 'no' })
   }
   expect(await search(cluster, answers())).toEqual(['setting global-auth-url'])
   await expect(search(cluster, answers())).rejects.toThrow('no')

@@ -1,110 +1,215 @@
 // Finds what nginx rejects, by testing configurations of parts of the cluster: first the contents of Gateways, then the
 // ConfigMap, then Ingresses that are invalid by themselves, then Ingresses that conflict with others.
 
-import { type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
+import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
-import { keysByDependency, mainConfigMap, plainIngress, type SettingTexts } from '../quarantine/left-out-settings.ts'
-import type { Quarantined } from '../quarantine/quarantine.ts'
+import { isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import {
+  isVitalSetting,
+  keysByDependency,
+  mainConfigMap,
+  plainIngress,
+  type SettingTexts,
+} from '../quarantine/left-out-settings.ts'
+import { type Check, prove } from '../quarantine/proof.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
+import { retestOf, retestOfIngress, type Verdict } from './retries.ts'
 import type { ConfigTest } from './sync-port.ts'
 import { Trial, type TrialPart } from './trial.ts'
 
-/** What a search works with. All of it is taken from the pipeline at the start, since that goes on changing. */
-interface Search {
-  readonly test: (part: TrialPart) => Promise<Rejection | undefined>
-  /** Those that nginx has accepted before come first. */
-  readonly ingresses: readonly Ingress[]
-  readonly settings: SettingTexts
+/** The configuration that nginx serves. */
+export interface RunningConfig {
+  readonly test: Check
+  readonly contents: readonly string[]
+  /** Whether its failing test has held back a change for so long that the Ingresses which cause that must go. */
+  isOverdue(): boolean
 }
 
-/** What to quarantine; nothing if nginx accepts the Ingresses, Gateways and settings of the pipeline. */
-export async function findRejected(
+/** Where one message names the same fault in more new Ingresses, such as an unknown directive, one proof is for all. */
+const maxProofsOfOneFault = 16
+
+/**
+ * What to quarantine; nothing if there is no proof against any Ingress, Gateway or setting of the pipeline.
+ *
+ * @throws Error if nginx must keep what it serves
+ */
+export function findRejected(
   pipeline: Pipeline,
   test: ConfigTest,
   parallelTests: number,
-): Promise<readonly Quarantined[]> {
+  running?: RunningConfig,
+): Promise<readonly Verdict[]> {
+  return new Search(pipeline, test, parallelTests, running).run()
+}
+
+/** The test that proves the extension in use to be at fault, if it is. */
+export async function findExtensionFault(pipeline: Pipeline, test: ConfigTest): Promise<Check | undefined> {
   const trial = new Trial(pipeline)
-  const entryOf = pipeline.quarantiner()
   const all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
-  const isAccepted = (one: Ingress): boolean =>
-    isSameIngress(pipeline.quarantine.lastGood.ingresses.get(keyOf(one)) ?? {}, one)
-  const [accepted, fresh] = [all.filter(isAccepted), all.filter((one) => !isAccepted(one))]
-  const search: Search = {
-    test: (part) => test(trial.render(part)),
-    ingresses: [...accepted, ...fresh],
-    settings: pipeline.settings.texts,
+  const sample = all.slice(0, 1).map(plainIngress)
+  // An Ingress or a setting may be invalid too.
+  for (const part of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
+    const without = retestOf(test, trial.render({ ...part, hasGoodExtension: true }))
+    const [proven] = await prove([{ without, including: retestOf(test, trial.render(part)), isServed: false }])
+    if (proven !== undefined) return proven.including
   }
-  const findSetting = settingFinder(pipeline, search)
-  const testIngresses = withVariablesOf(all, (ingresses) => search.test({ ingresses }))
-  const entriesOf = (found: Iterable<readonly [Ingress, Rejection]>): readonly Quarantined[] =>
-    [...found].flatMap(([ingress, { message }]) => entryOf(keyOf(ingress), message))
-  const steps = [
-    async () => {
-      // Some settings, such as global authentication, only appear in the location of an Ingress.
-      const sample = all.slice(0, 1).map(plainIngress)
-      const rejection = await testIngresses(sample)
-      if (rejection === undefined) return []
-      const suspects = trial.contents()
-      const contents = await findContents(search, suspects, rejection)
+  return undefined
+}
+
+/** One search. It takes what it needs from the pipeline at the start, since that goes on changing. */
+class Search {
+  readonly #pipeline: Pipeline
+  readonly #testConfig: ConfigTest
+  readonly #parallel: number
+  readonly #running: RunningConfig | undefined
+  readonly #trial: Trial
+  readonly #entryOf: ReturnType<Pipeline['quarantiner']>
+  readonly #all: readonly Ingress[]
+  readonly #served: ReadonlySet<Ingress>
+  /** Some settings, such as global authentication, only appear in the location of an Ingress. */
+  readonly #sample: readonly Ingress[]
+  readonly #settings: { readonly [K in 'used' | 'written' | 'good']: SettingTexts }
+
+  constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: RunningConfig | undefined) {
+    const { lastGood } = pipeline.quarantine
+    const configMap = mainConfigMap(
+      pipeline.view.snapshot(),
+      pipeline.options.options.configMap as ObjectKey | undefined,
+    )
+    this.#pipeline = pipeline
+    this.#testConfig = test
+    this.#parallel = parallel
+    this.#running = running
+    this.#trial = new Trial(pipeline)
+    this.#entryOf = pipeline.quarantiner()
+    this.#all = pipeline.outputs.translated.values().map(({ reading }) => reading.ingress)
+    this.#served = new Set(this.#all.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)))
+    this.#sample = this.#all.slice(0, 1).map(plainIngress)
+    this.#settings = { used: pipeline.settings.texts, written: configMap?.data ?? {}, good: lastGood.settings }
+  }
+
+  async run(): Promise<readonly Verdict[]> {
+    const rejection = await this.#test({ ingresses: this.#sample })
+    if (rejection !== undefined) {
+      const suspects = this.#trial.contents()
+      const contents = await this.#findContents(suspects)
       // One of the suspects may be invalid too, and would fail every test of the settings.
-      return contents.length > 0 ? contents : findSetting({ ingresses: sample, without: suspects }, rejection)
-    },
-    async () => entriesOf(await isolateInvalid(fresh, testIngresses, parallelTests)),
-    async () => entriesOf(await isolateInvalid(accepted, testIngresses, parallelTests)),
-    async () => entriesOf(await findConflicts(search.ingresses, testIngresses)),
-  ]
-  for (const step of steps) {
-    const found = await step()
-    if (found.length > 0) return found
-  }
-  return []
-}
-
-async function findContents(
-  { test, settings }: Search,
-  suspects: readonly string[],
-  rejection: Rejection,
-): Promise<readonly Quarantined[]> {
-  const testOnly = (kept: readonly string[]): Promise<Rejection | undefined> =>
-    test({ ingresses: [], without: suspects.filter((key) => !kept.includes(key)) })
-  if (suspects.length === 0 || (await testOnly(suspects)) === undefined) return []
-  const { guilty } = await findGuilty(suspects, rejection, testOnly)
-  return guilty.map(({ item, refusal }) => ({
-    kind: 'content',
-    key: item,
-    settings,
-    reason: `nginx rejects it: ${refusal.message}`,
-  }))
-}
-
-function settingFinder(
-  { settings: { texts }, view, options, quarantine }: Pipeline,
-  { test, ingresses: all }: Search,
-): (sample: TrialPart, rejection: Rejection) => Promise<readonly Quarantined[]> {
-  const written = mainConfigMap(view.snapshot(), options.options.configMap as ObjectKey | undefined)?.data ?? {}
-  return async (sample, rejection) => {
-    const testOnly = (kept: readonly string[]): Promise<Rejection | undefined> => {
-      const settings = Object.fromEntries(Object.entries(texts).filter(([key]) => kept.includes(key)))
-      return withVariablesOf(all, (ingresses) => test({ ...sample, ingresses, settings }))(sample.ingresses)
+      return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
     }
-    const [found] = (await findGuilty(keysByDependency(texts), rejection, testOnly, 1)).guilty
-    const isRepeated = quarantine.list('setting').some(({ key }) => key === found?.item)
-    if (found === undefined || (isRepeated && !quarantine.lastGood.settings[found.item]))
-      throw new Error(`nginx rejects the configuration: ${rejection.message}`)
-    // What nginx has rejected then is the last good value.
-    if (isRepeated) quarantine.lastGood.settings = { ...quarantine.lastGood.settings, [found.item]: '' }
-    return [{ kind: 'setting', key: found.item, value: written[found.item] ?? '', reason: found.refusal.message }]
+    const fresh = this.#all.filter((one) => !this.#served.has(one))
+    const invalid = await this.#findInvalid(fresh)
+    if (invalid.length > 0) return invalid
+    const outage = await this.#running?.test()
+    if (outage !== undefined) {
+      const holdingUp = this.#running?.isOverdue() ? await this.#findInvalid([...this.#served]) : []
+      if (holdingUp.length > 0) return holdingUp
+      throw new Error(`nginx rejects the running configuration too: ${outage.message}`)
+    }
+    const broken = await this.#findInvalid([...this.#served], this.#running?.test)
+    return broken.length > 0 ? broken : this.#findConflicts([...this.#served, ...fresh])
   }
-}
 
-async function findConflicts(
-  ingresses: readonly Ingress[],
-  test: IngressTest<Rejection>,
-): Promise<readonly (readonly [Ingress, Rejection])[]> {
-  // The search would blame the last Ingress for a failure that does not repeat.
-  const rejection = await test(ingresses)
-  const { guilty = [] } = rejection === undefined ? {} : await findGuilty(ingresses, rejection, test)
-  return guilty.map(({ item, refusal }) => [item, refusal])
+  #test(part: TrialPart): Promise<Rejection | undefined> {
+    const test = withVariablesOf(this.#all, (ingresses) => this.#testConfig(this.#trial.render({ ...part, ingresses })))
+    return test(part.ingresses)
+  }
+
+  /** The items that nginx rejects beside the others before them, with proof. */
+  async #findAmong<T>(items: readonly T[], partOf: (kept: readonly T[]) => TrialPart, isServed: (item: T) => boolean) {
+    const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(partOf(kept))
+    const rejection = items.length === 0 ? undefined : await test(items)
+    const { guilty = [] } = rejection === undefined ? {} : await findGuilty(items, rejection, test)
+    const suspects = guilty.map(({ item, refusal: { message } }) => {
+      const before = items.slice(0, items.indexOf(item)).filter((one) => !guilty.some((other) => other.item === one))
+      const [without, including] = [() => test(before), () => test([...before, item])]
+      return { item, message, before, without, including, isServed: isServed(item) }
+    })
+    return prove(suspects, this.#running?.test)
+  }
+
+  async #findContents(all: readonly string[]): Promise<readonly Verdict[]> {
+    const partOf = (kept: readonly string[]): TrialPart => ({
+      ingresses: [],
+      without: all.filter((key) => !kept.includes(key)),
+    })
+    const found = await this.#findAmong(all, partOf, (key) => this.#running?.contents.includes(key) === true)
+    return found.map(({ item, message, before }) => ({
+      kind: 'content',
+      key: item,
+      settings: this.#settings.used,
+      reason: `nginx rejects it: ${message}`,
+      retest: retestOf(this.#testConfig, this.#trial.render(partOf([...before, item]))),
+    }))
+  }
+
+  async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly Verdict[]> {
+    const { used, written, good } = this.#settings
+    const { quarantine } = this.#pipeline
+    const partOf = (settings: SettingTexts): TrialPart => ({ ingresses: this.#sample, without: contents, settings })
+    const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(partOf(settings))
+    const all = keysByDependency(used)
+    // If the first search ends at a key that must stay, the second looks for the change that has broken it.
+    for (const [base, keys] of [
+      [{}, all],
+      [good, all.filter((key) => used[key] !== good[key])],
+    ] as const) {
+      const withKeys = (kept: readonly string[]): SettingTexts => ({
+        ...base,
+        ...Object.fromEntries(kept.map((key) => [key, used[key] ?? ''])),
+      })
+      const [found] = (await findGuilty(keys, rejection, (kept) => test(withKeys(kept)), 1)).guilty
+      if (found === undefined) break
+      const key = found.item
+      const isRepeated = quarantine.list('setting').some((entry) => entry.key === key)
+      if (isRepeated ? !good[key] : written[key] === good[key] && isVitalSetting(key)) continue
+      const before = withKeys(keys.slice(0, keys.indexOf(key)))
+      const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
+      // A new value is no worse than a served one that fails too.
+      const isServed = used[key] === good[key] || (key in good && (await test(withValue(good[key]))) !== undefined)
+      const suspect = { without: () => test(before), including: () => test(withValue(used[key])), isServed }
+      if ((await prove([suspect], this.#running?.test)).length === 0) continue
+      // What nginx has rejected then is the last good value.
+      if (isRepeated) quarantine.lastGood.settings = { ...good, [key]: '' }
+      const retest = retestOf(this.#testConfig, this.#trial.render(partOf(withValue(used[key]))))
+      return [{ kind: 'setting', key, value: written[key] ?? '', reason: found.refusal.message, retest }]
+    }
+    throw new Error(`nginx rejects the configuration: ${rejection.message}`)
+  }
+
+  async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly Verdict[]> {
+    const found = await isolateInvalid(ingresses, (part) => this.#test({ ingresses: part }), this.#parallel)
+    const without: Check = () => this.#test({ ingresses: this.#sample })
+    const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
+      const alike = entries.map(([ingress]) => ingress)
+      const isServed = alike.some((one) => this.#served.has(one))
+      const isShared = !isServed && alike.length > maxProofsOfOneFault
+      return (isShared ? alike.slice(0, 1) : alike).map((ingress) => {
+        const including: Check = () => this.#test({ ingresses: [...this.#sample, ingress] })
+        return { ingress, blamed: isShared ? alike : [ingress], message, without, including, isServed }
+      })
+    })
+    const proven = await prove(suspects, running, this.#parallel)
+    return proven.flatMap(({ ingress, blamed, message }) => this.#verdictsOn(blamed, message, ingress, []))
+  }
+
+  async #findConflicts(all: readonly Ingress[]): Promise<readonly Verdict[]> {
+    const found = await this.#findAmong(
+      all,
+      (ingresses) => ({ ingresses }),
+      (one) => this.#served.has(one),
+    )
+    return found.flatMap(({ item, message, before }) => this.#verdictsOn([item], message, item, before))
+  }
+
+  #verdictsOn(
+    blamed: readonly Ingress[],
+    message: string,
+    ingress: Ingress,
+    rivals: readonly Ingress[],
+  ): readonly Verdict[] {
+    const candidate = this.#trial.render({ ingresses: [...rivals, ingress] })
+    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, rivals, candidate })
+    return blamed.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
+  }
 }

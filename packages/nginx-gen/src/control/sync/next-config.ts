@@ -15,6 +15,8 @@ export interface RenderedConfig {
   readonly frame: WantedFrame
   readonly classes: readonly SettingsClass[]
   readonly settings: Settings
+  /** The Secrets, ConfigMaps and regexes of Gateways. */
+  readonly contents: readonly string[]
 }
 
 /** An unused class costs nginx some kilobytes; one that comes back costs a reload. */
@@ -27,6 +29,7 @@ export class NextConfig implements RenderedConfig {
   readonly classes: readonly SettingsClass[]
   /** Those of `classes` that routes enter. */
   readonly used: readonly SettingsClass[]
+  readonly contents: readonly string[]
   readonly text: string
   readonly files: NamedFile[]
   readonly data: { readonly [K in keyof DynamicData]: Record<string, string> }
@@ -41,6 +44,7 @@ export class NextConfig implements RenderedConfig {
       .slice(0, maxUnusedClasses)
     this.frame = frame
     this.settings = settings
+    this.contents = pipeline.quarantine.usedContents()
     this.used = outputs.classes.values()
     this.classes = [...this.used, ...unused]
     this.text = frame.textWith(this.classes)

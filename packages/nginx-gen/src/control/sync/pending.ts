@@ -36,13 +36,14 @@ export function pendingChange(outputs: Outputs): DataChange {
 }
 
 /**
- * The part of it that need not wait for a reload: no route names a class outside `classes`, and nothing is removed that
- * the running configuration may still use.
+ * The part of it that need not wait for a reload: no route names a class outside `classes` or a file that is not
+ * written, and nothing is removed that the running configuration may still use.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
   const passing = passingBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
+  const awaited = [...passing, ...added(outputs.files).map(([name]) => name)]
   const isReady = (text: string): boolean =>
-    classesIn(text).every((name) => classes.has(name)) && !passing.some((name) => text.includes(name))
+    classesIn(text).every((name) => classes.has(name)) && !awaited.some((name) => text.includes(name))
   // An entry may also be removed because its host gets a server block, or has parts that are replaced.
   const isGone = (key: string): boolean =>
     key.startsWith('R')

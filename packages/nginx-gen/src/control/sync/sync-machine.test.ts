@@ -195,7 +195,7 @@ describe('a failure', () => {
 
   it('of a reload may have happened, so even the old configuration is loaded again', () => {
     const rows = [['tested', 'reload'], ['failed', 'report-failure 1', 'wake 6000'], 6000, ['elapsed', 'render']]
-    play([...untilTest, ...rows, [wants(), 'test']])
+    play([...untilTest, ...rows, 20_000, [wants(), 'push-early'], ['pushed', 'test']])
   })
 
   it('of the data in nginx has all of it pushed', () => {

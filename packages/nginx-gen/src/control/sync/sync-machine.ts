@@ -7,7 +7,7 @@
 //   a failure, a rate limit ─▶ waiting ─elapsed─▶ rendering
 //
 // Testing, isolating and reloading take as long as the largest tenant makes them, so what needs no reload is pushed
-// meanwhile.
+// meanwhile. The same holds for the wait after a failure.
 
 /** What the machine is doing. */
 export type SyncPhase =
@@ -71,7 +71,8 @@ export type SyncEvent =
   | { readonly kind: 'adopted' | 'audited' | 'pushed' | 'tested' | 'quarantined' | 'pushed-meanwhile' }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'reloaded'; readonly loaded: Loaded }
-  | { readonly kind: 'failed'; readonly error: unknown }
+  /** With `hasUnpushed`, nginx can still take a part of the change. */
+  | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
 
 /** What to do. `accept` records the last good versions, reports, and has statuses written. */
 export type SyncCommand =
@@ -98,6 +99,8 @@ export interface SyncContext {
 const renderIntervalMs = 50
 const serialReloadPollMs = 1000
 const longestBackoffMs = 30_000
+/** Less, because the attempt that meets the end of an outage may itself take half a minute to fail. */
+const reloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
 const endsOfSlowPhases: ReadonlySet<string> = new Set(['tested', 'rejected', 'quarantined', 'reloaded', 'failed'])
 
@@ -115,8 +118,9 @@ export function syncStep(state: SyncState, event: SyncEvent, context: SyncContex
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
     return { state: { ...state, sidePush: { waiting: event } }, commands: [] }
   const step = react(state, event, context)
-  const { phase, hasUnpushed, sidePush, loaded, isForeign } = step.state
-  if (!slowPhases.has(phase) || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
+  const { phase, hasUnpushed, sidePush, loaded, isForeign, failures } = step.state
+  const isHeldUp = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
+  if (!isHeldUp || !hasUnpushed || sidePush || loaded === undefined || isForeign) return step
   return {
     state: { ...step.state, hasUnpushed: false, sidePush: {} },
     commands: [...step.commands, { kind: 'push-meanwhile', loaded }],
@@ -130,12 +134,19 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
       return resume({ ...state, isDirty: true, hasUnpushed: true }, nowMs)
     case 'pushed-meanwhile': {
       const [next, waiting] = [{ ...state, sidePush: undefined }, state.sidePush?.waiting]
-      return waiting === undefined ? { state: next, commands: [] } : react(next, waiting, context)
+      return waiting === undefined ? resume(next, nowMs) : react(next, waiting, context)
     }
     case 'elapsed':
       return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
-    case 'exited':
-      return resume({ ...state, isDirty: true, wanted: undefined, loaded: undefined, isForeign: false }, nowMs)
+    case 'exited': {
+      // An nginx that has served does not wait for the back-off of a reload.
+      const nextRenderMs =
+        state.loaded && state.hasStarted ? Math.min(state.nextRenderMs, nowMs + 1000) : state.nextRenderMs
+      return resume(
+        { ...state, isDirty: true, wanted: undefined, loaded: undefined, isForeign: false, nextRenderMs },
+        nowMs,
+      )
+    }
     case 'data-lost':
       return resume({ ...state, isDirty: true, nextPush: 'all' }, nowMs)
     case 'rendered':
@@ -159,13 +170,19 @@ function react(state: SyncState, event: SyncEvent, context: SyncContext): SyncSt
       return proceed({ ...state, loaded: event.loaded, isForeign: false, nextPush: 'all-but-routes' }, context)
     case 'failed': {
       const failures = state.failures + 1
-      const nextRenderMs = nowMs + Math.min(500 * 2 ** failures, longestBackoffMs)
-      // A reload that failed may still have happened.
-      const loaded = state.phase === 'reloading' ? undefined : state.loaded
-      const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded } as const
+      const nextRenderMs =
+        nowMs + Math.min(500 * 2 ** failures, slowPhases.has(state.phase) ? reloadBackoffMs : longestBackoffMs)
+      const loaded = state.phase === 'reloading' ? eitherConfig(state) : state.loaded
+      const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
+      const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded, hasUnpushed } as const
       return rest(next, nowMs, { kind: 'report-failure', error: event.error, failures })
     }
   }
+}
+
+/** A reload that failed may still have happened. No frame fits then, and only the classes of both are safe to use. */
+function eitherConfig({ loaded, wanted }: SyncState): Loaded | undefined {
+  return loaded && { frame: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
 function enter(state: SyncState, phase: SyncPhase, command: SyncCommand): SyncStep {
@@ -179,7 +196,8 @@ function render(state: SyncState, nowMs: number): SyncStep {
 
 /** Renders if something has changed, unless a command is running. */
 function resume(state: SyncState, nowMs: number): SyncStep {
-  if (!state.isDirty || (state.phase !== 'idle' && state.phase !== 'waiting')) return { state, commands: [] }
+  if (!state.isDirty || state.sidePush || (state.phase !== 'idle' && state.phase !== 'waiting'))
+    return { state, commands: [] }
   return nowMs >= state.nextRenderMs
     ? render(state, nowMs)
     : enter(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })

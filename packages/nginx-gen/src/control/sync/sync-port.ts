@@ -50,6 +50,8 @@ export type SyncReport =
   | { readonly kind: 'quarantined'; readonly entry: Quarantined }
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
   | { readonly kind: 'unread-secrets'; readonly count: number }
+  /** From the port, which tries the push again by itself. */
+  | { readonly kind: 'push-failed'; readonly error: unknown }
   | { readonly kind: 'failed'; readonly error: unknown; readonly failures: number }
 
 /** The port. A call that rejects fails the sync, which is retried. */

@@ -5,8 +5,9 @@ import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import { type DataChange, isEmptyChange, type ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
+import type { Check } from '../quarantine/proof.ts'
 import type { Quarantined } from '../quarantine/quarantine.ts'
-import { findRejected } from './find-rejected.ts'
+import { findExtensionFault, findRejected, type RunningConfig } from './find-rejected.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
 import {
   added,
@@ -17,6 +18,7 @@ import {
   reasonsToReload,
   wholeData,
 } from './pending.ts'
+import { Retries, type Verdict } from './retries.ts'
 import {
   initialSyncState,
   type Loaded,
@@ -36,6 +38,9 @@ export interface SynchronizerOptions {
   readonly found?: { readonly config: string | undefined } | undefined
 }
 
+/** How long a change waits for its reload while the running configuration fails `nginx -t` too. */
+const outageLimitMs = 120_000
+
 /** Keeps nginx at what the pipeline wants. */
 export class Synchronizer {
   /** The configuration that nginx runs. */
@@ -52,6 +57,11 @@ export class Synchronizer {
   #accept: ReturnType<typeof checkpoint> | undefined
   #certificates: Accepted['certificates'] = []
   readonly #work = new Set<Promise<void>>()
+  readonly #retries: Retries
+  #rejectedExtension: Pipeline['extension']
+  #testedAtMs = 0
+  /** Since when a failing test of the running configuration holds back a reload. */
+  #outageSinceMs: number | undefined
   #isClosed = false
 
   constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
@@ -64,6 +74,7 @@ export class Synchronizer {
     this.#pipeline = pipeline
     this.#port = port
     this.#options = options
+    this.#retries = new Retries(() => port.nowMs(), options.parallelTests)
   }
 
   get state(): SyncState {
@@ -76,7 +87,7 @@ export class Synchronizer {
     this.#state = state
     for (const command of commands) {
       const work: Promise<void> | undefined = this.#execute(command)
-        ?.catch((error): SyncEvent => ({ kind: 'failed', error }))
+        ?.catch((error): SyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#hasUnwrittenFiles() }))
         .then((next) => {
           if (work !== undefined) this.#work.delete(work)
           this.dispatch(next)
@@ -85,9 +96,15 @@ export class Synchronizer {
     }
   }
 
+  /** Tests again what is in quarantine, as far as that is due. To be called every second. */
+  retryQuarantined(): void {
+    if (!this.#isClosed) this.#retries.runDue(() => this.dispatch({ kind: 'changed' }))
+  }
+
   /** Lets the running commands finish. */
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#retries.close()
     await Promise.all(this.#work)
   }
 
@@ -103,7 +120,9 @@ export class Synchronizer {
       case 'push':
         return this.#push(command.scope)
       case 'push-early':
-        return this.#pushEarly(command.loaded.classes)
+        return this.#writeNewFiles().then((files) =>
+          this.#pushChange(earlyChange(this.#pipeline, command.loaded.classes), files),
+        )
       case 'push-meanwhile':
         return this.#pushMeanwhile(command.loaded)
       case 'test':
@@ -115,6 +134,7 @@ export class Synchronizer {
       case 'accept':
         if (this.#accept) port.report({ kind: 'accepted', ...this.#accept(), certificates: this.#certificates })
         this.#certificates = []
+        this.#outageSinceMs = undefined
         break
       case 'report-unread':
         port.report({ kind: 'unread-secrets', count: this.#state.wanted?.unreadSecrets ?? 0 })
@@ -170,18 +190,27 @@ export class Synchronizer {
     }
   }
 
-  #giveUpExtension(message: string): boolean {
+  #newExtension(): Pipeline['extension'] {
     const { extension, quarantine } = this.#pipeline
-    if (extension === undefined || extension === quarantine.lastGood.extension) return false
-    this.#pipeline.configure({}, quarantine.lastGood)
+    return extension === quarantine.lastGood.extension ? undefined : extension
+  }
+
+  #giveUpExtension(message: string, retest?: Check): boolean {
+    const [pipeline, extension] = [this.#pipeline, this.#newExtension()]
+    if (extension === undefined) return false
+    const good = pipeline.quarantine.lastGood.extension
+    pipeline.configure({}, { extension: good })
+    this.#rejectedExtension = extension
+    const isInForce = (): boolean => pipeline.extension === good && this.#rejectedExtension === extension
+    if (retest) this.#retries.add(retest, { isInForce, end: () => pipeline.configure({}, { extension }) })
     this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
     return true
   }
 
   async #adopt(): Promise<SyncEvent> {
-    const { frame, outputs, settings } = this.#pipeline
+    const { frame, outputs, settings, quarantine } = this.#pipeline
     await this.#port.takeOver()
-    this.#running = { frame, classes: outputs.classes.values(), settings }
+    this.#running = { frame, classes: outputs.classes.values(), settings, contents: quarantine.usedContents() }
     this.#port.report({ kind: 'adopted', text: this.text })
     return { kind: 'adopted' }
   }
@@ -201,14 +230,22 @@ export class Synchronizer {
           ingress === undefined
             ? [{ kind: 'content', key: pattern, reason: `nginx rejects the regular expression: ${message}` }]
             : entryOf(ingress.key, `${ingress.field}: the path is not a valid regex: ${message}`),
-        ),
+        )
+        .map((entry) => ({ ...entry, retest: this.#retestOfPattern(pattern) })),
     )
     return this.#quarantine(entries) ?? { kind: 'audited' }
   }
 
-  #quarantine(entries: readonly Quarantined[]): SyncEvent | undefined {
-    for (const entry of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
-      this.#pipeline.quarantine.add(entry)
+  #retestOfPattern(pattern: string): Check {
+    return async () => {
+      const message = (await this.#port.refusedPatterns([pattern])).get(pattern)
+      return message === undefined ? undefined : { message }
+    }
+  }
+
+  #quarantine(entries: readonly Verdict[]): SyncEvent | undefined {
+    for (const { retest, ...entry } of new Map(entries.map((one) => [`${one.kind} ${one.key}`, one])).values()) {
+      this.#retries.enforce(this.#pipeline.quarantine, entry, retest)
       this.#port.report({ kind: 'quarantined', entry })
     }
     return entries.length > 0 ? { kind: 'quarantined' } : undefined
@@ -217,11 +254,11 @@ export class Synchronizer {
   async #push(scope: PushScope): Promise<SyncEvent> {
     const { outputs } = this.#pipeline
     const next = this.#next
-    if (scope === 'changes') return this.#pushChange(pendingChange(outputs))
+    const files = await this.#writeNewFiles()
+    if (scope === 'changes') return this.#pushChange(pendingChange(outputs), files)
     const certificates = newCertificates(this.#pipeline)
     const data = next?.data ?? wholeData(outputs)
     const { routes: _, ...rest } = data
-    await this.#writeNewFiles()
     await this.#port.pushAll(scope === 'all' ? data : rest)
     const routes = scope === 'all' ? {} : (next?.laterRoutes ?? pendingChange(outputs).routes)
     if (Object.keys(routes).length > 0)
@@ -231,13 +268,8 @@ export class Synchronizer {
     return { kind: 'pushed' }
   }
 
-  #pushEarly(classes: ReadonlySet<string>): Promise<SyncEvent> {
-    return this.#pushChange(earlyChange(this.#pipeline, classes))
-  }
-
-  async #pushChange(change: DataChange): Promise<SyncEvent> {
+  async #pushChange(change: DataChange, files: readonly NamedFile[]): Promise<SyncEvent> {
     const certificates = newCertificates(this.#pipeline)
-    const files = await this.#writeNewFiles()
     this.#next?.amend(change, files)
     this.#port.amendReload(change.routes, files)
     if (!isEmptyChange(change)) await this.#port.pushChange(change)
@@ -245,6 +277,10 @@ export class Synchronizer {
       table.commit(Object.keys(change[kind as keyof DynamicData]))
     this.#certificates = [...this.#certificates, ...certificates]
     return { kind: 'pushed' }
+  }
+
+  #hasUnwrittenFiles(): boolean {
+    return added(this.#pipeline.outputs.files).length > 0
   }
 
   /** A route may name a password file. */
@@ -261,7 +297,9 @@ export class Synchronizer {
     try {
       while ((await this.#refresh()) && (await this.#audit()).kind === 'quarantined');
       const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
-      await this.#pushEarly(new Set(classes))
+      // Only the routes that name a file wait for it. The next sync reports why it cannot be written.
+      const files = await this.#writeNewFiles().catch(() => [])
+      await this.#pushChange(earlyChange(this.#pipeline, new Set(classes ?? loaded.classes)), files)
     } catch {
       // What nginx has is unknown, so the next sync sends everything and reports what fails.
       this.dispatch({ kind: 'data-lost' })
@@ -276,31 +314,53 @@ export class Synchronizer {
       loaded && this.#running
         ? reasonsToReload(this.#pipeline, loaded, this.#running.frame)
         : [{ kind: 'start', text: 'start' }]
+    this.#testedAtMs = this.#port.nowMs()
     const rejection = await this.#port.test(this.#next)
     return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
   }
 
   async #isolate(message: string): Promise<SyncEvent> {
     const { frame, used, classes, files } = this.#next as NextConfig
-    if (this.#giveUpExtension(message)) return { kind: 'quarantined' }
+    const extension = this.#newExtension()
+    const proof = extension && (await findExtensionFault(this.#pipeline, this.#port.test))
+    if (proof !== undefined) {
+      if (this.#pipeline.extension === extension) this.#giveUpExtension(message, proof)
+      return { kind: 'quarantined' }
+    }
     // An unused class may read a variable that a snippet no longer defines.
     if (classes.length > used.length && (await this.#port.test({ text: frame.textWith(used), files })) === undefined) {
       this.#running &&= { ...this.#running, classes: [] }
       return { kind: 'quarantined' }
     }
     this.#port.report({ kind: 'rejected', message })
-    const found = this.#quarantine(await findRejected(this.#pipeline, this.#port.test, this.#options.parallelTests))
+    const found = this.#quarantine(
+      await findRejected(this.#pipeline, this.#port.test, this.#options.parallelTests, this.#runningConfig()),
+    )
     // The search reads the cluster as it is now.
     if (found === undefined && !this.#state.isDirty) throw new Error(`nginx rejects the configuration: ${message}`)
     return { kind: 'quarantined' }
   }
 
+  /** There is none to keep while nginx is down, or runs what another controller has rendered. */
+  #runningConfig(): RunningConfig | undefined {
+    if (this.#state.loaded === undefined || this.#running === undefined) return undefined
+    return {
+      contents: this.#running.contents,
+      isOverdue: () => this.#port.nowMs() - (this.#outageSinceMs ?? Number.POSITIVE_INFINITY) >= outageLimitMs,
+      test: async () => {
+        const rejection = await this.#port.test({ text: this.text, files: [] })
+        this.#outageSinceMs = rejection && (this.#outageSinceMs ?? this.#testedAtMs)
+        return rejection
+      },
+    }
+  }
+
   async #reload(): Promise<SyncEvent> {
-    const { text, frame, classes, settings, files, data } = this.#next as NextConfig
+    const { text, frame, classes, settings, contents, files, data } = this.#next as NextConfig
     await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.data.routes.commitAll(data.routes)
     this.text = text
-    this.#running = { frame, classes, settings }
+    this.#running = { frame, classes, settings, contents }
     this.#port.report({
       kind: 'reloaded',
       reasons: this.#reasons.map((one) => one.text),

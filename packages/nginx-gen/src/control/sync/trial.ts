@@ -14,12 +14,15 @@ export interface TrialPart {
   readonly settings?: SettingTexts
   /** Gateway API contents that count as rejected. */
   readonly without?: readonly string[]
+  /** Whether the last good extension takes the place of the one in use. */
+  readonly hasGoodExtension?: boolean
 }
 
 /** Renders parts of the cluster as it was when the trial began. */
 export class Trial {
   readonly #pipeline: Pipeline
   readonly #inUse: SettingTexts
+  readonly #extensions: { readonly [K in 'inUse' | 'good']: Pipeline['extension'] }
   #ingresses: ObjectCollection<Ingress> = collectionOf([])
   #settings: SettingTexts
   #without: readonly string[] = []
@@ -48,7 +51,7 @@ export class Trial {
       { ...source.options, options: { ...options, hostOwnership: false } },
     )
     const { quarantine } = this.#pipeline
-    this.#pipeline.configure({}, source)
+    this.#extensions = { inUse: source.extension, good: source.quarantine.lastGood.extension }
     // They stay rejected whichever settings a part has.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
@@ -59,7 +62,7 @@ export class Trial {
     return this.#pipeline.quarantine.usedContents()
   }
 
-  render({ ingresses, settings = this.#inUse, without = [] }: TrialPart): Candidate {
+  render({ ingresses, settings = this.#inUse, without = [], hasGoodExtension }: TrialPart): Candidate {
     const pipeline = this.#pipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
@@ -71,7 +74,8 @@ export class Trial {
       // A last good version may have what the ConfigMap now forbids.
       quarantine.lastGood.ingresses.set(keyOf(one), one)
     }
-    if (settings !== this.#settings) pipeline.configure()
+    const extension = hasGoodExtension ? this.#extensions.good : this.#extensions.inUse
+    if (settings !== this.#settings || extension !== pipeline.extension) pipeline.configure({}, { extension })
     this.#settings = settings
     for (const key of this.#without) quarantine.releaseContent(key)
     for (const key of without) quarantine.add({ kind: 'content', key, reason: 'under test' })

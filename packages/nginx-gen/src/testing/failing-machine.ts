@@ -1,0 +1,68 @@
+// A simulation on a machine that fails, in steps of a quarter of a second. Not part of the package's entry points.
+
+import type { KubeObject } from '@kubewire/kube-model'
+import type { Rejection } from '../control/quarantine/isolate.ts'
+import type { Candidate } from '../control/sync/sync-port.ts'
+import { rejectionOf, Simulation } from './sync-simulation.ts'
+
+/** `names`: nothing under .test resolves. `memory`: every `nginx -t` exits with 1. `socket`: no push arrives. */
+export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
+
+/** Each `nginx -t` takes one step, so an outage can begin or end anywhere in a search. */
+export class FailingMachine extends Simulation {
+  readonly failing: Set<(typeof outages)[number]> = new Set()
+  tests = 0
+  #wakeMs = 0
+  readonly #testing: (() => void)[] = []
+
+  constructor(objects: readonly KubeObject[]) {
+    super(objects)
+    const { port } = this
+    const { writeFiles, reload, pushAll, pushChange } = port
+    const need = async (...parts: readonly (typeof outages)[number][]): Promise<void> => {
+      for (const part of parts) if (this.failing.has(part)) throw new Error(`${part} failed`)
+    }
+    const replaced: Partial<typeof port> = {
+      wakeAt: (atMs) => {
+        this.#wakeMs = atMs
+      },
+      test: async (candidate) => {
+        this.tests++
+        await new Promise<void>((resolve) => this.#testing.push(resolve))
+        await need('disk', 'fork')
+        return this.#rejectionOf(candidate)
+      },
+      writeFiles: async (files) => {
+        if (files.some(({ name }) => !this.files.has(name))) await need('disk')
+        await writeFiles(files)
+      },
+      reload: (request) => need('disk', 'socket').then(() => reload(request)),
+      pushAll: (data) => need('socket').then(() => pushAll(data)),
+      pushChange: (change) => need('socket').then(() => pushChange(change)),
+    }
+    Object.assign(port, replaced)
+  }
+
+  async pass(seconds: number): Promise<this> {
+    for (let steps = 4 * seconds; steps > 0; steps--) {
+      await this.runPushes()
+      this.nowMs += 250
+      if (this.synchronizer.state.phase === 'reloading') await this.run(1)
+      for (const resolve of this.#testing.splice(0)) resolve()
+      if (this.nowMs >= this.#wakeMs) this.synchronizer.dispatch({ kind: 'elapsed' })
+      this.synchronizer.retryQuarantined()
+    }
+    return this.runPushes()
+  }
+
+  quarantined(): readonly string[] {
+    const { quarantine } = this.pipeline
+    return [...quarantine.list('ingress'), ...quarantine.list('setting')].map(({ key }) => key).sort()
+  }
+
+  #rejectionOf(candidate: Candidate): Rejection | undefined {
+    if (this.failing.has('memory')) return { message: 'out of memory' }
+    const name = this.failing.has('names') ? /\w+\.example\.test/.exec(candidate.text) : null
+    return name === null ? rejectionOf(candidate) : { message: `host not found in "${name}"` }
+  }
+}
