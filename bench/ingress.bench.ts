@@ -6,6 +6,7 @@
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
 // `deployments [MiB]` counts reloads and ended sessions under a memory limit; `route-data` compares the CPU time of requests.
+// `sessions` measures the CPU time of 10,000 idle sessions, and how long changes wait while one of them is barred.
 // `original OURS THEIRS [hosts]` compares with ingress-nginx; each path is the root file system of an image.
 // With `metrics` in place of the hosts, it measures only requests with metrics.
 
@@ -26,6 +27,7 @@ else if (words.includes('tcp')) console.table(await measureInNamespace('tcp', ho
 else if (words.includes('gateway'))
   console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
 else if (words.includes('deployments')) console.table(await measureDeployments('sessions', given ?? 512))
+else if (words.includes('sessions')) console.table(await measureDeployments('idle', 0))
 else if (words.includes('route-data')) console.table(await measureDeployments('cpu', 0))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('neighbour')) console.table(await measureInNamespace('neighbour', given ?? 1000))

@@ -3,8 +3,10 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
 import { describe, expect, it } from 'vitest'
-import { gateway, gatewayApi, ingress, route, service } from './lab/objects.ts'
+import { checkAddress } from '../../packages/nginx-gen/src/read/annotations/admission.ts'
+import { gateway, gatewayApi, ingress, route, service, times } from './lab/objects.ts'
 import { luaRequests, luaValue, routeInLua } from './lua-router.ts'
+import { createRandom } from './random-world.ts'
 import { hasLua, runLua } from './run-lua.ts'
 
 const controllerName = 'kubewire/ingress-ts'
@@ -69,6 +71,36 @@ describe.skipIf(!hasLua)('source ranges', () => {
       ...rowsOf('allow', ['2001:db8:a::', '2001:db8:a:ffff::1'], ['2001:db8:9:ffff::', '2001:db8:b::']),
       ...rowsOf('only-v6', ['2001:db8::1'], ['10.1.0.1', '::ffff:10.1.0.1']),
     ]))
+
+  it('that overlap admit the same clients in Lua as in the controller', async () => {
+    const random = createRandom(Number(process.env['KUBEWIRE_SEED'] ?? 1))
+    const v4 = () => `10.0.${126 + random(4)}.${random(256)}`
+    const v6 = () => `2001:db8::${(0x7e00 + random(1024)).toString(16)}`
+    const range = () => {
+      const [address, bits] = random(2) ? [v4(), 32] : [v6(), 128]
+      return random(8) ? `${address}/${random(40) ? bits - random(10) : 0}` : address
+    }
+    const cases = times(300, () => ({
+      allowed: times(random(3) && random(30), range),
+      denied: times(random(12), range),
+      clients: times(20, () => [v4(), v6(), `::ffff:${v4()}`]).flat(),
+    }))
+    const output = await runLua(`
+      local ranges = require("kubewire.address_ranges")
+      for _, one in ipairs(${luaValue(cases)}) do
+        local rules = ranges.compile(one)
+        for _, client in ipairs(one.clients) do io.write(ranges.admits(rules, client) and "+" or "-") end
+        io.write("\\n")
+      end`)
+    const lines = output.split('\n')
+    for (const [at, { clients, ...lists }] of cases.entries()) {
+      const barred = clients.filter((client) => checkAddress({ ...lists, blocked: [] }, client) === 'denied')
+      expect(
+        clients.filter((_, i) => lines[at][i] !== '+'),
+        JSON.stringify(lists),
+      ).toEqual(barred)
+    }
+  })
 
   it('deny before they allow, and only for their own host', () =>
     expectRouted(table(), [
@@ -290,15 +322,22 @@ describe.skipIf(!hasLua)('a refused session', () => {
   /** Each step is a time, the open sessions and the refused ones. A session is its connection and a name. Gives those that end. */
   const play = async (steps, orders = {}) => {
     const output = await runLua(`
-      local known = require("kubewire.sessions").new()
+      local known, open = require("kubewire.sessions").new(), {}
       for _, step in ipairs(${luaValue(steps)}) do
-        local now, open, refused = step[1], {}, step[3]
-        for _, name in ipairs(step[2]) do open[name] = name:gsub(" ", "\\t") end
-        known:update(now, open)
-        local asked, refusals = known:to_ask(now), {}
+        local now, before, refused = step[1], open, step[3]
+        open = {}
+        for _, id in ipairs(step[2]) do
+          open[id] = before[id] or { id = id }
+          if not before[id] then known:add(open[id], id:match("%S+")) end
+        end
+        for id, session in pairs(before) do if not open[id] then known:remove(session) end end
+        known:take({}, refused and { refusals = {} } or nil, now)
+        local asked, refusals = known:doubted(), {}
+        known:question(asked)
         for i, session in ipairs(asked) do refusals[i] = refused and refused:find(session.id, 1, true) ~= nil end
-        known:take(asked, refused and { refusals = refusals, graceSeconds = 240 } or nil, now)
-        local ending, stuck = known:to_end(now, ${luaValue(orders)}.endsShared)
+        known:take(asked, refused and { refusals = refusals, changed = {}, graceSeconds = 240 } or nil, now)
+        local orders = ${luaValue(orders)}
+        local ending, stuck = known:to_end(now, orders.endsShared, orders.busy or {})
         for _, session in ipairs(ending) do io.write(now, " ends ", session.id, "\\n") end
         for _, session in ipairs(stuck) do io.write(now, " stuck ", session.id, "\\n") end
       end`)
@@ -368,18 +407,25 @@ describe.skipIf(!hasLua)('a refused session', () => {
     expect(await play(steps, { endsShared: true })).toEqual(['241 ends one a'])
   })
 
-  it('is found among more sessions than one question holds', async () => {
+  it('spares a request of its connection that has only just begun', async () => {
+    expect(await play([...refusedFromOne(both), [241, both, 'one a']], { busy: { one: true } })).toEqual([])
+  })
+
+  it('is asked about until it is judged and when its site changes, and its site is given up when it ends', async () => {
     const output = await runLua(`
-      local known, open, seen, count = require("kubewire.sessions").new(), {}, {}, 0
-      for i = 1, 2500 do open[i] = "c" .. i end
-      for now = 0, 30, 10 do
-        known:update(now, open)
-        local asked = known:to_ask(now)
-        assert(#asked <= 1000)
-        known:take(asked, { refusals = {}, graceSeconds = 240 }, now)
-        for _, session in ipairs(asked) do count, seen[session.id] = count + (seen[session.id] and 0 or 1), true end
+      local known, a, b = require("kubewire.sessions").new(), {}, {}
+      local function ask(asked, site, changed)
+        local left = known:question(asked).left
+        known:take(asked, { refusals = { false }, notes = { { site = site } }, changed = { changed } }, 0)
+        io.write(#known:doubted(), left[1] or "", " ")
       end
-      io.write(count)`)
-    expect(output).toBe('2500')
+      known:add(a, "one")
+      known:add(b, "two")
+      ask({ a, b }, "A")
+      ask({ b }, "B")
+      ask({}, nil, "A")
+      known:remove(a)
+      ask({})`)
+    expect(output).toBe('1 0 1 0A ')
   })
 })

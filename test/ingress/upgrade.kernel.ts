@@ -8,7 +8,7 @@ import { bundleRelease } from './bundle-release.ts'
 import { openLab } from './lab/open-lab.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9']
+const releases = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9', '5ae877ea']
 const hasHistory = releases.every((commit) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0)
 
 describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
@@ -25,6 +25,7 @@ describe.skipIf(whyNoNetns() !== undefined || !hasHistory)('an upgrade', () => {
         file: await bundleRelease(commit),
         hasGateways: commit !== 'cafb2d5',
         hasStreamNginx: releases.indexOf(commit) >= releases.indexOf('a6ea4c83'),
+        watchesSessions: releases.indexOf(commit) >= releases.indexOf('5ae877ea'),
       }),
     200_000,
   )

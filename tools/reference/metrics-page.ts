@@ -7,6 +7,7 @@ import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metri
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
 import { registerPackageInfo } from '../../apps/ingress-ts/src/nginx/report-package.ts'
+import { createSessionReport } from '../../apps/ingress-ts/src/sessions/session-report.ts'
 import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
 import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { page, table } from './registry-pages.ts'
@@ -61,6 +62,7 @@ function ingressMetrics(): Metrics {
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
   registerPackageInfo(metrics)
+  createSessionReport({ metrics, labels, events: { tell: () => {} }, pod: { namespace: '', name: '' } })
   registerNginxMetrics(metrics, labels, [{ status: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {

@@ -9,6 +9,7 @@ import { registerNginxMetrics } from './metrics/nginx-metrics.ts'
 import type { NginxFiles } from './nginx/nginx-files.ts'
 import { createOldWorkerCheck } from './nginx/old-workers.ts'
 import { serveSessions } from './sessions/serve-sessions.ts'
+import { createSessionReport } from './sessions/session-report.ts'
 import { isWatching, takeCrashedWorkers } from './sessions/worker-files.ts'
 import type { Applying } from './start-applying.ts'
 
@@ -28,12 +29,8 @@ export async function startSessions(
   { nginx, push, streams, reports$ }: Applying,
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<Sessions> {
-  const { log, pod, events, shutdown } = base
-  const warn = (text: string, command: string): void => {
-    const message = `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`
-    const object = { apiVersion: 'v1', kind: 'Pod', metadata: pod }
-    events.tell({ object, type: 'Warning', reason: 'SessionsNotEnded', message })
-  }
+  const { log, shutdown } = base
+  const report = createSessionReport(base)
   const sources = [
     { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
     {
@@ -59,7 +56,7 @@ export async function startSessions(
       if (!settings?.['end-refused-sessions'] || ageMs < graceMs(settings) || isWatching(files.sessionsDir, pid))
         continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
-      warn(text, `sh -c 'kill ${pid}'`)
+      report.warnNotEnded(text, `sh -c 'kill ${pid}'`)
     }
   }
   const timer = setInterval(checkWorkers, checkIntervalMs).unref()
@@ -78,10 +75,7 @@ export async function startSessions(
       stop: oldWorkers.isStopping(pid),
       endsShared: performance.now() < endsSharedUntilMs,
     }),
-    onStuck: (reason) => {
-      const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
-      warn(text, '/dbg end-sessions')
-    },
+    report,
   })
   return {
     endStuck: () => {

@@ -7,14 +7,11 @@ export type { Change, ClusterView } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
 export type { WantedStreams } from './control/pipeline/stream-stage.ts'
 export type { Quarantined } from './control/quarantine/quarantine.ts'
-export {
-  answerWorker,
-  decodeQuestion,
-  type WorkerOrders,
-  whyRefused,
-} from './control/sessions/answer-worker.ts'
 export { graceMs } from './control/sessions/grace.ts'
+export { describeCause, type Refusal, refusalCauses } from './control/sessions/refusal.ts'
 export type { SessionRules } from './control/sessions/session-rules.ts'
+export { type AnsweredQuestion, WorkerAnswers, type WorkerOrders } from './control/sessions/worker-answers.ts'
+export { decodeQuestion, type WorkerQuestion } from './control/sessions/worker-question.ts'
 export { isLastReplica, replicaSelector } from './control/status/replicas.ts'
 export { type HandoverStep, handoverSteps } from './control/sync/handover-steps.ts'
 export {

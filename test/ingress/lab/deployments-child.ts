@@ -102,7 +102,7 @@ async function measureCpu(releasedFile: string) {
     const ratioTo = (at) => median(rounds.map((one) => (100 * one[0]) / one[at])) / 100
     return {
       µs: median(rounds.map(([ours]) => ours)),
-      '÷ a60a79a9': ratioTo(1).toFixed(2),
+      '÷ 5ae877ea': ratioTo(1).toFixed(2),
       '÷ server blocks': ratioTo(2).toFixed(2),
     }
   }

@@ -10,6 +10,7 @@ import { manyRouteScenarios } from './many-routes.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
+import { sessionReferee } from './session-referee.ts'
 import { prepareSessions, sessionScenarios } from './sessions.ts'
 import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
@@ -35,6 +36,7 @@ export const scenarios = {
   ...sessionScenarios,
   ...tlsNameScenarios,
   prepareSessions,
+  sessionReferee,
   prepareDeployments,
   makeEdits,
   addApplications,

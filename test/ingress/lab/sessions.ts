@@ -2,11 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
-import { readFileSync, renameSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { workersOf } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
 import { makePair } from '../../deploy/canaries.ts'
@@ -14,6 +11,7 @@ import { podPort, streamService } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
 import { addresses, configMap, gateway, gatewayApi, ingress, route, service } from './objects.ts'
+import { openRequestScenarios } from './open-requests.ts'
 import {
   eventStream,
   grpcConnection,
@@ -24,6 +22,7 @@ import {
   udpSession,
   webSocket,
 } from './session-clients.ts'
+import { afterMoreChecks, relay, startRelay } from './session-relay.ts'
 import { pairSecret, withTls } from './victim.ts'
 
 const [stays, leaves] = ['127.0.0.1', '127.0.0.2']
@@ -32,22 +31,12 @@ const to = (name, more = {}) => [{ backendRefs: [{ name, port: 80, ...more }] }]
 const login = { authorization: `Basic ${btoa('a:a')}` }
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 
-/** The answers of the controller so far, and what to change in them. */
-const relay = { answers: 0, changes: { graceSeconds: 1 } as object }
+let pair: ReturnType<typeof makePair>
 
-/** Stands between the workers and the controller, so that the default of 240 s takes one second. */
-async function shortenGrace(lab: Lab) {
-  const [path, behind] = ['sessions.sock', 'behind.sock'].map((name) => join(lab.runDir, name))
-  renameSync(path, behind)
-  const server = createServer(async (worker) => {
-    const controller = connect(behind).on('error', () => worker.destroy())
-    worker.on('error', () => {}).pipe(controller)
-    for await (const line of createInterface({ input: controller })) {
-      relay.answers++
-      worker.end(`${JSON.stringify({ ...JSON.parse(line), ...relay.changes })}\n`)
-    }
-  })
-  await once(server.listen(path), 'listening')
+/** The certificate of a client, which the Secret `client` has as its CA. */
+export function clientPair() {
+  pair ??= makePair('ann')
+  return pair
 }
 
 function streamBackend(namespace, name, port) {
@@ -57,7 +46,7 @@ function streamBackend(namespace, name, port) {
 
 export async function prepareSessions(lab: Lab) {
   startSessionBackends()
-  await shortenGrace(lab)
+  await startRelay(lab)
   await settle(
     lab,
     ...['victim', 'tenant'].flatMap((namespace) => service(namespace, 'long', [addresses.victim], sessionPorts.http)),
@@ -65,6 +54,8 @@ export async function prepareSessions(lab: Lab) {
     ...service('victim', 'grpc', [addresses.victim], sessionPorts.grpc),
     ...['victim', 'tenant'].flatMap((namespace) => streamBackend(namespace, 'db', sessionPorts.stream)),
     ...streamBackend('victim', 'tls', sessionPorts.tls),
+    ...streamBackend('victim', 'other-tls', sessionPorts.tls),
+    pairSecret('victim', 'client', clientPair()),
     pairSecret('victim', 'pair', makePair('*.victim.test')),
     {
       apiVersion: 'v1',
@@ -134,8 +125,8 @@ const deleted = [
   app('passed', { 'ssl-passthrough': 'true' }, { service: 'tls' }),
   route('victim', 'gone-route', { rules: to('long') }),
   streamRoute('TCPRoute', 'gone', 'l1', to('db')),
-  streamRoute('TLSRoute', 'gone', 'l4', to('tls'), ['gone.passed.test']),
-  streamRoute('TLSRoute', 'gone-beside', 'l5', to('tls'), ['gone.passed.test']),
+  streamRoute('TLSRoute', 'gone', 'l4', to('other-tls'), ['gone.passed.test']),
+  streamRoute('TLSRoute', 'gone-beside', 'l5', to('other-tls'), ['gone.passed.test']),
   grant,
 ]
 const kept = [
@@ -183,8 +174,8 @@ async function openSessions(lab: Lab) {
     'the grant of a route is gone': await socket('granted'),
     'the TCPRoute is gone': tcpSession(gone),
     'the grant of a TCPRoute is gone': tcpSession(granted),
-    'a broader TLSRoute is left': tlsSession(tls, 'gone.passed.test'),
-    'a broader TLSRoute is left beside HTTPS': tlsSession(beside, 'gone.passed.test'),
+    'a broader TLSRoute to another Service is left': tlsSession(tls, 'gone.passed.test'),
+    'a broader TLSRoute to another Service is left beside HTTPS': tlsSession(beside, 'gone.passed.test'),
   }
   const staying = {
     ...(await byAddress(stays)),
@@ -205,12 +196,6 @@ async function namesOf(sessions, isAlive: boolean) {
   return Object.keys(sessions)
     .filter((_, at) => states[at] === isAlive)
     .join(', ')
-}
-
-/** Waits until every worker has asked a few more times. */
-async function afterMoreChecks() {
-  const wanted = relay.answers + 8
-  await until(() => relay.answers >= wanted)
 }
 
 async function takeAccessAway(lab: Lab, inOldWorkers: boolean) {
@@ -290,6 +275,29 @@ export const sessionScenarios = {
     await assertOnePlaceIsFree(host, current)
   },
 
+  ...openRequestScenarios,
+
+  'an Event and a gauge tell of a grace period in time to undo the change, and a counter of its end': async (
+    lab: Lab,
+  ) => {
+    const metric = async (name) =>
+      Number(new RegExp(`_sessions_${name}.*\\} (\\d+)`).exec(await lab.health('/metrics'))[1])
+    const told = () => lab.api.list('Event').filter(({ reason }) => reason === 'SessionsEnding')
+    relay.changes = {}
+    await settle(lab, app('seen'))
+    const sessions = [await webSocket('seen.victim.test'), await webSocket('seen.victim.test', { from: leaves })]
+    lab.remove(app('seen'))
+    await until(() => metric('in_grace_period'), 2)
+    await until(() => told().length, 1)
+    assert.match(told()[0].message, /^2 sessions will end at .*: Ingress victim\/seen no longer serves it \(2\)$/)
+    lab.apply(app('seen', { 'denylist-source-range': leaves }))
+    await until(() => metric('in_grace_period'), 1)
+    relay.changes = { graceSeconds: 1 }
+    await until(() => metric('ended_total.*reason="address"'), 1)
+    assert.deepEqual([await sessions[0](), await sessions[1](), await metric('in_grace_period')], [true, false, 0])
+    sessions[0].close()
+  },
+
   'a refused stream spares the others on its HTTP/2 connection, until /dbg end-sessions': async (lab: Lab) => {
     const grpc = (name, list = {}) =>
       withTls(app(name, { 'backend-protocol': 'GRPC', ...list }, { service: 'grpc' }), 'pair')
@@ -332,5 +340,23 @@ export const sessionScenarios = {
     lab.configure({ 'worker-shutdown-timeout': '1s' })
     await until(session, false)
     assert.match(lab.controller.output(), /would now be refused: client 127.0.0.1 to timed.victim.test/)
+  },
+
+  'what a snippet let past a list stays after a restart of the controller, but not past a new list': async (
+    lab: Lab,
+  ) => {
+    relay.changes = { graceSeconds: 1 }
+    const snippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+    lab.configure({ ...snippets, 'block-cidrs': '127.0.0.9' })
+    await settle(lab, app('exempt', { 'configuration-snippet': 'allow all;' }))
+    const session = await webSocket('exempt.victim.test', { from: '127.0.0.9' })
+    process.kill(lab.controller.pid, 'SIGKILL')
+    lab.controller = lab.start()
+    await settle(lab)
+    await startRelay(lab)
+    await afterMoreChecks()
+    assert.ok(await session())
+    lab.apply(app('exempt', { 'denylist-source-range': '127.0.0.9' }))
+    await until(session, false)
   },
 }

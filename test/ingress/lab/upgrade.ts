@@ -6,9 +6,30 @@ import { join } from 'node:path'
 import { exchange, open, podPort, startBackends, streamRoute, streamService, streams, tcp, udp } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { ask, get, type Lab, until } from './lab.ts'
-import { addresses, configMap, ingress, route } from './objects.ts'
+import { addresses, configMap, ingress, route, service } from './objects.ts'
+import { sessionPorts, startSessionBackends, webSocket } from './session-clients.ts'
+import { afterMoreChecks, startRelay } from './session-relay.ts'
 
-export async function upgrade(lab: Lab, { file, hasGateways, hasStreamNginx }) {
+const chat = (name, annotations = {}) => ingress('victim', name, annotations, { host: 'chat.test', service: 'long' })
+
+/** Opens two WebSockets. The result checks that their old worker keeps one through a rename, and ends the barred one. */
+async function openWebSockets(lab: Lab) {
+  startSessionBackends()
+  await settle(lab, ...service('victim', 'long', [addresses.victim], sessionPorts.http), chat('chat'))
+  const [stays, leaves] = [await webSocket('chat.test'), await webSocket('chat.test', { from: '127.0.0.2' })]
+  return async () => {
+    assert.deepEqual([await stays(), await leaves()], [true, true])
+    await startRelay(lab)
+    await settle(lab, chat('renamed', { 'denylist-source-range': '127.0.0.2' }))
+    lab.remove(chat('chat'))
+    await until(leaves, false)
+    await afterMoreChecks()
+    assert.ok(await stays())
+    stays.close()
+  }
+}
+
+export async function upgrade(lab: Lab, { file, hasGateways, hasStreamNginx, watchesSessions }) {
   await lab.controller.stop()
   for (const name of readdirSync(lab.runDir)) rmSync(join(lab.runDir, name), { recursive: true })
   startBackends()
@@ -25,6 +46,7 @@ export async function upgrade(lab: Lab, { file, hasGateways, hasStreamNginx }) {
   if (hasStreamNginx) lab.apply(streams, streamRoute('TCPRoute', 'db', 'db', [{ name: 'db' }]))
   const streamPorts = hasStreamNginx ? [9000, await podPort(lab, 'streams', 'tcp-5432')] : []
   for (const port of streamPorts) await until(() => tcp(port), 'victim')
+  const checkWebSockets = watchesSessions ? await openWebSockets(lab) : undefined
   const session = open(9000)
   assert.equal(await exchange(session), 'victim')
   process.kill(released.pid, 'SIGKILL')
@@ -49,5 +71,6 @@ export async function upgrade(lab: Lab, { file, hasGateways, hasStreamNginx }) {
   assert.deepEqual([await exchange(session), await tcp(9000), await udp(9000)], ['victim', 'victim', 'victim'])
   assert.ok(existsSync(join(lab.runDir, 'streams/nginx.pid')))
   session.destroy()
+  await checkWebSockets?.()
   assert.match(await ask({ socketPath: lab.socketPath, method: 'POST', path: '/drain' }, '{}'), /^403/)
 }

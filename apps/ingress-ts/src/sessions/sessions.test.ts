@@ -8,6 +8,8 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { serveSessions } from './serve-sessions.ts'
 import { isWatching, takeCrashedWorkers } from './worker-files.ts'
 
+vi.mock('node:fs', { spy: true })
+
 function createDirectory() {
   const directory = mkdtempSync(join(tmpdir(), 'sessions-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
@@ -15,7 +17,7 @@ function createDirectory() {
 }
 
 /** A cluster without any stream. */
-const empty = { frame: { settings: parseSettings({}).value }, streams: { stream: [] } }
+const empty = { settings: () => parseSettings({}).value, isListed: () => false }
 const session = { text: 'socket 9000\tTCP\t192.0.2.1\t\t' }
 
 async function start(rules) {
@@ -24,7 +26,7 @@ async function start(rules) {
   const parts = {
     rules,
     ordersFor: (pid) => ({ stop: pid === 7, endsShared: false }),
-    onStuck: vi.fn(),
+    report: { noteQuestion: vi.fn(), noteAnswer: vi.fn(), forget: vi.fn() },
     log: { error: vi.fn() },
   }
   const server = await serveSessions(path, parts)
@@ -38,10 +40,10 @@ async function start(rules) {
 }
 
 it('answers a worker, and reports its stuck sessions', async () => {
-  const { ask, onStuck } = await start(() => empty)
+  const { ask, report } = await start(() => empty)
   const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
   const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
-  expect([answer.refusals, answer.stop, onStuck.mock.calls]).toEqual([[reason], true, [[reason]]])
+  expect([answer.refusals, answer.stop, report.noteAnswer.mock.calls[0][0].stuck]).toEqual([[reason], true, [reason]])
 })
 
 it('refuses nothing before the first sync', async () => {
@@ -64,4 +66,13 @@ it('finds a worker that has left its file behind, once', () => {
   expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[ended], []])
   expect(readdirSync(directory)).toEqual([String(process.pid)])
   expect([isWatching(directory, process.pid), isWatching(directory, 1)]).toEqual([true, false])
+})
+
+it('finds that worker later if no descriptor is free', () => {
+  const directory = createDirectory()
+  writeFileSync(join(directory, '4194305'), '')
+  vi.mocked(readdirSync).mockImplementationOnce(() => {
+    throw Object.assign(new Error('too many open files'), { code: 'EMFILE' })
+  })
+  expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[], [4194305]])
 })

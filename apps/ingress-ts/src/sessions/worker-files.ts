@@ -11,11 +11,21 @@ export function isWatching(directory: string, pid: number): boolean {
 
 /** The workers that have ended with clients since the last call. It removes their files. */
 export function takeCrashedWorkers(directory: string): readonly number[] {
-  const names = existsSync(directory) ? readdirSync(directory) : []
-  // The file is looked for again, because a worker may have removed it and exited since the directory was read.
-  const crashed = names
-    .filter((name) => /^\d+$/.test(name) && !existsSync(`/proc/${name}`))
-    .filter((name) => existsSync(join(directory, name)))
-  for (const name of crashed) rmSync(join(directory, name), { force: true, recursive: true })
-  return crashed.map(Number)
+  const crashed: number[] = []
+  try {
+    for (const name of readdirSync(directory)) {
+      // The file is looked for again, because a worker may have removed it and exited since the directory was read.
+      if (!/^\d+$/.test(name) || isRunning(Number(name)) || !existsSync(join(directory, name))) continue
+      rmSync(join(directory, name), { force: true, recursive: true })
+      crashed.push(Number(name))
+    }
+  } catch {
+    // For example, no descriptor is free. The files stay, so a later call finds them.
+  }
+  return crashed
+}
+
+/** Whether a process exists. This needs no descriptor. */
+export function isRunning(pid: number): boolean {
+  return existsSync(`/proc/${pid}`)
 }

@@ -77,6 +77,7 @@ function _M.rewrite()
   local ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
   route_data.apply(ctx)
+  requests.begin(ctx.kubewire_backend)
 end
 
 -- rewrite, after that, of a location whose limit-connections Lua counts.
@@ -133,7 +134,7 @@ end
 
 -- balancer: picks the endpoint for one try.
 function _M.balance()
-  requests.begin()
+  requests.note_admission()
   return balancer.balance()
 end
 

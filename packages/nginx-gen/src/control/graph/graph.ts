@@ -113,6 +113,8 @@ export class Graph {
 
 /** Values by key. A value stays until the cell that put it is computed again, and a key may have values of several cells. */
 export class Table<V> {
+  /** Grows with every change. */
+  version = 0
   readonly #graph: Graph
   readonly #name: string
   readonly #options: TableOptions<V>
@@ -198,6 +200,7 @@ export class Table<V> {
     for (const [key, before] of this.#touched) {
       const after = this.peek(key)
       if (before.length === after.length && before.every((value, at) => isEqual(value, after[at] as V))) continue
+      this.version++
       if (hasJournal) this.commitValues([[key, this.#journal.has(key) ? this.#journal.get(key) : before[0]]])
       this.#graph.invalidate(`${this.#name} ${key}`)
       this.#graph.invalidate(this.#name)

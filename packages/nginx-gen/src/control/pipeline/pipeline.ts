@@ -64,6 +64,8 @@ export class Pipeline {
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
   #sessionRules: SessionRules | undefined
+  /** Whether more than endpoints has changed since the last `update`. */
+  #hasNewObjects = false
 
   constructor(view: ClusterView, options: PipelineOptions) {
     const graph = this.#graph
@@ -99,6 +101,11 @@ export class Pipeline {
   /** Marks what a change affects; false if that is nothing. */
   note(change: Change): boolean {
     const { kind, key } = change
+    if (kind !== 'endpointSlices' && kind !== 'names') {
+      this.#hasNewObjects = true
+      // Sessions also depend on Services that no cell reads, for which no `update` follows.
+      this.#sessionRules = undefined
+    }
     if (kind === 'kinds') this.configure()
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
     if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
@@ -118,8 +125,13 @@ export class Pipeline {
   /** Recomputes what is marked. It throws only what an extension throws. */
   update(): void {
     this.#model = undefined
-    this.#sessionRules = undefined
+    // The quarantine changes these without a `note`.
+    const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#frame.frames]
+    const versions = tables.map(({ version }) => version)
     this.#graph.run()
+    if (this.#hasNewObjects || tables.some(({ version }, at) => version !== versions[at]))
+      this.#sessionRules = undefined
+    this.#hasNewObjects = false
     const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
     if (!deepEqual(sizes, this.#sharedDicts)) {
       this.#sharedDicts = sizes
@@ -184,7 +196,7 @@ export class Pipeline {
     return this.#model
   }
 
-  /** What open sessions are checked against. It exists after the first `update`. */
+  /** What open sessions are checked against. It exists after the first `update`, and endpoints do not replace it. */
   sessionRules(): SessionRules {
     const { model } = this.frame
     const stages = { ingress: this.#ingress, gateway: this.gateway }

@@ -1,58 +1,127 @@
 // The pipeline's tables, as the lookups that open sessions are checked with.
 
-import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
+import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
+import { listenerKey } from '../../generate/routing/gateway-entry.ts'
+import { entriesOf } from '../../generate/routing/gateway-match.ts'
+import { solverPaths } from '../../generate/routing/solver-paths.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
+import { snippetDirectives } from '../../language/syntax/snippet.ts'
+import { compilePattern } from '../../language/values/pattern.ts'
+import { aliasPatterns, matchesHost, type NamePattern } from '../../read/claims/name-pattern.ts'
+import { type GatewayStream, socketName } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
+import { parseOrigin } from '../../read/model/session.ts'
 import type { Hosts } from '../../read/translate/model-parts.ts'
 import type { Table } from '../graph/graph.ts'
-import type { SessionRules } from '../sessions/session-rules.ts'
+import type { SessionRules, SessionServer, StreamHost } from '../sessions/session-rules.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
 import type { StageParts } from './stage-parts.ts'
 
-/** The rules of the latest `update`. They must not be used after the next one. */
+/** The rules of the latest `update`. They must not be used after one that has changed more than endpoints. */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
-  models: { readonly frame: Model; readonly streams: Model },
+  { frame, streams }: { readonly frame: Model; readonly streams: Model },
 ): SessionRules {
-  const indexOf = (ingressKey: string | undefined): GroupIndex | undefined => {
-    const group = ingressKey === undefined ? undefined : ingress.hostsAround(ingressKey)
-    return group && indexGroup(group)
-  }
+  const { httpPort, httpsPort, passthroughProxyPort } = frame.options
   return {
-    ...models,
-    table: asRouteTable(outputs.data.routes),
-    serverNamed: (name) => indexOf(ingress.groups.firstOnHost(name))?.byName.get(name),
-    serversOf: (ref) => [...(indexOf(keyOfRef(ref))?.byIngress.get(keyOfRef(ref)) ?? [])],
-    route: (ref) => gateway.routes.peek(printRef(ref))[0],
+    ...entriesOf(asRouteTable(outputs.data.routes)),
+    settings: () => frame.settings,
+    isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
+    serverNamed: (name) => {
+      const group = ingress.hostsAround(ingress.groups.firstOnHost(name) ?? '')
+      const server = (group && serversOfGroup(group).get(name)) ?? serversOfFrame(frame).get(name)
+      return server && forSessions(server)
+    },
+    serversAliasing: (host) =>
+      patternAliases(frame).flatMap(({ pattern, server }) => {
+        const isCertain = pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), true) !== undefined
+        return !isCertain || matchesHost(pattern, host) ? { server: forSessions(server), isCertain } : []
+      }),
+    canaryOf: (backend) => {
+      const [canary] = outputs.backends.peek(outputs.backends.peek(backend)[0]?.alternatives[0] ?? '')
+      return canary && { name: canary.name, service: canary.service }
+    },
+    port: (listener) => portsByListener(frame).get(listener),
+    rulesOf: (route) => gateway.routes.peek(route)[0]?.rules ?? [],
     features: gateway.featuresOf,
-    permits: gateway.permits,
-    hasService: ({ name, namespace }) => view.snapshot().services.get(name, namespace) !== undefined,
+    deniesRoutes: () => frame.gateway?.denied !== undefined,
+    permits: (origin) => {
+      const { owner, services } = parseOrigin(origin)
+      return owner !== undefined && services.some((service) => gateway.permits(owner, service))
+    },
+    hasService: (origin) =>
+      parseOrigin(origin).services.some(({ name, namespace }) => view.snapshot().services.get(name, namespace)),
+    isListed: (key) => streams.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
+    streamHost: (key) => streamHosts(streams).get(key),
   }
 }
 
-interface GroupIndex {
-  readonly byName: ReadonlyMap<string, Server>
-  readonly byIngress: ReadonlyMap<string, ReadonlySet<Server>>
+const forSessions = oncePerObject(
+  (server: Server): SessionServer => ({
+    locations: server.locations,
+    clientAuth: server.clientAuth,
+    snippet: server.snippet,
+    hasCertificate: server.certificate !== undefined,
+    isPassthrough: server.passthrough !== undefined,
+    isSolver: solverPaths(server) !== undefined,
+  }),
+)
+
+/** A snippet can add names too. */
+function aliasesOf({ aliases, snippet }: Server): readonly NamePattern[] {
+  const added = snippetDirectives(snippet).flatMap(({ name, args }) => (name === 'server_name' ? args : []))
+  return [...aliases, ...added].flatMap(aliasPatterns)
 }
 
-const indexGroup = oncePerObject(({ servers }: Hosts): GroupIndex => {
-  const byName = new Map<string, Server>()
-  const byIngress = new Map<string, Set<Server>>()
-  for (const { server } of servers) {
-    for (const name of [server.host, ...server.aliases]) byName.set(name.toLowerCase(), server)
-    for (const key of server.locations.flatMap(({ route }) => (route.ingress ? keyOfRef(route.ingress) : [])))
-      byIngress.set(key, (byIngress.get(key) ?? new Set<Server>()).add(server))
-  }
-  return { byName, byIngress }
+/** A host comes before an alias of the same name. */
+function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
+  const byName = new Map(servers.map((server) => [server.host.toLowerCase(), server]))
+  for (const server of servers)
+    for (const { match, name } of aliasesOf(server))
+      if (match === 'exact' && !byName.has(name)) byName.set(name, server)
+  return byName
+}
+
+const serversOfGroup = oncePerObject(({ servers }: Hosts) => indexServers(servers.map(({ server }) => server)))
+const serversOfFrame = oncePerObject(({ servers }: Model) => indexServers(servers))
+
+/** A server with such an alias has a block, so the frame has it. The longest wildcard comes first, and regexes last. */
+const patternAliases = oncePerObject(({ servers }: Model) => {
+  const rank = ({ match, name }: NamePattern): number => (match === 'regex' ? 0 : name.length)
+  return servers
+    .flatMap((server) => aliasesOf(server).map((pattern) => ({ pattern, server })))
+    .filter(({ pattern }) => pattern.match !== 'exact' && pattern.match !== 'unclaimed')
+    .sort((a, b) => rank(b.pattern) - rank(a.pattern))
 })
 
-function keyOfRef({ namespace, name }: ObjectRef): string {
-  return objectKey(namespace, name)
-}
+const portsByListener = oncePerObject((frame: Model) => {
+  const byListener = new Map<string, ReturnType<SessionRules['port']>>()
+  for (const port of frame.gateway?.ports ?? []) {
+    const { gateway, policy, clientValidation } = port
+    for (const { hostname } of port.listeners)
+      byListener.set(listenerKey(socketName(port), hostname), { gateway, policy, clientValidation })
+  }
+  return byListener
+})
+
+const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost> => {
+  const byKey = new Map<string, StreamHost>()
+  const add = (listener: Omit<GatewayStream, 'localPort'>, port: number): void => {
+    const { gateway, protocol, hosts } = listener
+    const ranges = rangesOf(listener, model)
+    for (const { hostname, route, targets } of hosts) {
+      const services = targets.flatMap(({ backend }) => backend?.service ?? [])
+      byKey.set(`${protocol === 'UDP' ? 'UDP' : 'TCP'} ${port} ${hostname}`, { gateway, route, services, ranges })
+    }
+  }
+  for (const one of model.gateway?.streams ?? []) add(one, one.localPort)
+  for (const one of model.gateway?.passthrough ?? []) add(one, one.own?.localPort ?? model.options.httpsPort)
+  return byKey
+})
 
 /** A view, because a copy would take time in proportion to the cluster after every change. */
 function asRouteTable(routes: Table<string>): RouteTable {

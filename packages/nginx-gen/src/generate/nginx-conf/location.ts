@@ -37,7 +37,7 @@ import { withoutInherited } from './inherit.ts'
 import { type RenderedSettings, type RenderModel, renderOwnBodyLimit, type SettingsKey } from './render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
 import { type RouteVariable, withRoute } from './route-directives.ts'
-import { renderLogins } from './sessions.ts'
+import { renderSessionRecord } from './sessions.ts'
 import { overridesHsts, renderReadVariables, withSnippetContext } from './snippet-context.ts'
 import { renderStaticRewrite, upstreamArgument } from './static-balancing.ts'
 import { withTlsPool } from './tls-pools.ts'
@@ -100,7 +100,10 @@ function deniedSettings(location: Location, server: Server, render: RenderModel)
 
 function renderSettingsPart(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const context = renderContext(location, server, render)
-  const placed = [...renderLogins(context), ...placedBy(location.features, context, render.model.options.extraFamilies)]
+  const placed = [
+    ...renderSessionRecord(context),
+    ...placedBy(location.features, context, render.model.options.extraFamilies),
+  ]
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(placed, context, render)), context, render)
   const variables = renderReadVariables(body, server, render.model)
   const data = builtInFamilies.flatMap(

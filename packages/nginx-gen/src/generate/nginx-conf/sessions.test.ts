@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { rangesWord } from '../../read/annotations/admission.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
@@ -14,26 +15,28 @@ function textOf(annotations, data = {}, { flags = { host }, extension = undefine
   return cluster.updated().frame.textWith([])
 }
 
-describe('the logins that a request has passed', () => {
+describe('the protections that a request is recorded with', () => {
   const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
-  const loginsIn = (text) => /set \$kubewire_logins "?([^";]+)/.exec(text)?.[1]
+  const recordIn = (text) => /server_name "?web[\s\S]*?set \$kubewire_session "@(.*?)(?:\t|\\t)/.exec(text)?.[1]
 
   it.each([
-    [{}, undefined],
+    [{}, ''],
     [basic, 'basic'],
     [{ ...basic, 'auth-url': 'http://sso.example/' }, 'basic external'],
+    [{ ...basic, 'configuration-snippet': 'satisfy any;' }, 'basic any'],
+    [{ 'allowlist-source-range': '10.0.0.0/8' }, rangesWord('allowed', ['10.0.0.0/8'])],
     [{ 'auth-tls-secret': 'shop/ca' }, 'certificate'],
-  ])('with %j are %s', (annotations, logins) => {
-    expect(loginsIn(textOf(annotations))).toBe(logins)
+  ])('with %j are %s', (annotations, words) => {
+    expect(recordIn(textOf(annotations))).toBe(words)
   })
 
-  it('are none for an address that satisfy: any admits, unless it is denied too', () => {
+  it('have no login for an address that satisfy: any admits, unless it is denied too', () => {
     const ranges = {
       'allowlist-source-range': '10.0.0.0/8, 192.0.2.7',
       'denylist-source-range': '10.1.0.0/16, 192.0.2.0/24',
     }
     const text = textOf({ ...basic, ...ranges, satisfy: 'any' })
-    const entries = text.split(`geo $remote_addr ${loginsIn(text)} {`)[1].split('}')[0]
+    const entries = text.split(`geo $remote_addr $${/set \$kubewire_login (\w+)/.exec(text)[1]} {`)[1].split('}')[0]
     expect(entries.trim().split(/\s*\n\s*/)).toEqual([
       'default basic;',
       '10.0.0.0/8 "";',
@@ -43,7 +46,7 @@ describe('the logins that a request has passed', () => {
   })
 
   it('are noted only for a controller that asks', () => {
-    expect(textOf(basic, {}, { flags: {} })).not.toMatch(/kubewire_(?:logins|session)|session_watch/)
+    expect(textOf(basic, {}, { flags: {} })).not.toMatch(/kubewire_(?:login|session)|session_watch/)
   })
 })
 

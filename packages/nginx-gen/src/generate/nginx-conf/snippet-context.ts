@@ -9,6 +9,9 @@ import type { Server } from '../../read/model/server.ts'
 /** ingress-nginx computes these after the snippets have run, so a `set` in a snippet does not last. */
 const computedVariables = ['best_http_host', 'pass_access_scheme', 'pass_port']
 
+/** What a session is recorded as. */
+const sessionVariables = ['kubewire_session', 'kubewire_login']
+
 /** Tuning directives that nginx accepts once per block. */
 const singleValued =
   /^(?:client_\w+_size|(?:proxy|grpc)_\w+_timeout|proxy_(?:buffer\w*|busy_buffers_size|max_temp_file_size|request_buffering|http_version|next_upstream_tries)|port_in_redirect|absolute_redirect)$/
@@ -19,7 +22,7 @@ export function withSnippetContext(body: readonly ConfigNode[]): readonly Config
   if (texts.length === 0) return body
   const names = new Set(texts.flatMap(snippetDirectives).map(({ name }) => name))
   const defined = texts.flatMap(definedVariables)
-  const restored = computedVariables.filter((name) => defined.includes(name))
+  const restored = [...computedVariables, ...sessionVariables].filter((name) => defined.includes(name))
   return body.flatMap((node): ConfigNode[] => {
     if (node.kind === 'directive' && names.has(node.name) && yieldsToSnippet(node)) return []
     if (node.kind !== 'raw') return [node]

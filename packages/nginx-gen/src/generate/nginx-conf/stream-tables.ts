@@ -65,7 +65,7 @@ export function renderStreamTables(
   const shareOf = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): Share => {
     const name = backend ? nameOf(backend) : ''
     if (name === '' || route === undefined || !watchesSessions(model.options)) return { weight, backend: name }
-    const text = printOrigin({ object: route, service: backend?.service })
+    const text = printOrigin(route, backend && [backend.service])
     tables.set(hashText(text), text)
     return { weight, backend: name, origin: hashText(text) }
   }

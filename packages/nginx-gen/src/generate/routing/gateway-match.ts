@@ -38,21 +38,42 @@ export interface GatewayMatch {
   readonly isUncertain: boolean
 }
 
-const parsedEntries = oncePerObject((_: RouteTable) => new Map<string, RulesEntry>())
+/** A routing table, as far as Gateways read it. */
+export interface GatewayEntries {
+  hasEntry(key: string): boolean
+  rulesEntry(key: string): RulesEntry | undefined
+}
+
+/** Reads a table, and parses each entry once. */
+export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((table: RouteTable): GatewayEntries => {
+  const parsed = new Map<string, RulesEntry>()
+  return {
+    hasEntry: (key) => key in table,
+    rulesEntry: (key) => {
+      if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
+      return parsed.get(key)
+    },
+  }
+})
 
 /** `undefined` if no listener of the socket covers the host, or if the Gateway of the host is rejected. */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
+  return matchEntries(entriesOf(table), socket, request, () => false)
+}
+
+/** The same for a request of which some headers are unknown. Every condition on those holds. */
+export function matchEntries(
+  { hasEntry, rulesEntry }: GatewayEntries,
+  socket: string,
+  request: Omit<GatewayRequest, 'headers'> & { readonly headers: ReadonlyMap<string, string | undefined> | undefined },
+  isUnknown: (header: string) => boolean,
+): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
-  const listener = names.find((name) => listenerKey(socket, name) in table)
+  const listener = names.find((name) => hasEntry(listenerKey(socket, name)))
   if (listener === undefined) return undefined
-  const parsed = parsedEntries(table)
-  const entries = names.flatMap((name) => {
-    const key = rulesKey(socket, listener, name)
-    if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
-    return parsed.get(key) ?? []
-  })
+  const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
   const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)
-  const isClosed = !isNamed && names.some((name) => closedKey(socket, name) in table)
+  const isClosed = !isNamed && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isClosed) return undefined
   const { uri } = request
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
@@ -69,13 +90,13 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
       ({ suffix = '', method = request.method, headers = [], query = [] }) =>
         uri.endsWith(suffix) &&
         method === request.method &&
-        headers.every((one) => holds(one, request.headers.get(one.name))) &&
+        headers.every((one) => isUnknown(one.name) || holds(one, request.headers?.get(one.name))) &&
         query.every((one) => holds(one, parameters.get(one.name) ?? undefined)),
     )
   const [first] = matches
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
   const isForeign =
-    isHostless && socket.startsWith('http') && names.some((name) => foreignKey(first.source[1], name) in table)
+    isHostless && socket.startsWith('http') && names.some((name) => hasEntry(foreignKey(first.source[1], name)))
   return {
     listener,
     hostnames: entries.map(({ name }) => name),

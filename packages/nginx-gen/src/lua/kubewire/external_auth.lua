@@ -20,6 +20,9 @@ function _M.ask()
   if answer.status ~= ngx.HTTP_OK then
     return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
   end
+  if var.kubewire_login then
+    var.kubewire_login = "external"
+  end
   var.auth_cookie = first_of(answer.header["Set-Cookie"])
   local at = 0
   for name in var.auth_response_headers:gmatch("[^,]+") do

@@ -6,6 +6,7 @@ local backends = require("kubewire.backends")
 local connection_limit = require("kubewire.connection_limit")
 local cors = require("kubewire.gateway_cors")
 local hops = require("kubewire.hops")
+local requests = require("kubewire.requests")
 local response = require("ngx.resp")
 local route_data = require("kubewire.route_data")
 
@@ -128,6 +129,9 @@ function _M.begin()
   end
   route_data.apply(ngx.ctx)
   connection_limit.apply()
+  if backend then
+    requests.begin(backend)
+  end
   if action.auth then
     prepare_auth(var, action)
   end

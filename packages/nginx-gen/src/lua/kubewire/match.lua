@@ -1,6 +1,8 @@
 -- Which route of a host takes a request, for Ingress and Gateway API alike: an exact path, then the first regex, then
 -- the longest prefix. A route whose conditions do not hold is skipped. Its pure twin is generate/routing/path-index.ts.
 
+local requests = require("kubewire.requests")
+
 local find_pattern = ngx.re.find
 local byte, sub = string.byte, string.sub
 
@@ -49,9 +51,12 @@ end
 
 -- The routes of one path in order, and their positions by a header value that they need. The rest is in `others`.
 local function index_chain(routes, at)
-  local chain = { by_header = {}, names = {}, others = {} }
+  local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
     local route, list = routes[at + 1], chain.others
+    for _, one in ipairs(route.headers or {}) do
+      chain.tested[one.name] = true
+    end
     for _, one in ipairs(route.headers or {}) do
       if not one.pattern then
         chain.names[#chain.names + 1] = not chain.by_header[one.name] and one.name or nil
@@ -95,6 +100,9 @@ local function first_fit(entry, at, uri)
   first.chain = first.chain or index_chain(entry.routes, at)
   local chain, lists = first.chain, { first.chain.others }
   local headers, query = chain.headers and ngx.req.get_headers(0), chain.query and ngx.req.get_uri_args(0)
+  if headers then
+    requests.note_headers(headers, chain.tested)
+  end
   for _, name in ipairs(chain.names) do
     lists[#lists + 1] = chain.by_header[name][value_of(headers, name, true)]
   end

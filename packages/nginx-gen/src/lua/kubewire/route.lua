@@ -6,7 +6,6 @@ local gateway_action = require("kubewire.gateway_action")
 local gateway_match = require("kubewire.gateway_match")
 local hostnames = require("kubewire.hostnames")
 local request_headers = require("kubewire.request_headers")
-local requests = require("kubewire.requests")
 local route_data = require("kubewire.route_data")
 local routes = require("kubewire.routes")
 local template = require("kubewire.template")
@@ -144,9 +143,6 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif hostname == "*" and gateway_match.is_foreign(site, rule.source[2], version) then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
-  end
-  if match.headers then
-    requests.note_headers(match.headers)
   end
   request_headers.drop_aliases(target.reserved and routes.get(target.reserved, version))
   var.location_path = match.path or match.prefix

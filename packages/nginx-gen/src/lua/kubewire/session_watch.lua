@@ -1,5 +1,5 @@
--- Once a second, also in an old worker: asks the controller which sessions it would refuse now, and ends those whose
--- grace period is over. control/sessions/ of nginx-gen gives the answers. Both nginx of the controller run this.
+-- Also in an old worker: asks the controller about new sessions and about those whose rules have changed, and ends the
+-- refused ones after their grace period. control/sessions/ of nginx-gen answers. Both nginx of the controller run this.
 --
 -- The worker's file in `sessions/` exists until its last client has gone. One that is left behind tells of a crash.
 
@@ -10,24 +10,22 @@ local sockets = require("kubewire.sockets")
 local streams = require("kubewire.streams")
 
 local most_reported = 20
+local most_per_question = 250
+-- Every second tick.
+local poll_seconds = 1.5
 
 local known = sessions.new()
 local address, own_file
-local exit_time
--- What the controller said last.
-local orders = {}
-local stuck = {}
+local exit_time, client_fd
+-- What the controller said last, and when.
+local orders, answer_time = {}, 0
+local sequence = 0
+-- For the next question: why sessions are stuck, and how many have ended for each cause.
+local stuck, ended = {}, {}
+local told_refused_count = 0
 local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
-
-local function describe(list, most)
-  local described = {}
-  for i = 1, math.min(#list, most) do
-    described[i] = { text = list[i].text, headers = requests.headers_of(list[i].id) }
-  end
-  return described
-end
 
 local function exchange(question)
   local socket = ngx.socket.tcp()
@@ -36,37 +34,70 @@ local function exchange(question)
   if not ok then
     return nil, err
   end
-  socket:send({ question, "\n" })
+  if socket:send({ cjson.encode(question), "\n" }) then
+    ended = {}
+  end
   local line
   line, err = socket:receive("*l")
   socket:close()
   return line and cjson.decode(line), err
 end
 
+-- Returns how many of the sessions were judged, or nil without an answer.
 local function ask(asked)
-  local answer, err = exchange(cjson.encode({
-    pid = ngx.worker.pid(),
-    sessions = describe(asked, #asked),
-    stuck = describe(stuck, most_reported),
-  }))
+  sequence = sequence + 1
+  local question = known:question(asked)
+  question.pid, question.sequence, question.stuck, question.ended = ngx.worker.pid(), sequence, stuck, ended
+  local answer, err = exchange(question)
   if not answer and not is_failing then
     ngx.log(ngx.WARN, "failed to ask the controller which sessions are refused, retrying: ", err)
   end
   is_failing = not answer
-  orders = answer or orders
-  return answer
+  known:take(asked, answer, ngx.now())
+  if not answer then
+    -- The gap tells the controller that this worker may have missed a change.
+    sequence = sequence + 1
+    return nil
+  end
+  orders, answer_time, told_refused_count = answer, ngx.now(), question.refusedCount
+  if not answer.changed or answer.changed[1] then
+    streams.forget_closed(known)
+  end
+  return #answer.refusals
+end
+
+-- Asks what has changed, and then about every session without a valid verdict.
+local function catch_up()
+  local judged = ask({})
+  local list, first, count = judged and known:doubted() or {}, 1, most_per_question
+  while judged and list[first] do
+    judged = ask({ unpack(list, first, math.min(#list, first + count - 1)) })
+    -- The controller judges as many as it has time for.
+    local step = math.max(judged or 0, 1)
+    first, count = first + step, math.min(2 * step, most_per_question)
+  end
+end
+
+local function report()
+  if not is_failing and (next(ended) or known.refused_count ~= told_refused_count) then
+    ask({})
+  end
 end
 
 local function end_sessions(list)
   local by_key = {}
   for _, session in ipairs(list) do
-    by_key[sockets.key_of(sessions.socket_of(session)) or ""] = session
-    session.is_ended = true
+    local key = sockets.key_of(session.socket) or ""
+    by_key[key] = by_key[key] or {}
+    table.insert(by_key[key], session)
+    known:remove(session)
   end
   for fd, key in sockets.connected() do
-    local session = by_key[key]
-    if session then
-      ngx.log(ngx.WARN, "ending a session that would now be refused: ", session.reason)
+    if by_key[key] then
+      for _, session in ipairs(by_key[key]) do
+        ngx.log(ngx.WARN, "ending a session that would now be refused: ", session.reason)
+        ended[session.cause] = (ended[session.cause] or 0) + 1
+      end
       sockets.shut_down(fd)
     end
   end
@@ -87,30 +118,45 @@ local function must_close_all(now)
 end
 
 local function check()
-  known:update(ngx.now(), requests.open(), streams.open(own_file))
-  local asked = known:to_ask(ngx.now())
-  if #asked > 0 or #stuck > 0 or exit_time then
-    local answer = ask(asked)
-    -- Other requests have run meanwhile.
-    known:update(ngx.now(), requests.open(), streams.open(own_file))
-    known:take(asked, answer, ngx.now())
+  local now = ngx.now()
+  requests.follow()
+  streams.follow(own_file, known)
+  local is_poll_due = now - answer_time >= math.min(poll_seconds, known.grace_seconds / 20)
+  if known:has_news() or is_poll_due and (exit_time or not known:is_empty()) then
+    catch_up()
   end
-  local ending
-  ending, stuck = known:to_end(ngx.now(), orders.endsShared)
-  if must_close_all(ngx.now()) then
+  stuck = {}
+  if must_close_all(now) then
     close_all()
-  elseif #ending > 0 then
-    end_sessions(ending)
+  elseif known.refused_count > 0 then
+    local ending, waiting = known:to_end(now, orders.endsShared, requests.young_sockets())
+    for i = 1, math.min(#waiting, most_reported) do
+      stuck[i] = waiting[i].reason
+    end
+    if ending[1] then
+      end_sessions(ending)
+    end
   end
+  report()
 end
 
+local function serves_client(key, is_client)
+  return is_client or key and streams.has(key)
+end
+
+-- One client is enough, so the descriptors are searched only when that one has left.
 local function has_clients()
-  for _, _, is_client in sockets.connected() do
-    if is_client then
+  if client_fd and serves_client(sockets.describe(client_fd)) then
+    return true
+  end
+  streams.follow(own_file, known)
+  for fd, key, is_client in sockets.connected() do
+    if serves_client(key, is_client) then
+      client_fd = fd
       return true
     end
   end
-  return next(streams.open(own_file)) ~= nil
+  return false
 end
 
 -- An exiting worker accepts only timers without a delay, and stays for as long as one runs. So that one sleeps, in
@@ -168,6 +214,7 @@ function _M.start(way_up)
     ngx.log(ngx.ERR, "failed to create the file of this worker's sessions: ", err)
   end
   sockets.note_listeners()
+  requests.start(known)
   -- Unlike a timer that sets the next one, this goes on after a second in which the worker had no free connection.
   ngx.timer.every(1, tick)
 end

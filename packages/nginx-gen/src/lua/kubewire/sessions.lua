@@ -1,10 +1,6 @@
 -- What a worker knows about its sessions: which to ask the controller about, since when each is refused, and which
--- sockets to shut down. It does no I/O; session_watch.lua does that.
+-- sockets to shut down. Nothing here looks at a session whose verdict holds. session_watch.lua does the I/O.
 
--- A session is asked about this often within the grace period: every five seconds by default.
-local checks_per_grace = 48
--- With more sessions than that allows, each is asked about less often.
-local most_per_question = 1000
 -- Short requests may keep an HTTP/2 connection busy for a moment.
 local stuck_after_seconds = 5
 
@@ -12,91 +8,158 @@ local _M = {}
 _M.__index = _M
 
 function _M.new()
-  return setmetatable({ by_id = {}, grace_seconds = 240 }, _M)
+  return setmetatable({
+    -- Sets of sessions. A site is the controller's name for those that depend on the same rules.
+    in_doubt = {},
+    refused = {},
+    by_site = {},
+    -- The sites whose last session has gone since the last question.
+    left = {},
+    count_by_socket = {},
+    refused_count = 0,
+    grace_seconds = 240,
+  }, _M)
 end
 
--- Follows what is open now. Each argument has texts by id: the name of the socket, a tab, and the facts for the
--- controller.
-function _M:update(now, ...)
-  local by_id = {}
-  for _, texts in ipairs({ ... }) do
-    for id, text in pairs(texts) do
-      local known = self.by_id[id]
-      -- Most requests are over before the next call.
-      by_id[id] = known and known.text == text and known or { id = id, text = text, ask_time = now + 0.5 }
-    end
+local function set_refused_time(self, session, time)
+  self.refused_count = self.refused_count + (time and 1 or 0) - (self.refused[session] and 1 or 0)
+  self.refused[session] = time
+end
+
+local function join_site(self, session, name)
+  local site = self.by_site[name] or { sessions = {}, count = 0 }
+  site.sessions[session], site.count = true, site.count + 1
+  self.by_site[name], self.left[name], session.site = site, nil, name
+end
+
+local function leave_site(self, session)
+  local name = session.site
+  local site = self.by_site[name]
+  site.sessions[session], site.count, session.site = nil, site.count - 1, nil
+  if site.count == 0 then
+    self.by_site[name], self.left[name] = nil, true
   end
-  self.by_id = by_id
 end
 
-local function is_due(self, session, now)
-  return session.refused_time ~= nil and now - session.refused_time >= self.grace_seconds
+-- A session is a table with the `text` for the controller. It has a `socket` for as long as it is known here.
+function _M:add(session, socket)
+  session.socket, self.in_doubt[session] = socket, true
+  self.count_by_socket[socket] = (self.count_by_socket[socket] or 0) + 1
 end
 
--- The sessions to ask about, those that have waited longest first. One whose time is up is asked about once more.
-function _M:to_ask(now)
+function _M:remove(session)
+  local socket = session.socket
+  if not socket then
+    return
+  end
+  local count = self.count_by_socket[socket] - 1
+  self.count_by_socket[socket] = count > 0 and count or nil
+  session.socket, self.in_doubt[session] = nil, nil
+  set_refused_time(self, session, nil)
+  if session.site then
+    leave_site(self, session)
+  end
+end
+
+-- Has a session judged again.
+function _M:doubt(session)
+  if session.socket then
+    self.in_doubt[session] = true
+  end
+end
+
+function _M:is_empty()
+  return next(self.count_by_socket) == nil
+end
+
+-- Whether a question is due at once. A refused session must not end after its access is back.
+function _M:has_news()
+  return self.refused_count > 0 or next(self.in_doubt) ~= nil or next(self.left) ~= nil
+end
+
+local function keys_of(set)
   local list = {}
-  for _, session in pairs(self.by_id) do
-    if is_due(self, session, now) and not session.is_confirmed then
-      session.ask_time = 0
-    end
-    if session.ask_time <= now then
-      list[#list + 1] = session
-    end
+  for key in pairs(set) do
+    list[#list + 1] = key
   end
-  if #list > most_per_question then
-    table.sort(list, function(a, b)
-      return a.ask_time < b.ask_time
-    end)
-  end
-  return { unpack(list, 1, math.min(#list, most_per_question)) }
+  return list
 end
 
--- Takes the controller's answer about these sessions: for each the reason why it is refused, or false. Without an
--- answer, nginx cannot have got a change either, so what was refused still is.
-function _M:take(asked, answer, now)
-  self.grace_seconds = answer and answer.graceSeconds or self.grace_seconds
+-- The sessions to ask about.
+function _M:doubted()
+  return keys_of(self.in_doubt)
+end
+
+-- The question about these sessions, as control/sessions/worker-question.ts reads it. `take` must follow.
+function _M:question(asked)
+  local described, left = {}, keys_of(self.left)
   for i, session in ipairs(asked) do
-    if answer then
-      session.reason = answer.refusals[i]
-      session.refused_time = session.reason and (session.refused_time or now) or nil
+    self.in_doubt[session] = nil
+    described[i] = {
+      text = session.text,
+      backend = session.backend,
+      client = session.client,
+      login = session.login,
+      headers = session.headers,
+      redirected = session.redirected,
+      heir = session.heir,
+      wasRefused = self.refused[session] and true,
+    }
+  end
+  self.left = {}
+  return { sessions = described, left = left, refusedCount = self.refused_count }
+end
+
+local function take_verdict(self, session, reason, note, now)
+  if not session.site then
+    join_site(self, session, note.site or "")
+  end
+  if not session.socket then
+    -- It has ended while the controller answered.
+    return leave_site(self, session)
+  end
+  session.reason, session.cause, session.heir = reason, note.cause or "", note.heir or session.heir
+  set_refused_time(self, session, reason and (self.refused[session] or now) or nil)
+end
+
+-- Takes the controller's answer. Without one, nginx cannot have got a change either, so what was refused still is.
+function _M:take(asked, answer, now)
+  answer = answer or { changed = {}, refusals = {} }
+  self.grace_seconds = answer.graceSeconds or self.grace_seconds
+  for _, name in ipairs(answer.changed or keys_of(self.by_site)) do
+    for session in pairs(self.by_site[name] and self.by_site[name].sessions or {}) do
+      self:doubt(session)
     end
-    session.is_confirmed = is_due(self, session, now)
-    session.ask_time = now + self.grace_seconds / checks_per_grace
+  end
+  for i, session in ipairs(asked) do
+    if answer.refusals[i] == nil then
+      self:doubt(session)
+    else
+      take_verdict(self, session, answer.refusals[i], answer.notes and answer.notes[i] or {}, now)
+    end
   end
 end
 
-local function socket_of(session)
-  return session.text:match("^[^\t]*")
-end
-
--- The sessions to end now, and those that are stuck: their HTTP/2 connection carries a request that may go on.
-function _M:to_end(now, ends_shared)
-  local due = {}
-  for _, session in pairs(self.by_id) do
-    if session.is_confirmed and not session.is_ended then
+-- The sessions to end now, and those that are stuck: their HTTP/2 connection carries a request that may go on. `busy`
+-- has the sockets of the requests that are too young to be sessions.
+function _M:to_end(now, ends_shared, busy)
+  local due, due_by_socket = {}, {}
+  for session, time in pairs(self.refused) do
+    if now - time >= self.grace_seconds then
       due[#due + 1] = session
+      due_by_socket[session.socket] = (due_by_socket[session.socket] or 0) + 1
     end
   end
-  if #due == 0 or ends_shared then
-    return due, {}
-  end
-  local needed, ending, stuck = {}, {}, {}
-  for _, session in pairs(self.by_id) do
-    if not session.is_confirmed then
-      needed[socket_of(session)] = true
-    end
-  end
+  local ending, stuck = {}, {}
   for _, session in ipairs(due) do
-    if not needed[socket_of(session)] then
+    local socket = session.socket
+    if ends_shared or due_by_socket[socket] == self.count_by_socket[socket] and not busy[socket] then
       ending[#ending + 1] = session
-    elseif now - session.refused_time >= self.grace_seconds + stuck_after_seconds then
+    elseif now - self.refused[session] >= self.grace_seconds + stuck_after_seconds then
       stuck[#stuck + 1] = session
     end
   end
   return ending, stuck
 end
-
-_M.socket_of = socket_of
 
 return _M

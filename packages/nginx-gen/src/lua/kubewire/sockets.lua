@@ -76,18 +76,26 @@ function _M.key_of(name)
   return peer_bytes .. peer_port .. " " .. (own_bytes and own_bytes .. own_port or own)
 end
 
--- Iterates over the connected IP sockets: the descriptor, the key, and whether it is the connection of a TCP client.
+-- The key of a descriptor that is a connected IP socket, and whether it is the connection of a TCP client.
+function _M.describe(fd)
+  local peer, peer_port = read_end(ffi.C.getpeername, fd)
+  if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
+    return peer .. peer_port .. " fd" .. fd, false
+  elseif peer then
+    local own, own_port = read_end(ffi.C.getsockname, fd)
+    return peer .. peer_port .. " " .. own .. own_port, listening_ports[own_port] == true
+  end
+end
+
+-- Iterates over the connected IP sockets: the descriptor, and what `describe` says.
 function _M.connected()
   local fd, last = -1, last_descriptor()
   return function()
     while fd < last do
       fd = fd + 1
-      local peer, peer_port = read_end(ffi.C.getpeername, fd)
-      if peer and read_option(fd, SO_TYPE) ~= SOCK_STREAM then
-        return fd, peer .. peer_port .. " fd" .. fd, false
-      elseif peer then
-        local own, own_port = read_end(ffi.C.getsockname, fd)
-        return fd, peer .. peer_port .. " " .. own .. own_port, listening_ports[own_port] == true
+      local key, is_client = _M.describe(fd)
+      if key then
+        return fd, key, is_client
       end
     end
   end

@@ -7,8 +7,8 @@ local sockets = require("kubewire.sockets")
 local most_busy = 0.01
 
 -- By the key of the socket.
-local texts = {}
-local next_scan_time = 0
+local open = {}
+local next_scan_time, has_grown = 0, false
 
 local _M = {}
 
@@ -27,27 +27,45 @@ local function take_lines(path)
   return lines
 end
 
-local function forget_closed()
-  local start_seconds, open = os.clock(), {}
-  for _, key in sockets.connected() do
-    open[key] = texts[key]
+-- Takes the sessions whose socket is gone out of `known`.
+function _M.forget_closed(known)
+  if not next(open) then
+    return
   end
-  texts = open
+  local start_seconds, still_open = os.clock(), {}
+  for _, key in sockets.connected() do
+    still_open[key] = open[key]
+  end
+  for key, session in pairs(open) do
+    if not still_open[key] then
+      known:remove(session)
+    end
+  end
+  open, has_grown = still_open, false
   next_scan_time = ngx.now() + (os.clock() - start_seconds) / most_busy
 end
 
--- Reads the worker's file, and returns the text of each session. Some may have ended in the last seconds.
-function _M.open(path)
+-- Adds the sessions in the worker's file to `known`. Those that have ended stay until others come or some are refused.
+function _M.follow(path, known)
   for line in take_lines(path):gmatch("([^\n]+)\n") do
-    local key = sockets.key_of(line:match("^[^\t]*"))
+    local socket = line:match("^[^\t]*")
+    local key = sockets.key_of(socket)
     if key then
-      texts[key] = line
+      if open[key] then
+        known:remove(open[key])
+      end
+      open[key], has_grown = { text = line }, true
+      known:add(open[key], socket)
     end
   end
-  if next(texts) and ngx.now() >= next_scan_time then
-    forget_closed()
+  if (has_grown or known.refused_count > 0) and ngx.now() >= next_scan_time then
+    _M.forget_closed(known)
   end
-  return texts
+end
+
+-- Whether the socket with this key belongs to a session.
+function _M.has(key)
+  return open[key] ~= nil
 end
 
 return _M

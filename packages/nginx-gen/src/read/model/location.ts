@@ -22,6 +22,11 @@ export interface Route {
   readonly servicePort: string
 }
 
+/** The Service that the rule of an Ingress names. */
+export function serviceOf({ ingress, serviceName }: Route): ObjectRef {
+  return { kind: 'Service', namespace: ingress?.namespace ?? '', name: serviceName }
+}
+
 /** One location of a server. */
 export interface Location {
   readonly route: Route

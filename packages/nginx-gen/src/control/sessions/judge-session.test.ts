@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { rangesWord, subjectWord } from '../../read/annotations/admission.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
@@ -11,8 +12,12 @@ import {
   settings,
   site,
   withDefault,
+  withSnippets,
 } from '../../testing/sync-objects.ts'
-import { answerWorker, checkSession, decodeQuestion } from './answer-worker.ts'
+import { judgeSession } from './judge-session.ts'
+
+const checkSession = (session, rules) => judgeSession(session, rules).refusal
+const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const common = [
@@ -31,21 +36,30 @@ const ofIngress = {
   client: '192.0.2.1',
   host: 'web.example.org',
   method: 'GET',
-  namespace: 'shop',
-  name: 'web',
+  owner: ref('Ingress', 'web'),
+  services: [ref('Service', 'tea')],
   backend: 'shop-tea-80',
   logins: [],
   hasVerifiedCertificate: false,
-  target: '/chat/ws?token=1',
+  uri: '/chat/ws',
+  args: 'token=1',
+  applied: [],
+  subject: '',
   rulePath: '/',
   headers: new Map(),
 }
-const ofRoute = { ...ofIngress, host: 'web.routes.example', backend: 'shop_tea_80', rulePath: '' }
+const ofRoute = { ...ofIngress, host: 'web.routes.example', owner: ref('route', 'web'), backend: 'shop_tea_80' }
 const overTls = { protocol: 'https', port: 443 }
 const others = { 'allowlist-source-range': '10.0.0.0/8' }
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const sso = { 'auth-url': 'http://sso.example/check' }
 const mutual = { 'auth-tls-secret': 'shop/pair' }
+const withOthers = { applied: [rangesWord('allowed', ['10.0.0.0/8'])] }
+const byPassword = { applied: [...withOthers.applied, 'any'], logins: ['basic'] }
+const asAnn = { ...overTls, hasVerifiedCertificate: true, subject: 'CN=ann' }
+const onCanary = { backend: 'shop-next-80' }
+const snippets = settings(withSnippets)
+const routeOnWeb = httpRoute('new', { hostnames: ['web.example.org'] })
 const onWeb = (path, more = {}) => ({ host: 'web.example.org', path, ...more })
 
 describe('a request of an Ingress', () => {
@@ -79,19 +93,72 @@ describe('a request of an Ingress', () => {
     ['the list is invalid', [site('web', { 'allowlist-source-range': 'office' })], 'denied'],
     ['the CA is missing', [site('web', { 'auth-tls-secret': 'shop/absent' })], 'denied'],
     ['the Ingress is gone', [], 'gone'],
-    ['another Ingress has its path', [site('other', {}, onWeb('/'))], 'gone'],
+    ['it is renamed', [site('other', {}, onWeb('/'))], undefined],
+    ['it is renamed, and bars it', [site('other', others, onWeb('/'))], 'address'],
+    ['it is renamed, with an alias', [site('other', { 'server-alias': '*.org' })], undefined],
+    ['it falls to another Service', [site('other', {}, onWeb('/', { to: 'next' }))], 'gone'],
+    ['it falls to a Service of that name elsewhere', [site('bank/web')], 'gone'],
+    ['it was on the canary that is left', [site('other', {}, onWeb('/', { to: 'next' }))], undefined, onCanary],
+    [
+      'its Service is the canary now',
+      [site('a', {}, onWeb('/', { to: 'next' })), site('b', { canary: 'true' }, onWeb('/'))],
+      undefined,
+    ],
+    ['a route has its place', [routeOnWeb], undefined],
+    ['that route lacks its listener', [routeOnWeb], 'gone', overTls],
+    ['an Ingress keeps its host from that route', [routeOnWeb, site('x', {}, onWeb('/x'))], 'gone'],
+    ['nginx let it past this list', [site('web', others)], undefined, withOthers],
+    [
+      'nginx let it past another list',
+      [site('web', { 'allowlist-source-range': '10.0.0.0/9' })],
+      'address',
+      withOthers,
+    ],
+    [
+      'a new list is beside that one',
+      [site('web', { ...others, 'denylist-source-range': '192.0.2.1' })],
+      'address',
+      withOthers,
+    ],
+    ['its login no longer stands in for the list', [site('web', { ...others, ...basic })], 'address', byPassword],
+    ['the login that it used is gone', [site('web', { ...others, ...sso, satisfy: 'any' })], 'address', byPassword],
+    [
+      'a snippet lets its login suffice',
+      [snippets, site('web', { ...others, ...basic, 'server-snippet': 'satisfy any;' })],
+      undefined,
+      byPassword,
+    ],
+    [
+      'a snippet has its name and port',
+      [snippets, site('web', { 'server-snippet': 'listen 81; server_name x.test;' })],
+      undefined,
+      { host: 'x.test', port: 81 },
+    ],
+    ['its address is not known yet', [site('web', others)], undefined, { client: '' }],
+    ['its subject matches', [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=ann' })], undefined, asAnn],
+    [
+      'its subject no longer matches',
+      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
+      'certificate',
+      asAnn,
+    ],
+    [
+      'nginx has matched its subject',
+      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
+      undefined,
+      { ...asAnn, applied: [subjectWord('CN=bob')] },
+    ],
     ['its host is gone', [site('web', {}, { host: 'new.example.org' })], 'gone'],
     ['its path is gone', [site('web', {}, { path: '/x' })], 'gone'],
     ['a new Ingress bars it from its path', [site('web'), site('chat', others, onWeb('/chat'))], 'address'],
     ['a new Ingress admits it', [site('web', others), site('chat', {}, onWeb('/chat'))], undefined],
     ['a new Ingress has another path', [site('web'), site('x', others, onWeb('/x'))], undefined],
-    ['its path is encoded', [site('web'), site('x', others, onWeb('/x'))], 'address', { target: '//a/../%78/ws' }],
     ['a regex has it', [site('web'), site('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))], 'address'],
     [
-      'nginx has redirected it inside',
+      'a worker of 0.3.0 has redirected it inside',
       [site('web', {}, { path: '/in' }), site('x', others, onWeb('/'))],
       undefined,
-      { rulePath: '/in' },
+      { rulePath: '/in', applied: undefined },
     ],
     ['a wildcard has it', [site('web', {}, { host: '*.example.org' })], undefined],
     ['an alias has it', [site('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })], undefined],
@@ -103,8 +170,13 @@ describe('a request of an Ingress', () => {
       'address',
     ],
     ['a wildcard is beside its host', [site('web'), site('x', others, { host: '*.example.org' })], undefined],
-    ['no Ingress took it', [], undefined, { namespace: '', name: '' }],
-    ['no Ingress took it, and it is blocked', [settings({ 'block-cidrs': '192.0.2.1' })], 'address', { name: '' }],
+    ['no Ingress took it', [], undefined, { owner: undefined }],
+    [
+      'no Ingress took it, and it is blocked',
+      [settings({ 'block-cidrs': '192.0.2.1' })],
+      'address',
+      { owner: undefined },
+    ],
   ])('%s', (_, objects, cause, more?) => {
     expect(checkSession({ ...ofIngress, ...more }, rulesOf(objects))?.cause).toBe(cause)
   })
@@ -124,7 +196,7 @@ describe('a request of a route', () => {
   const route = (...rules) => httpRoute('web', { rules: rules.map((rule) => ({ backendRefs: [to('tea')], ...rule })) })
   const barring = configMap('shop/rules', others)
   const byHeader = { matches: [{ headers: [{ name: 'X-Team', value: 'blue' }] }], filters }
-  const inBank = { backend: 'bank_tea_80' }
+  const inBank = { services: [ref('Service', 'tea', 'bank')] }
   const withParameters = {
     ...around[1],
     spec: { ...around[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
@@ -133,7 +205,12 @@ describe('a request of a route', () => {
   it.each([
     ['nothing has changed', [route({})], undefined],
     ['its Service is another', [route({ backendRefs: [to('next')] })], undefined],
-    ['its Service is gone', [route({ backendRefs: [to('absent')] })], undefined, { backend: 'shop_absent_80' }],
+    [
+      'its Service is gone',
+      [route({ backendRefs: [to('absent')] })],
+      undefined,
+      { services: [ref('Service', 'absent')] },
+    ],
     ['a filter bars it', [route({ filters }), barring], 'address'],
     [
       'the filter of its backend bars it',
@@ -157,13 +234,32 @@ describe('a request of a route', () => {
     ],
     ['it lacks that header', [route(byHeader, {}), barring], undefined],
     [
-      'a snippet has rewritten its path',
+      'a snippet has rewritten its path in a worker of 0.3.0',
       [route({ matches: [{ path: { value: '/in' } }] })],
       undefined,
-      { rulePath: '/in' },
+      { rulePath: '/in', applied: undefined },
     ],
     ['its path is gone', [route({ matches: [{ path: { value: '/x' } }] })], 'gone'],
-    ['the route is gone', [httpRoute('other', { hostnames: ['web.routes.example'] })], 'gone'],
+    ['it is renamed', [httpRoute('other', { hostnames: ['web.routes.example'] })], undefined],
+    ['it falls to another Service', [httpRoute('other', route({ backendRefs: [to('next')] }).spec)], 'gone'],
+    ['an Ingress has its place', [site('x', {}, { host: 'web.routes.example' })], undefined],
+    ['its method matches', [route({ matches: [{ method: 'GET' }] })], undefined],
+    ['its method no longer matches', [route({ matches: [{ method: 'PUT' }] })], 'gone'],
+    ['its query matches', [route({ matches: [{ queryParams: [{ name: 'token', value: '1' }] }] })], undefined],
+    ['its query no longer matches', [route({ matches: [{ queryParams: [{ name: 'token', value: '2' }] }] })], 'gone'],
+    [
+      'its header no longer matches',
+      [route({ matches: byHeader.matches })],
+      'gone',
+      { headers: new Map([['x-team', 'red']]) },
+    ],
+    ['that header was not recorded', [route({ matches: byHeader.matches })], undefined, { headers: undefined }],
+    ['a rule for such a header would bar it', [route(byHeader, {}), barring], undefined, { headers: undefined }],
+    [
+      'only a header that it lacks would admit it',
+      [route({ matches: byHeader.matches }, { filters }), barring],
+      'address',
+    ],
     ['its listener is gone', [route({}), gateway('shop/edge', [{ hostname: 'x.example' }])], 'gone'],
     ['its grant is there', [route({ backendRefs: split }), grantFor('HTTPRoute')], undefined, inBank],
     ['its grant is gone', [route({ backendRefs: split })], 'grant', inBank],
@@ -195,14 +291,19 @@ describe('a request of a route', () => {
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
 
 describe('a stream', () => {
-  const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })
-  const origin = { object: ref('TCPRoute', 'db'), service: ref('Service', 'tea') }
-  const stream = { protocol: 'TCP', port: 20_000, client: '192.0.2.1', host: '', origin }
+  const stream = {
+    protocol: 'TCP',
+    port: 20_000,
+    client: '192.0.2.1',
+    host: '',
+    owner: ref('TCPRoute', 'db'),
+    services: [ref('Service', 'tea')],
+  }
   const edge = gateway('shop/edge', [{ protocol: 'TCP', port: 5432 }])
   const parametersRef = { group: '', kind: 'ConfigMap', name: 'rules' }
   const route = (name, backendRefs = [to('tea')], kind = 'TCPRoute', more = {}) =>
     gatewayObject(kind, name, { parentRefs: [{ name: 'edge' }], rules: [{ backendRefs }], ...more })
-  const inBank = { origin: { ...origin, service: ref('Service', 'tea', 'bank') } }
+  const inBank = { services: [ref('Service', 'tea', 'bank')] }
 
   it.each([
     ['nothing has changed', [edge, route('db')], undefined],
@@ -217,7 +318,8 @@ describe('a stream', () => {
       ],
       'address',
     ],
-    ['another route has its port', [edge, route('other')], 'gone'],
+    ['it is renamed', [edge, route('other')], undefined],
+    ['it falls to another Service', [edge, route('other', [to('next')])], 'gone'],
     ['its port is now for UDP', [edge, route('db')], 'gone', { protocol: 'UDP' }],
     ['its grant is there', [edge, route('db', split), grantFor('TCPRoute')], undefined, inBank],
     ['its grant is gone', [edge, route('db', split), grantFor('HTTPRoute')], 'grant', inBank],
@@ -225,13 +327,13 @@ describe('a stream', () => {
       'tcp-services has its port',
       [configMap('shop/tcp', { 9000: 'shop/next:80' })],
       undefined,
-      { port: 9000, origin: undefined },
+      { port: 9000, owner: undefined },
     ],
     [
       'tcp-services lacks it',
       [configMap('shop/tcp', { 9001: 'shop/tea:80' })],
       'gone',
-      { port: 9000, origin: undefined },
+      { port: 9000, owner: undefined },
     ],
   ])('%s', (_, objects, cause, more?) => {
     const rules = rulesOf(objects, { ...ownAddress, tcpServices: 'shop/tcp' })
@@ -245,71 +347,18 @@ describe('a stream', () => {
   it.each([
     ['Ingress', 'passes it through', [site('web', { 'ssl-passthrough': 'true' })], undefined],
     ['Ingress', 'terminates TLS now', [site('web')], 'gone'],
-    ['Ingress', 'has been replaced', [site('other', { 'ssl-passthrough': 'true' }, onWeb('/'))], 'gone'],
+    [
+      'Ingress',
+      'has been replaced',
+      [site('other', { 'ssl-passthrough': 'true' }, onWeb('/', { to: 'next' }))],
+      'gone',
+    ],
+    ['Ingress', 'has become a TLSRoute', [tlsEdge, tlsRoute(split)], undefined],
     ['TLSRoute', 'has a backend left', [tlsEdge, tlsRoute(split)], undefined],
-    ['TLSRoute', 'has lost its only grant', [tlsEdge, tlsRoute(split.slice(1))], 'gone'],
-  ])('on the HTTPS port, whose %s %s', (kind, _, objects, cause) => {
-    const session = { ...stream, port: 443, host: 'Web.example.org.', origin: { object: ref(kind, 'web') } }
+    ['TLSRoute', 'has lost its only grant', [tlsEdge, tlsRoute(split.slice(1))], 'grant', inBank],
+    ['TLSRoute', 'has lost it under a worker of 0.3.0', [tlsEdge, tlsRoute(split.slice(1))], 'gone', { services: [] }],
+  ])('on the HTTPS port, whose %s %s', (kind, _, objects, cause, more?) => {
+    const session = { ...stream, port: 443, host: 'web.example.org', owner: ref(kind, 'web'), ...more }
     expect(checkSession(session, rulesOf(objects))?.cause).toBe(cause)
-  })
-})
-
-describe('the answer to a worker', () => {
-  const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t/ws?token=secret\t/'
-  const line = {
-    pid: 7,
-    sessions: [{ text }, { text: 'socket 1\tTCP\t::1\t\tTCPRoute a b' }, { text: 'new' }, 5],
-    stuck: {},
-  }
-  const answerWith = (data, orders = {}) =>
-    answerWorker(
-      decodeQuestion(line),
-      { stop: false, endsShared: false, ...orders },
-      rulesOf([site('web', others), settings(data)]),
-    )
-
-  it('gives the reasons without the target, and spares what it cannot read', () => {
-    expect(answerWith({})).toEqual({
-      refusals: [
-        'client 192.0.2.1 to web.example.org: the source ranges of Ingress shop/web bar the client',
-        'client ::1 to port 1: TCPRoute a/b no longer serves it',
-        false,
-        false,
-      ],
-      graceSeconds: 240,
-      stop: false,
-      endsShared: false,
-    })
-    expect(decodeQuestion({ sessions: [] })).toBeUndefined()
-  })
-
-  it('has worker-shutdown-timeout in place of 240 s, which also ends shared connections', () => {
-    expect(answerWith({ 'worker-shutdown-timeout': '2m' }, { stop: true })).toMatchObject({
-      graceSeconds: 120,
-      timeoutSeconds: 120,
-      endsShared: true,
-      stop: true,
-    })
-  })
-
-  it('refuses nothing without end-refused-sessions', () => {
-    expect(answerWith({ 'end-refused-sessions': 'false' }).refusals).toEqual([false, false, false, false])
-  })
-
-  it('follows every change, like a controller that starts now', () => {
-    const cluster = new Cluster(common, { host })
-    const causes = () =>
-      [cluster.updated(), cluster.newPipeline()].map((pipeline) => {
-        pipeline.update()
-        return [ofIngress, ofRoute].map((session) => checkSession(session, pipeline.sessionRules())?.cause)
-      })
-    const both = (...wanted) => [wanted, wanted]
-    expect(causes()).toEqual(both('gone', 'gone'))
-    cluster.put(site('web'), httpRoute('web'))
-    expect(causes()).toEqual(both(undefined, undefined))
-    cluster.put(site('web', basic), httpRoute('web', { rules: [{ matches: [{ path: { value: '/x' } }] }] }))
-    expect(causes()).toEqual(both('login', 'gone'))
-    cluster.remove(site('web')).put(httpRoute('web'))
-    expect(causes()).toEqual(both('gone', undefined))
   })
 })

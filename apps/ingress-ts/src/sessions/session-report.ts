@@ -1,0 +1,80 @@
+// What operators see of refused sessions: two metrics, and Events on the controller's Pod.
+
+import { type AnsweredQuestion, describeCause, refusalCauses, type WorkerQuestion } from '@kubewire/nginx-gen/internal'
+import type { Base } from '../base.ts'
+
+/** Takes what the workers and the controller tell each other. */
+export interface SessionReport {
+  noteQuestion(question: WorkerQuestion): void
+  noteAnswer(answered: AnsweredQuestion): void
+  /** A worker has ended. */
+  forget(pid: number): void
+  /** Tells of sessions that only this command ends. */
+  warnNotEnded(text: string, command: string): void
+}
+
+/** Every worker hears of a change within two seconds, so one Event covers them all. */
+const gatherMs = 4000
+const mostCauses = 5
+
+/** Registers the metrics. */
+export function createSessionReport({
+  metrics,
+  labels,
+  events,
+  pod,
+}: Pick<Base, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
+  const refusedByWorker = new Map<number, number>()
+  const ended = metrics.counter({
+    name: 'nginx_ingress_controller_sessions_ended_total',
+    help: `Sessions that were ended because a change took their access away, by reason: ${refusalCauses.join(', ')}`,
+    labelNames: [...Object.keys(labels), 'reason'],
+  })
+  for (const reason of refusalCauses) ended.inc({ ...labels, reason }, 0)
+  const refused: ReturnType<typeof metrics.gauge> = metrics.gauge({
+    name: 'nginx_ingress_controller_sessions_in_grace_period',
+    help: 'Open sessions that will end unless their access is restored',
+    labelNames: Object.keys(labels),
+    collect: () => refused.set({ ...labels }, sumOf(refusedByWorker)),
+  })
+
+  const warn = (reason: string, message: string): void =>
+    events.tell({ object: { apiVersion: 'v1', kind: 'Pod', metadata: pod }, type: 'Warning', reason, message })
+  const warnNotEnded = (text: string, command: string): void =>
+    warn('SessionsNotEnded', `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`)
+  const byCause = new Map<string, number>()
+  const warnOfGrace = (end: Date): void => {
+    warn('SessionsEnding', describeGrace(byCause, end))
+    byCause.clear()
+  }
+  return {
+    warnNotEnded,
+    forget: (pid) => refusedByWorker.delete(pid),
+    noteQuestion: (question) => {
+      refusedByWorker.set(question.pid, question.refusedCount)
+      for (const [reason, count] of question.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
+    },
+    noteAnswer: ({ answer, begun, stuck }) => {
+      if (begun.length > 0 && byCause.size === 0)
+        setTimeout(warnOfGrace, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
+      for (const cause of begun.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)
+      for (const reason of stuck) {
+        const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
+        warnNotEnded(text, '/dbg end-sessions')
+      }
+    },
+  }
+}
+
+function describeGrace(byCause: ReadonlyMap<string, number>, end: Date): string {
+  const total = sumOf(byCause)
+  const causes = [...byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${cause} (${count})`)
+  const rest = causes.splice(mostCauses)
+  if (rest.length > 0) causes.push(`and ${rest.length} more`)
+  const sessions = total === 1 ? '1 session' : `${total} sessions`
+  return `${sessions} will end at ${end.toUTCString()} unless the change is undone: ${causes.join('; ')}`
+}
+
+function sumOf(counts: ReadonlyMap<unknown, number>): number {
+  return [...counts.values()].reduce((sum, count) => sum + count, 0)
+}

@@ -1,0 +1,106 @@
+// The rules of HTTPRoutes and GRPCRoutes that match an open request, and whom they admit.
+
+import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'
+import { listenerKey, type MatchEntry } from '../../generate/routing/gateway-entry.ts'
+import { type GatewayMatch, matchEntries } from '../../generate/routing/gateway-match.ts'
+import { serveTarget } from '../../generate/routing/target-features.ts'
+import { readAdmission } from '../../read/annotations/admission.ts'
+import { extensionKey } from '../../read/model/gateway.ts'
+import { printOrigin, type RequestSession } from '../../read/model/session.ts'
+import { type Candidate, hasService, isOwner } from './candidate.ts'
+import { checkAdmission, type Refusal } from './refusal.ts'
+import type { SessionRules } from './session-rules.ts'
+
+/** A rule on a port of a Gateway, with the path of one of its matches. */
+interface PlacedRule {
+  readonly route: ObjectRef
+  readonly rule: ResolvedRule
+  readonly path: string
+  readonly port: NonNullable<ReturnType<SessionRules['port']>>
+}
+
+/** The rules on a socket, and whether a listener or route names the host. */
+export function findRouteRules(
+  session: RequestSession,
+  socket: string,
+  rules: SessionRules,
+): { readonly candidates: readonly Candidate[]; readonly isNamed: boolean } {
+  const { headers } = session
+  const isUnrecorded = (name: string): boolean => !headers || (headers.has(name) && headers.get(name) === undefined)
+  const found = matchEntries(rules, socket, session, isUnrecorded)
+  const port = found && rules.port(listenerKey(socket, found.listener))
+  if (found === undefined || port === undefined) return { candidates: [], isNamed: false }
+  const doubtful = findDoubtful(found, session)
+  const candidates = [...doubtful, ...found.matches].flatMap((match) => {
+    const route = routeOf(match)
+    const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === match.source[3])
+    if (rule === undefined) return []
+    const path = match.exact ?? match.prefix ?? match.pattern ?? ''
+    const isCertain = !doubtful.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
+    return candidateOf({ route, rule, path, port }, isCertain, session, rules)
+  })
+  return { candidates, isNamed: found.hostnames.some((name) => name !== anyHostname || found.listener !== anyHostname) }
+}
+
+/**
+ * The matches with the session's path that seem not to fit, although they may: a regex cannot be evaluated here, or a worker
+ * of 0.3.0 has told too little.
+ */
+function findDoubtful({ matches, all, isUncertain }: GatewayMatch, session: RequestSession): readonly MatchEntry[] {
+  // The last variable that a target sets is `$location_path`.
+  const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
+  const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
+  const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
+    [{ pattern }, ...headers, ...query].some((one) => one.pattern !== undefined)
+  if (session.applied === undefined && !matches.some(isOwn)) return all().filter((one) => isOwn(one) && hasPath(one))
+  return isUncertain ? all().filter((one) => hasPath(one) && hasRegex(one) && !matches.includes(one)) : []
+}
+
+function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
+  return { kind, namespace, name }
+}
+
+/** The targets with the session's Service decide. If the rule has moved on to others, any one may admit it. */
+function candidateOf(placed: PlacedRule, isCertain: boolean, session: RequestSession, rules: SessionRules): Candidate {
+  const { targets } = placed.rule
+  const same = targets.filter((target) => leadsToService(target, session))
+  const check = (): Refusal | undefined => {
+    const refusals = (same.length > 0 ? same : targets).map((target) => checkTarget(placed, target, session, rules))
+    return refusals.includes(undefined) ? undefined : refusals[0]
+  }
+  return { owner: placed.route, isCertain, hasSameService: same.length > 0, check }
+}
+
+function leadsToService({ backend }: RuleTarget, session: RequestSession): boolean {
+  if (backend === undefined) return false
+  const service = refOf(backend.service, 'Service')
+  const ports = [backend.port.port, backend.port.name]
+  return ports.some((port) => hasService(session, service, `${service.namespace}-${service.name}-${port}`))
+}
+
+function checkTarget(
+  { route, rule, path, port }: PlacedRule,
+  target: RuleTarget,
+  session: RequestSession,
+  rules: SessionRules,
+): Refusal | undefined {
+  if (port.clientValidation?.isOptional === false && !session.hasVerifiedCertificate)
+    return { cause: 'certificate', object: port.gateway }
+  const settings = rules.settings()
+  const key = extensionKey(route.namespace, target.filters.extensions)
+  const [plain, own] = [rules.features(''), rules.features(key)]
+  if (plain === undefined || own === undefined || rules.deniesRoutes()) return { cause: 'denied', object: route }
+  const context = { features: { '': plain, [key]: own }, policy: port.policy, settings }
+  const served = serveTarget(context, route.namespace, rule, target)
+  // A Service that is deleted takes nobody's access away, like one without endpoints.
+  if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
+    return { cause: 'denied', object: route }
+  const admission = readAdmission(served.features, path, settings)
+  const hasFilter = target.filters.externalAuth !== undefined
+  return checkAdmission(
+    hasFilter ? { ...admission, logins: [...admission.logins, 'external'] } : admission,
+    session,
+    route,
+  )
+}

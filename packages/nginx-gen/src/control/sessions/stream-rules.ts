@@ -1,0 +1,47 @@
+// The rules of stream listeners and of SSL passthrough that match an open TCP or UDP session, and whom they admit.
+
+import { printRef } from '@kubewire/kube-model'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { checkAddress, unmapped } from '../../read/annotations/admission.ts'
+import { serviceOf } from '../../read/model/location.ts'
+import type { StreamSession } from '../../read/model/session.ts'
+import { type Candidate, deadEnd, hasService } from './candidate.ts'
+import type { Refusal } from './refusal.ts'
+import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts'
+
+/** The most specific hostname comes first. */
+export function findStreamRules(session: StreamSession, rules: SessionRules): readonly Candidate[] {
+  const { protocol, port, host } = session
+  const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
+  return coveringHostnames(host).flatMap((name) => {
+    const ofRoute = rules.streamHost(`${protocol} ${port} ${name}`)
+    if (ofRoute !== undefined) return routeCandidate(ofRoute, session, rules)
+    const server = hasIngresses ? rules.serverNamed(name) : undefined
+    return server === undefined ? [] : ingressCandidate(server, session)
+  })
+}
+
+function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): Candidate {
+  const root = locations.at(-1)?.route
+  if (!isPassthrough || root === undefined) return deadEnd
+  const hasSameService = hasService(session, serviceOf(root))
+  return { owner: root.ingress, isCertain: true, hasSameService, check: () => undefined }
+}
+
+function routeCandidate(
+  { gateway, route, services, ranges }: StreamHost,
+  session: StreamSession,
+  rules: SessionRules,
+): Candidate {
+  if (route === undefined) return deadEnd
+  const check = (): Refusal | undefined => {
+    if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
+    if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')
+      return { cause: 'address', object: gateway }
+    // On an HTTPS port, a worker of 0.3.0 names no Service whose grant could be looked up.
+    const targets = session.services.length > 0 ? [] : rules.rulesOf(printRef(route)).flatMap((rule) => rule.targets)
+    const isUngranted = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
+    return isUngranted ? { cause: 'gone', object: route } : undefined
+  }
+  return { owner: route, isCertain: true, hasSameService: services.some((one) => hasService(session, one)), check }
+}

@@ -1,0 +1,122 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { configMap } from '../../testing/objects.ts'
+import { Cluster } from '../../testing/sync-cluster.ts'
+import { around, backend, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import { WorkerAnswers } from './worker-answers.ts'
+import { decodeQuestion } from './worker-question.ts'
+
+const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
+const others = { 'allowlist-source-range': '10.0.0.0/8' }
+const onWeb = { host: 'web.example.org' }
+const request = (host, name = 'web', to = 'shop-tea-80') => ({
+  text: `@\t192.0.2.1\t\tsocket 80\thttp\t${host}\tGET\t\t\tshop\t${name}\ttea\t${to}\t/\t?token=secret\t/ws`,
+})
+const web = request('web.example.org')
+const barred = 'client 192.0.2.1 to web.example.org: the source ranges of Ingress shop/web bar the client'
+
+function start(...objects) {
+  const [cluster, answers] = [new Cluster([...around, ...objects], { host }), new WorkerAnswers()]
+  let sequence = 0
+  const ask = (sessions = [], more = {}, hasTime = true) => {
+    const question = decodeQuestion({ pid: 7, sequence: ++sequence, sessions, ...more })
+    const orders = { stop: false, endsShared: false }
+    const { answer, begun } = answers.answer(question, orders, cluster.updated().sessionRules(), () => hasTime)
+    return { ...answer, begun }
+  }
+  return { cluster, answers, ask }
+}
+
+it('gives the reasons without the query, and spares what it cannot read', () => {
+  const sessions = [web, { text: 'socket 1\tTCP\t::1\t\tTCPRoute a b' }, { text: '@new' }, 5]
+  expect(start(site('web', others)).ask(sessions)).toMatchObject({
+    refusals: [barred, 'client ::1 to port 1: TCPRoute a/b no longer serves it', false, false],
+    graceSeconds: 240,
+    endsShared: false,
+  })
+  expect(decodeQuestion({ sessions: [] })).toBeUndefined()
+})
+
+it('has worker-shutdown-timeout in place of 240 s, and refuses nothing without end-refused-sessions', () => {
+  const { ask } = start(settings({ 'worker-shutdown-timeout': '2m', 'end-refused-sessions': 'false' }))
+  expect(ask([web])).toMatchObject({ refusals: [false], graceSeconds: 120, timeoutSeconds: 120, endsShared: true })
+})
+
+it('stops when its time is up, except for a worker of 0.3.0', () => {
+  const { ask } = start(site('web', others, { path: '/x' }))
+  const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t//a/../%78?b\t/old'
+  expect(ask([web, web], {}, false).refusals).toHaveLength(1)
+  expect(ask([{ text }, { text }], { sequence: undefined }, false).refusals).toEqual([barred, barred])
+})
+
+it('reports a grace period once, also one of the rule that a request was redirected to', () => {
+  const { ask } = start(site('web', others), site('open'))
+  const redirected = { ...request('open.example.org', 'open'), redirected: web }
+  expect([web, { ...web, wasRefused: true }, redirected].map((one) => ask([one]).begun.length)).toEqual([1, 0, 1])
+})
+
+it('lets a renamed Ingress get another Service later', () => {
+  const { cluster, ask } = start(site('new', {}, onWeb))
+  const [{ heir }] = ask([web]).notes
+  cluster.put(site('new', {}, { ...onWeb, to: 'next' }))
+  expect(ask([{ ...web, heir }, web]).notes.map(({ cause }) => cause)).toEqual([undefined, 'gone'])
+})
+
+it('names a site only when its own rules change, and none after a missed answer', () => {
+  const { cluster, ask } = start(site('web'))
+  const [note] = ask([web]).notes
+  const rules = cluster.pipeline.sessionRules()
+  expect(cluster.put(backend('shop/tea', '10.20.3.9')[1]).updated().sessionRules()).toBe(rules)
+  cluster.put(site('web'), site('other', others), httpRoute('other'))
+  expect(ask().changed).toEqual([])
+  cluster.put(site('web', others))
+  expect([ask().changed, ask().changed, ask([], { sequence: 9 }).changed]).toEqual([[note.site], [], undefined])
+})
+
+it('forgets a site when every worker has left it or has ended', () => {
+  const { answers, ask } = start(site('web'))
+  const left = [ask([web]).notes[0].site]
+  ask([web], { pid: 8 })
+  ask([], { left, sequence: 2 })
+  expect(answers.size).toBeGreaterThan(0)
+  answers.forget(8)
+  expect(answers.size).toBe(0)
+})
+
+it('keeps only verdicts that a controller which starts now would give', () => {
+  const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'rules' } }]
+  const route = (rule, namespace = 'shop') =>
+    httpRoute('web', {
+      hostnames: [onWeb.host],
+      rules: [{ backendRefs: [{ namespace, name: 'tea', port: 80 }], ...rule }],
+    })
+  const from = [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'shop' }]
+  const objects = [
+    ...[site('web'), site('web', others), site('any', {}, { host: '' }), site('alias', { 'server-alias': '*.org' })],
+    ...[route({}), route({ filters }), route({}, 'bank'), settings({ 'block-cidrs': '192.0.2.1' })],
+    ...[configMap('shop/rules', others), configMap('shop/rules', { 'proxy-read-timeout': '9' })],
+    ...[...around.slice(1), backend('bank/tea')[0]],
+    gatewayObject('ReferenceGrant', 'bank/shop', { from, to: [{ group: '', kind: 'Service' }] }),
+  ]
+  const sessions = [
+    web,
+    request('x.org'),
+    ...['shop', 'bank'].map((one) => request(onWeb.host, 'web', `${one}_tea_80`)),
+  ]
+  const steps = fc.array(fc.tuple(fc.constantFrom(...objects), fc.boolean()), { minLength: 15, maxLength: 15 })
+  const holds = fc.property(steps, (edits) => {
+    const { cluster, ask } = start(route({}))
+    const { refusals, notes } = ask(sessions)
+    for (const [object, isPut] of edits) {
+      if (isPut) cluster.put(object)
+      else cluster.remove(object)
+      const { changed } = ask()
+      for (const [at, one] of sessions.entries())
+        if (changed.includes(notes[at].site)) refusals[at] = ask([one]).refusals[0]
+      const fresh = start()
+      fresh.cluster.remove(...around).put(...cluster.objects())
+      expect(refusals).toEqual(fresh.ask(sessions).refusals)
+    }
+  })
+  fc.assert(holds, { numRuns: 2 })
+})
