@@ -102,13 +102,13 @@ describe.skipIf(whyNoNetns() !== undefined || kubectl === undefined)('an ordinar
         NODE_EXTRA_CA_CERTS="$1/ca.pem" HTTPS_PROXY="$HTTPS_PROXY" node --input-type=module \\
         -e "import { setUp } from './tools/setup/set-up.mjs'; process.exit(setUp(console.error, new Map()).ok ? 0 : 1)"
       echo offline=true >> "$1/home/.npmrc"`
-    execFileSync('bash', ['-ec', prepare, 'bash', scratch, checkout, process.execPath], {
+    execFileSync('bash', ['--norc', '-ec', prepare, 'bash', scratch, checkout, process.execPath], {
       cwd: root,
       input: sourceFiles(root).join('\n'),
     })
     machine = spawn(
       'unshare',
-      ['--mount', '--net', 'bash', '-ec', `ip link set lo up${machineScript}`, 'bash', scratch],
+      ['--mount', '--net', 'bash', '--norc', '-ec', `ip link set lo up${machineScript}`, 'bash', scratch],
       { stdio: ['pipe', 'pipe', 'inherit'] },
     )
     expect(String(await Promise.race([once(machine.stdout, 'data'), once(machine, 'exit')]))).toBe('ready\n')

@@ -20,7 +20,11 @@ it('every plugin has an example', () => {
 
 it.each(Object.entries(pluginExamples))('the example of %s starts, and answers as shown', async (name, example) => {
   expect(example.lines).toMatch(new RegExp(`^${name}\\b`, 'm'))
-  const server = testServer(printExample(example), { objects, files, ports: { exchange } })
+  const server = testServer(printExample(example), {
+    objects,
+    files,
+    ports: { exchange, listDirectory: () => ['db.example.org'] },
+  })
   onTestFinished(() => server.close())
   const errors = server.blocks.flatMap(({ plugins }) => plugins).flatMap(({ plugin }) => plugin.startError ?? [])
   expect([errors, server.listeners.length]).toEqual([[], 1])
