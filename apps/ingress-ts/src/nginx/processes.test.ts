@@ -5,12 +5,14 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
 import { createNginxProcess, nginxVersionOf } from './nginx-process.ts'
 import { createOldWorkerCheck } from './old-workers.ts'
 import { endOf, findRunningNginx, killGroup, workersOf } from './running-nginx.ts'
 
+// The adapters read /proc.
+const it = test.runIf(process.platform === 'linux')
 const [current, old] = ['nginx: worker process', 'nginx: worker process is shutting down']
 
 function create(script) {
