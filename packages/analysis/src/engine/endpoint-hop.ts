@@ -2,7 +2,7 @@
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
-import { strayPods } from '../input/stray-pods.ts'
+import { runsSameProgram, strayPods } from '../input/stray-pods.ts'
 import { type Flow, rulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
 import { type Hop, passes, type Trouble, unknown } from './hop.ts'
@@ -103,6 +103,8 @@ function wideSelector(
   const { meant, strays } = strayPods(pods, service, port)
   const [first] = meant
   if (first === undefined || !strays.includes(stray)) return undefined
+  // A canary that omits the optional list of ports listens where the others do.
+  if (!lacksPort(stray, port) && meant.some((pod) => runsSameProgram(stray, pod, port))) return undefined
   const narrower: readonly Labels[] = Object.entries(first.labels)
     .filter(([key, value]) => stray.labels[key] !== value && meant.every(({ labels }) => labels[key] === value))
     .filter(([key]) => !/hash|revision|pod-name|pod-index/.test(key))

@@ -1,6 +1,6 @@
 // A selector that also takes the Pods of another workload, which then get a share of the connections and refuse them.
 
-import type { Service } from '@kubewire/kube-model'
+import { deepEqual, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod-index.ts'
 
 /** The Pods of a Service that declare a port, and those that do not even mention it although others do. */
@@ -14,4 +14,17 @@ export function strayPods(
     Object.keys(selector).length === 0 ? [] : pods.select(metadata?.namespace ?? 'default', { matchLabels: selector })
   const meant = selected.filter((pod) => declaredPorts(pod).some((one) => one.port === port))
   return { meant, strays: meant.length === 0 ? [] : selected.filter((pod) => !mentionsPort(pod, port)) }
+}
+
+/** Whether a Pod runs the image, in any version, and the command with which another one serves a port. */
+export function runsSameProgram(pod: KnownPod, other: KnownPod, port: number): boolean {
+  const servers = (other.spec.containers ?? []).filter(({ ports }) => ports?.some((one) => one.containerPort === port))
+  return (pod.spec.containers ?? [])
+    .map(programOf)
+    .some((own) => own && servers.some((one) => deepEqual(programOf(one), own)))
+}
+
+function programOf(container: object): readonly unknown[] | undefined {
+  const { image, command, args } = container as { readonly [field: string]: unknown }
+  return typeof image === 'string' ? [image.replace(/[:@][^/]*$/, ''), command, args] : undefined
 }
