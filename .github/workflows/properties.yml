@@ -34,6 +34,8 @@ jobs:
       - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs nftables iproute2 conntrack
       # Fails if kube-proxy gets its first rules from a slow or distant API server much sooner than kube-proxy-ts.
       - run: sudo env "PATH=$PATH" npm run patience
+      # The libraries against kube-apiserver, which this job has built.
+      - run: sudo env "PATH=$PATH" KUBEWIRE_SEED="$RANDOM$RANDOM" KUBEWIRE_FUZZ_SECONDS=150 npx vitest run --project kernel as-a-cluster
 
   sessions:
     runs-on: ubuntu-latest

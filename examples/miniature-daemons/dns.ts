@@ -18,7 +18,7 @@ let resolver = createResolver([])
 merge(services.changes$, slices.changes$)
   .pipe(startWith('synced'), coalesce({ minMs: 200, maxMs: Number.POSITIVE_INFINITY }))
   .subscribe(() => {
-    resolver = createResolver([services.store, slices.store])
+    resolver = createResolver([services.store, slices.store], { previous: resolver })
     for (const problem of resolver.problems) console.warn(printProblem(problem))
   })
 

@@ -18,12 +18,13 @@ await Promise.all(informers.map((one) => one.start().synced()))
 const stores = informers.map((one) => one.store)
 const args = ['-p', `${process.cwd()}/site`, '-c', 'nginx.conf', '-g', 'daemon off;']
 let nginx: ChildProcess | undefined
+let site = generateNginx([])
 
 function sync(): void {
-  const { files, problems } = generateNginx(stores, { httpPort: 8080, httpsPort: 8443 })
-  for (const problem of problems) console.warn(printProblem(problem))
+  site = generateNginx(stores, { httpPort: 8080, httpsPort: 8443, previous: site })
+  for (const problem of site.problems) console.warn(printProblem(problem))
   mkdirSync('site', { recursive: true })
-  for (const { name, content, mode } of files) writeFileSync(`site/${name}`, content, { mode })
+  for (const { name, content, mode } of site.files) writeFileSync(`site/${name}`, content, { mode })
   execFileSync('nginx', [...args, '-tq'])
   if (!nginx?.kill('SIGHUP')) nginx = spawn('nginx', args, { stdio: 'inherit' })
 }

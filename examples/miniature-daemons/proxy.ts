@@ -16,11 +16,13 @@ const slices = createInformer(cluster.source(EndpointSlices))
 merge(services.errors$, slices.errors$).subscribe((error) => console.warn(error.message))
 await Promise.all([services.start().synced(), slices.start().synced()])
 
+let rules = generateRules([])
+
 function sync(): void {
   const installed = execFileSync('iptables-save', { encoding: 'utf8', maxBuffer: 1e9 })
-  const { text, command, problems } = generateRules([services.store, slices.store], { nodeName: hostname(), installed })
-  for (const problem of problems) console.warn(printProblem(problem))
-  execFileSync(command[0], command.slice(1), { input: text })
+  rules = generateRules([services.store, slices.store], { nodeName: hostname(), installed, previous: rules })
+  for (const problem of rules.problems) console.warn(printProblem(problem))
+  execFileSync(rules.command[0], rules.command.slice(1), { input: rules.text })
 }
 
 // Also every 30 s, which restores rules that another program removed.

@@ -50,8 +50,9 @@ export function damage(random: Seeded, { protecting, others, options }: Input): 
   return replaced(`${path.join('.')} = ${JSON.stringify(wrong)}`, withValue(target, path, wrong))
 }
 
-function pathsIn(value: Loose): readonly Path[] {
-  if (typeof value !== 'object') return []
+/** The path of every field and item. */
+export function pathsIn(value: Loose): readonly Path[] {
+  if (typeof value !== 'object' || value === null) return []
   return Object.keys(value).flatMap((text) => {
     const key = Array.isArray(value) ? Number(text) : text
     return [[key], ...pathsIn(value[key]).map((rest) => [key, ...rest])]
@@ -59,25 +60,25 @@ function pathsIn(value: Loose): readonly Path[] {
 }
 
 /** Each is invalid, or names nothing. A valid value with another meaning cannot be told from intent. */
-function wrongValues(path: Path, value: Loose): readonly Loose[] {
+export function wrongValues(path: Path, value: Loose): readonly Loose[] {
   if (Array.isArray(value)) return [value[0], 'text', 5]
   if (typeof value === 'object') return [[value], 'text', 5]
   if (typeof value !== 'string') return [String(value), [value]]
   const key = String(path.at(-1))
   const wrong: Loose[] = [[value], { value }, 5, true]
-  if (['annotations', 'data'].includes(String(path.at(-2))) && /range|cidrs|auth-url|snippet$/.test(key))
-    wrong.push(null)
   if (value === 'true' || value === 'false') wrong.push(value === 'true', 'ture')
   else if (/\d\/\d/.test(value)) wrong.push(value.replace(/\/\d+/, '/133'), value.replace(/\d+\/\d+/, '/8'))
   else if (key === 'path') wrong.push(value.slice(1), `${value}\n`)
   else if (key.endsWith('snippet')) wrong.push(`${value} }`, value.replace('deny', 'dney'), `${value} js_set $a b;`)
   else if (key === 'kind') wrong.push(value.toLowerCase().slice(0, 1) + value.slice(1))
   else wrong.push(`${value};`, `${value} {`)
-  if (/^(?:name|secretName|ingressClassName)$|secret$/.test(key) && !path.includes('ports')) wrong.push(`${value}-gone`)
+  if (/^(?:name|secretName)$|secret$/.test(key) && !path.includes('ports')) wrong.push(`${value}-gone`)
+  if (key === 'ingressClassName') wrong.push('ngnix', 'Nginx')
   return wrong
 }
 
-function withValue(value: Loose, [key, ...rest]: Path, replacement: Loose): Loose {
+/** A copy with another value at a path. */
+export function withValue(value: Loose, [key, ...rest]: Path, replacement: Loose): Loose {
   if (key === undefined) return replacement
   const copy = Array.isArray(value) ? [...value] : { ...value }
   copy[key] = withValue(value[key], rest, replacement)

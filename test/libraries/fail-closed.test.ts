@@ -2,25 +2,15 @@
 // mistake, and the other hosts and Services still work. The simulators judge here, and real parts in fail-closed.kernel.ts.
 
 import { createResolver } from '@kubewire/dns-core'
-import { generateRules, parseSave, simulatePacket } from '@kubewire/iptables-gen'
-import { parseIp } from '@kubewire/kube-model'
-import { checkConfig, generateNginx, parseConfig, simulateRequest } from '@kubewire/nginx-gen'
+import { generateRules } from '@kubewire/iptables-gen'
+import { checkConfig, generateNginx, parseConfig } from '@kubewire/nginx-gen'
 import { expect, it } from 'vitest'
 import { forSeeds } from '../policy/for-seeds.ts'
+import { admits, delivers, resolves } from './access.ts'
 import { damage } from './damage.ts'
-import { outsider, protectedBalancer, protectedSite, protectedZone } from './protected-clusters.ts'
+import { protectedBalancer, protectedSite, protectedZone } from './protected-clusters.ts'
 
 const timeoutMs = 180_000 + 1000 * Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
-
-function admits({ files }, url) {
-  const { protocol, host, pathname } = new URL(url)
-  const request = { scheme: protocol.slice(0, -1), host, path: pathname, clientAddress: outsider }
-  const { outcome, server, location } = simulateRequest(parseConfig(files.at(-1).content).value, request)
-  const has = (block, name) => block?.children.some((node) => node.name === name)
-  const needsCredentials =
-    (protocol === 'https:' && has(server, 'ssl_verify_client')) || location.some((one) => has(one, 'auth_request'))
-  return outcome.kind === 'proxy' && outcome.upstream !== 'upstream-default-backend' && !needsCredentials
-}
 
 it('generateNginx', { timeout: timeoutMs }, () =>
   forSeeds(async (random) => {
@@ -55,20 +45,6 @@ it('generateNginx', { timeout: timeoutMs }, () =>
   }),
 )
 
-function delivers({ text }, address) {
-  const packet = {
-    entry: 'arriving',
-    protocol: 'tcp',
-    source: parseIp(outsider),
-    destination: parseIp(address),
-    sourcePort: 40_000,
-    destinationPort: 80,
-  }
-  const rules = parseSave(text.replaceAll(/^-I /gm, '-A '), { family: 4 }).value
-  const { outcomes } = simulatePacket(rules, packet, { localAddresses: [] })
-  return outcomes.some(({ verdict, packet }) => verdict === 'accept' && packet.isDnat)
-}
-
 it('generateRules', { timeout: timeoutMs }, () =>
   forSeeds(async (random) => {
     for (let round = 0; round < 200; round++) {
@@ -82,11 +58,6 @@ it('generateRules', { timeout: timeoutMs }, () =>
     }
   }),
 )
-
-async function resolves(resolver, name) {
-  const { answers } = await resolver.answer({ questions: [{ type: 'A', name }] }, { address: outsider })
-  return answers.length > 0
-}
 
 it('createResolver', { timeout: timeoutMs }, () =>
   forSeeds(async (random) => {

@@ -69,7 +69,14 @@ describe.skipIf(unreachable !== undefined)('the installed packages', () => {
       })
       .filter((entry) => !/vitest$|\.json$/.test(entry))
     writeFileSync(join(dir, 'all.ts'), entries.map((entry, at) => `export * as m${at} from '${entry}'\n`).join(''))
-    writeFileSync(join(dir, `tsconfig.${name}.json`), JSON.stringify({ compilerOptions, files: ['use.ts', 'all.ts'] }))
+    // Only plain `strict` allows this, so it cannot be a file of this repository.
+    const unset =
+      "import { generateNginx } from '@kubewire/nginx-gen'\ngenerateNginx([], { ingressClass: process.env.CLASS })"
+    writeFileSync(join(dir, 'unset.ts'), unset)
+    writeFileSync(
+      join(dir, `tsconfig.${name}.json`),
+      JSON.stringify({ compilerOptions, files: ['use.ts', 'all.ts', 'unset.ts'] }),
+    )
     expect(run(join(dir, 'node_modules/.bin/tsc'), ['-p', `tsconfig.${name}.json`])).toEqual({ status: 0, text: '' })
   })
 })

@@ -3,6 +3,7 @@
 import { ArgumentError } from '@kubewire/analysis/errors'
 import { parseFlags, printFlags } from '@kubewire/daemon-kit'
 import { escapeLine, isOneEditAway, quoteFound } from '@kubewire/kube-model'
+import { LimitError } from '@kubewire/kube-model/internal'
 import type { Command } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
 import { ClusterError, type ExitCode, exitCode, InputError, printInternalError, UsageError } from './exit-code.ts'
@@ -74,7 +75,7 @@ async function runCommandLine(
       output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
       return exitCode.usage
     }
-    if (error instanceof InputError) {
+    if (error instanceof InputError || error instanceof LimitError) {
       output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
       return exitCode.unreadable
     }

@@ -1,5 +1,6 @@
 // What the kubewire command line and its page need beyond the main entry. Not covered by the compatibility promise.
 
+export { parseFieldPath } from '@kubewire/kube-model/internal'
 export { auditIpvs, printIpvsAudit, proxyConfigurationsIn, proxyConfigurationsOf } from './audit/audit-ipvs.ts'
 export { comparableRecords, compareDns, type DnsComparePorts } from './compare/compare-dns.ts'
 export { compareIngress } from './compare/compare-ingress.ts'
@@ -25,7 +26,6 @@ export { builtInVersions, currentApis, isReadKind } from './input/api-versions.t
 export { type ClusterDns, corefileOf, forwardZones, plainListener, startClusterDns } from './input/cluster-dns.ts'
 export { describeSkipped } from './input/describe-skipped.ts'
 export { digestOf, leafDigests, meaningOf } from './input/digest.ts'
-export { parseFieldPath } from './input/field-path.ts'
 export { findController } from './input/find-controller.ts'
 export {
   routesOf,

@@ -2,7 +2,16 @@
 
 // Answer queries from objects
 
-export { createResolver, type Resolver, type ResolverOptions, type ResponsePacket } from './server/create-resolver.ts'
+export type { ObjectSource, Problem } from '@kubewire/kube-model'
+export type { ResolverProblemCode } from './problem-codes.ts'
+export {
+  createResolver,
+  type WireResolver,
+  type ResolverClient,
+  type Resolver,
+  type ResolverOptions,
+  type ResponsePacket,
+} from './server/create-resolver.ts'
 export { type DnsResponse, type QueryDnsOptions, queryDns } from './server/query-dns.ts'
 
 // Write a plugin

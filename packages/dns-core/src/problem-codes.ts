@@ -1,5 +1,7 @@
 // Codes of the problems that this package reports, with a paragraph for each; `docs/errors.md` is made from it.
 
+import type { ModelProblemCode } from '@kubewire/kube-model'
+
 /** Code → what it means and what to do. */
 export const dnsProblemCodes = {
   DNS_COREFILE_SYNTAX:
@@ -11,6 +13,10 @@ export const dnsProblemCodes = {
     'The arguments or a property of a plugin are invalid, so the Corefile is rejected. The message follows that of CoreDNS.',
   DNS_SERVICE_NO_RECORDS:
     'A Service has no records because the objects lack its Namespace, cluster IP or EndpointSlices, or an address is invalid.',
-  DNS_NEEDS_OPTION: 'The Corefile names a file or a variable that the options `files` and `env` do not have.',
+  DNS_NEEDS_OPTION:
+    'The Corefile names a file or a variable that the options `files` and `env` do not have, or an option is misspelt.',
   DNS_NEEDS_NETWORK: '`createResolver` has no network, so it does not forward, and serves one listener.',
 } as const
+
+/** The codes among the `problems` of a resolver. */
+export type ResolverProblemCode = keyof typeof dnsProblemCodes | ModelProblemCode

@@ -1,6 +1,7 @@
 // Shared informers of one cluster, recognised by resource identity and scope (client-go `SharedInformerFactory`).
 
 import type { KubeObject } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { type Observable, Subject } from 'rxjs'
 import type { Resource } from './api/resource.ts'
 import type { Cluster, Scope } from './api/source.ts'
@@ -56,7 +57,10 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...(metadataOnly === undefined ? {} : { metadataOnly }),
         ...(managedFields === undefined ? {} : { managedFields }),
       }
-      const informer = createInformer(cluster.source(resource, scope), { ...defaults, ...informerOptions })
+      const informer = createInformer(cluster.source(resource, scope), {
+        ...defaults,
+        ...definedOptions(informerOptions),
+      })
       // One that was closed on its own is not handed out again.
       informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => scopes.delete(scopeKey) })
       scopes.set(scopeKey, informer as unknown as Informer<never, never>)

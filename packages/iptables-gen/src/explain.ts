@@ -1,11 +1,14 @@
 // Trace → sentences that name Services instead of hashes. Ways that share their first steps share them in the text.
 
-import { type Explanation, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { LimitError } from '@kubewire/kube-model/internal'
 import { matchDefinition } from './match/registry.ts'
 import type { PacketState } from './packet.ts'
 import type { Rule } from './ruleset/rule.ts'
 import { type Outcome, type Trace, type TraceStep, unmodelledTarget } from './simulate/trace.ts'
 import { targetDefinition } from './target/registry.ts'
+
+const maxSteps = 20_000
 
 /**
  * Tells what happens to a packet: one line a rule that decided, with what it changed and the Service it is from.
@@ -81,16 +84,20 @@ interface Line {
 }
 
 // The steps that all paths share, then each alternative with the rest of its path below it.
-function linesFrom(outcomes: readonly Outcome[], depth: number): Line[] {
-  const groups = new Map<TraceStep | undefined, Outcome[]>()
-  for (const outcome of outcomes) {
-    const step = outcome.steps[depth]
-    groups.set(step, [...(groups.get(step) ?? []), outcome])
-  }
+function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
+  const steps = outcomes[0]?.steps ?? []
+  if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
+  let depth = start
+  while (depth < steps.length && outcomes.every((one) => one.steps[depth] === steps[depth])) depth++
+  const common = steps.slice(start, depth).map((step) => ({ step, explanation: explainStep(step) }))
+  return [...common, ...forksAt(outcomes, depth)]
+}
+
+function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
+  const groups = groupBy(outcomes, ({ steps }) => steps[depth])
   return [...groups].flatMap(([step, members]): Line[] => {
     if (step === undefined) return members.map((outcome) => ({ explanation: ending(outcome) }))
     const rest = linesFrom(members, depth + 1)
-    if (groups.size === 1) return [{ step, explanation: explainStep(step) }, ...rest]
     return [{ step, explanation: { ...explainStep(step), steps: nest(rest) } }]
   })
 }

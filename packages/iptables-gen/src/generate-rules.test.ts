@@ -64,7 +64,7 @@ it.each([
   [['fd00::/64', '10.1.0.0/16'], ['10.1.0.0/16'], []],
   [['fd00::/64'], [], ['IPT_SOURCE_RANGE']],
   [['fd00::/64', '0.0.0.0/0'], [], []],
-  [undefined, [], []],
+  [undefined, [], ['IPT_SOURCE_RANGE']],
 ])('the source ranges %j restrict to %j', (ranges, admitted, codes) => {
   const { text, problems } = generateRules([balancer(ranges), slice])
   expect([...text.matchAll(/^-A KUBE-FW-.* -s (\S+)/gm)].map(([, range]) => range)).toEqual(admitted)
@@ -149,4 +149,13 @@ it('gives no rules to a Service whose source ranges are outside its spec', () =>
   const { text, problems } = generateRules([{ ...web, loadBalancerSourceRanges: ['192.0.2.0/24'] }, slice])
   expect(text).not.toContain('10.96.4.4')
   expect(problems).toMatchObject([{ severity: 'error', path: 'loadBalancerSourceRanges' }])
+})
+
+it.each([
+  ['in a port', { ports: [{ port: 80, loadBalancerSourceRanges: ['10.0.0.0/8'] }] }, false],
+  ['misspelt', { loadBalancerSourceRange: ['10.0.0.0/8'] }, false],
+  ['misspelt and empty', { loadBalancerSourceRange: [] }, true],
+])('source ranges that are %s', (_, spec, isServed) => {
+  const open = balancer(undefined)
+  expect(generateRules([{ ...open, spec: { ...open.spec, ...spec } }, slice]).text.includes('KUBE-SVC-')).toBe(isServed)
 })

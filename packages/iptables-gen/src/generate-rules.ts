@@ -2,28 +2,36 @@
 
 import {
   type ClusterSnapshot,
+  deepEqual,
   type IpFamily,
   type ObjectSource,
   objectKey,
   type Problem,
   parseCidr,
   quoteFound,
-  snapshotOf,
+  refOf,
+  type Service,
+  withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { readObjects } from '@kubewire/kube-model/internal/input'
-import { buildNftTable } from './nftables/build-table.ts'
+import { keptOptions, misspeltOptions } from '@kubewire/kube-model/internal'
+import {
+  completeProblems,
+  type Decoded,
+  indexObjects,
+  lostProtections,
+  type Protections,
+  type ReadObjects,
+  readObjects,
+} from '@kubewire/kube-model/internal/input'
 import { isNftRuleset } from './nftables/parse-ruleset.ts'
-import { planNftReload } from './nftables/plan-reload.ts'
-import { buildRuleset } from './one-ruleset.ts'
-import { planRestore } from './plan/plan.ts'
-import { printStep } from './plan/print-step.ts'
+import { unaddressedServices } from './one-ruleset.ts'
+import type { BuiltRuleset } from './proxy/build-ruleset.ts'
 import type { LocalDetector } from './proxy/local-traffic.ts'
 import { sliceServiceKey } from './proxy/merge-slices.ts'
 import { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 import type { PortView } from './proxy/sections/section.ts'
 import type { ServicePortFacts } from './proxy/service-port.ts'
-import { parseSave } from './text/parse-save.ts'
-import { unprintedTables } from './text/unprinted-tables.ts'
+import { createRulesEngine, type RulesEngine } from './rules-engine.ts'
 
 /** The options of `generateRules`. The default `family` is 4; the others have kube-proxy's defaults. */
 export interface GenerateRulesOptions extends Partial<ProxyOptions> {
@@ -39,6 +47,11 @@ export interface GenerateRulesOptions extends Partial<ProxyOptions> {
    * affinity.
    */
   readonly installed?: string
+  /**
+   * An earlier result of this function. An object that it has by identity is not read again, so replace an object
+   * instead of changing it, as an informer does.
+   */
+  readonly previous?: GeneratedRules | undefined
 }
 
 /** Rules that are ready to load. */
@@ -50,6 +63,13 @@ export interface GeneratedRules {
   /** What got no rule or no endpoint, and why. */
   readonly problems: readonly Problem[]
 }
+
+const optionNames: readonly string[] =
+  `mode isPreview clusterCidr installed previous family nodeName zone nodeIp masqueradeBit masqueradeAll detector layout
+  nodePortAddresses localhostNodePorts dropsInvalid nfacct allowsExternalIps largeClusterEndpoints digest`.split(/\s+/)
+
+/** What the next call can take over. */
+const memories = new WeakMap<GeneratedRules, { readonly input: ReadObjects; readonly engine: RulesEngine }>()
 
 /**
  * Generates kube-proxy's rules for Services and EndpointSlices, with the jumps that lead to them.
@@ -67,7 +87,7 @@ export interface GeneratedRules {
  * ```
  */
 export function generateRules(objects: ObjectSource, options: GenerateRulesOptions = {}): GeneratedRules {
-  const { mode = 'iptables', clusterCidr, installed = '', family = 4, nodeName = '', ...rest } = options
+  const { mode = 'iptables', clusterCidr, installed = '', family = 4, nodeName = '', previous, ...rest } = options
   if (mode !== 'iptables' && mode !== 'nftables')
     throw new Error(`expected iptables or nftables as mode, got ${quoteFound(mode)}`)
   if (family !== 4 && family !== 6) throw new Error(`expected the number 4 or 6 as family, got ${quoteFound(family)}`)
@@ -75,38 +95,67 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     family,
     nodeName,
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
-    ...rest,
+    ...keptOptions(rest, optionNames),
   })
-  const input = readObjects(objects, options, (key) => key === 'loadBalancerSourceRanges')
-  const snapshot = snapshotOf(input.objects)
-  const built = buildRuleset(snapshot, proxy)
-  const problems = [
+  const before = previous && memories.get(previous)
+  const input = readObjects(objects, options, sourceRanges, before?.input)
+  const snapshot = indexObjects(input.objects)
+  const serviceCidrs = [...snapshot.serviceCidrs]
+    .flatMap(({ spec }) => spec?.cidrs ?? [])
+    .flatMap((text) => parseCidr(String(text)) ?? [])
+    .filter((cidr) => cidr.family === family)
+  const terms = { ...proxy, serviceCidrs }
+  const engine = before && deepEqual(before.engine.options, terms) ? before.engine : createRulesEngine(terms)
+  const built = engine.build(snapshot)
+  const printed = mode === 'nftables' ? forNftables(engine, built, installed) : forIptables(engine, built, installed)
+  const problems = completeProblems(input, [
     ...input.problems,
+    ...misspeltOptions(options, optionNames, 'IPT_OPTION_UNKNOWN'),
     ...built.problems,
+    ...unaddressedServices(snapshot),
     ...missingEndpoints(built.ports, snapshot, proxy),
     ...rangesOfOtherFamily(built.ports, snapshot, family),
-  ]
+    ...printed.problems,
+  ])
+  const result = { ...printed, problems }
+  memories.set(result, { input, engine })
+  return result
+}
 
-  if (mode === 'nftables') {
-    const serviceCidrs = [...snapshot.serviceCidrs]
-      .flatMap(({ spec }) => spec?.cidrs ?? [])
-      .flatMap((text) => parseCidr(text) ?? [])
-      .filter((cidr) => cidr.family === family)
-    const text = planNftReload(installed, buildNftTable(built.ports, { ...proxy, serviceCidrs }))
-    const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
-    if (isOtherFormat) problems.push(...forgottenAffinity(built.ports))
-    return { text, command: ['nft', '-f', '-'], problems }
+function forIptables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
+  const { value: text, problems } = engine.printIptables(built, installed)
+  const program = engine.options.family === 4 ? 'iptables-restore' : 'ip6tables-restore'
+  return { text, command: [program, '--noflush', '--wait'], problems }
+}
+
+function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
+  const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
+  const problems = isOtherFormat ? forgottenAffinity(built.ports) : []
+  return { text: engine.printNftables(built, installed), command: ['nft', '-f', '-'], problems }
+}
+
+function sourceRanges(decoded: Decoded, given: Service): Protections | undefined {
+  const service: Service = decoded.object
+  if (service.kind !== 'Service') return undefined
+  const key = 'loadBalancerSourceRanges'
+  const isProtected = service.spec?.[key] !== undefined
+  // client-node's classes have every field, and so do copies of them.
+  const isWritten = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
+  const isBlank = isWritten && !isProtected && service.spec?.type === 'LoadBalancer' && decoded.misfits.length === 0
+  const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
+  return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
+}
+
+function openToAll(object: Problem['object'], message: string, client: string): Problem {
+  const fallback = `every ${client} is admitted, as by kube-proxy`
+  return {
+    code: 'IPT_SOURCE_RANGE',
+    severity: 'warning',
+    object,
+    path: 'spec.loadBalancerSourceRanges',
+    message,
+    fallback,
   }
-
-  const unprinted = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
-  if (unprinted !== undefined) throw new Error(`installed lacks the table ${unprinted}: iptables-save cannot print it`)
-  const saved = parseSave(installed, { family })
-  // The plan for iptables-legacy is a single transaction, which iptables-nft loads too.
-  const planned = planRestore(saved.value, built.ruleset, { backend: 'legacy' }).map(printStep).join('')
-  // New chains are planned by estimate, so a table may turn out to need nothing.
-  const text = planned.replaceAll(/^\*\w+\nCOMMIT\n/gm, '')
-  const program = family === 4 ? 'iptables-restore' : 'ip6tables-restore'
-  return { text, command: [program, '--noflush', '--wait'], problems: [...problems, ...saved.problems] }
 }
 
 function podNetwork(text: string, family: IpFamily): LocalDetector {
@@ -137,18 +186,12 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
 
 /** COMPAT: kube-proxy ignores the ranges of the other family, and takes an empty list for no restriction. */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
-  return [...byService(ports).values()].flatMap(({ service, vips, sourceRanges }): Problem | [] => {
+  const balanced = ports.filter(({ facts }) => facts.vips.length > 0)
+  return [...byService(balanced).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
     const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
     const hasOwnFamily = ranges.some((text) => text.includes(':') === (family === 6))
-    if (vips.length === 0 || sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
-    return {
-      code: 'IPT_SOURCE_RANGE',
-      severity: 'warning',
-      object: service,
-      path: 'spec.loadBalancerSourceRanges',
-      message: `none of the ranges is IPv${family}`,
-      fallback: `every IPv${family} client is admitted, as by kube-proxy`,
-    }
+    if (sourceRanges.length > 0 || ranges.length === 0 || hasOwnFamily) return []
+    return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
   })
 }
 

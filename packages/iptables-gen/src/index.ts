@@ -2,6 +2,8 @@
 
 // Objects into text that iptables-restore or nft loads
 
+export type { ObjectSource, Problem } from '@kubewire/kube-model'
+export type { RulesProblemCode } from './problem-codes.ts'
 export { type GeneratedRules, type GenerateRulesOptions, generateRules } from './generate-rules.ts'
 
 // The same in steps: Services and EndpointSlices into rules as data

@@ -1,6 +1,6 @@
 // The rules for objects that may not have been through an API server. The daemon's builder never meets such objects.
 
-import { type Problem, refOf, type Service, sortedObjects } from '@kubewire/kube-model'
+import { compareObjects, type Problem, refOf, type Service } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { ProxyOptions } from './proxy/options.ts'
@@ -20,10 +20,14 @@ import type { ProxyOptions } from './proxy/options.ts'
  */
 export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): BuiltRuleset {
   const built = createRulesetBuilder().build(snapshot, options)
-  const unaddressed = [...snapshot.services].some(lacksAddress)
-    ? sortedObjects(snapshot.services).filter(lacksAddress)
-    : []
-  const problems = unaddressed.map(
+  const problems = [...unaddressedServices(snapshot), ...skippedObjects(snapshot)]
+  return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
+}
+
+/** A warning for each Service without a cluster IP. */
+export function unaddressedServices({ services }: ProxySnapshot): readonly Problem[] {
+  const unaddressed = [...services].filter(lacksAddress).sort(compareObjects)
+  return unaddressed.map(
     (service): Problem => ({
       code: 'IPT_SERVICE_NO_ADDRESS',
       severity: 'warning',
@@ -33,8 +37,6 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
       fallback: 'the Service gets no rules',
     }),
   )
-  problems.push(...skippedObjects(snapshot))
-  return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
 }
 
 function lacksAddress({ spec }: Service): boolean {

@@ -1,5 +1,7 @@
 // Codes of the problems that this package reports. A code never changes its meaning.
 
+import type { ModelProblemCode } from '@kubewire/kube-model'
+
 /** Code → what it means, for the documentation. */
 export const problemCodes = {
   IPT_SAVE_LINE: 'A line of an iptables-save text is neither a chain nor a rule.',
@@ -12,6 +14,7 @@ export const problemCodes = {
   IPT_SERVICE_PORT: 'A port number of a Service is outside 1 to 65535, or its protocol is unknown.',
   IPT_SOURCE_RANGE:
     'A load balancer source range is not a valid CIDR, so it admits nobody; or no range is of the address family in use.',
+  IPT_OPTION_UNKNOWN: 'An option of `generateRules` is misspelt. It is ignored.',
   IPT_INSTALLED_FORMAT: 'In nftables mode, the option `installed` of `generateRules` is not a listing of nft.',
   IPT_ENDPOINT_ADDRESS: 'An endpoint address is invalid or does not match the addressType of its EndpointSlice.',
   IPT_ENDPOINT_PORT: 'A port of an EndpointSlice is outside 1 to 65535, or its protocol is unknown.',
@@ -21,3 +24,6 @@ export const problemCodes = {
   IPT_CONFIG_FIELD: 'A field of the configuration is unknown or duplicated; it is ignored.',
   IPT_CONFIG_VALUE: 'A field of the configuration has a value that is not allowed.',
 } as const
+
+/** The codes among the `problems` of `generateRules`. */
+export type RulesProblemCode = keyof typeof problemCodes | ModelProblemCode

@@ -43,6 +43,7 @@ export type {
 // Problems and explanations
 
 export { printProblem, quoteFound, withProblems } from './problem.ts'
+export type { ModelProblemCode } from './problem-codes.ts'
 export type { Position, Problem, ProblemCode, WithProblems } from './problem.ts'
 export { type Explanation, printExplanation, printPercent } from './explanation.ts'
 

@@ -1,11 +1,15 @@
 // Shared by Kubewire's own packages. Not covered by the compatibility promise.
 
+export { builtInVersions, byKind, groupOf, isOtherGroup } from './api-groups.ts'
 export { expectProblem } from './cases/expect-problem.ts'
+export { parseFieldPath } from './decode/field-path.ts'
 export { followDirectories } from './follow-directories.ts'
+export { LimitError } from './limit-error.ts'
+export { definedOptions, keptOptions, misspeltOptions } from './options.ts'
 export { closestNamed, printPlace } from './places/closest-named.ts'
 export { type Place, parsePlace } from './places/parse-place.ts'
 export { PlaceError } from './places/place-error.ts'
 export { type ResolvedPlace, resolvePlace } from './places/resolve-place.ts'
-export { receivedObjects, withoutNulls } from './received.ts'
+export { isAccessRule, receivedObject, receivedObjects, withoutNulls } from './received.ts'
 export { skippedObjects } from './snapshot.ts'
 export { type MatchResult, objectsUnderTest } from './testing/match-result.ts'

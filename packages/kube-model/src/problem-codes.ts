@@ -5,8 +5,18 @@ export const modelProblemCodes = {
   MODEL_ASSUMED: 'The objects have Namespaces or IngressClasses, but lack one that is in use. It is assumed to exist.',
   MODEL_FIELD_TYPE:
     'A field has the wrong type or is not one of its allowed values, such as an annotation that is not a string; or the kind or API version does not exist. The object is skipped.',
-  MODEL_FIELD_UNKNOWN: 'A field is unknown, and its name is close to that of a known one. The field is ignored.',
+  MODEL_FIELD_UNKNOWN:
+    'A field is unknown: it is misspelt, misplaced, or belongs to a newer Kubernetes. The field is ignored.',
+  MODEL_FIELD_VALUE:
+    'An API server would reject the object, for example because a path has no `pathType`. The object is used as it stands.',
   MODEL_NOT_AN_OBJECT:
     'A YAML document or a value is not a Kubernetes object: apiVersion or kind is missing. It is skipped.',
   MODEL_YAML: 'A document is not valid YAML or JSON, or exceeds an input limit. It is skipped.',
 } as const
+
+/** The code of a problem in reading objects. The last three are the assumptions of a preview. */
+export type ModelProblemCode =
+  | keyof typeof modelProblemCodes
+  | 'CLI_ASSUMED_ADDRESS'
+  | 'CLI_ASSUMED_ENDPOINTS'
+  | 'CLI_NO_PODS'

@@ -1,5 +1,6 @@
 // Objects as an API server or a client library hands them over, brought into the shape that the types describe.
 
+import { manifestLimits } from './decode/document.ts'
 import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
 
@@ -7,12 +8,13 @@ import type { Problem } from './problem.ts'
  * The value without fields that are `null`, which the API server sends for empty lists and unset times. Parts without
  * one are shared, and a value without any is returned as it is.
  */
-export function withoutNulls<T>(value: T): T {
-  if (typeof value !== 'object' || value === null) return value
+export function withoutNulls<T>(value: T, depth = 0): T {
+  // Nothing reads a field that lies deeper than a manifest may be.
+  if (typeof value !== 'object' || value === null || depth > manifestLimits.maxDepth) return value
   if (Array.isArray(value)) {
     let items: unknown[] | undefined
     for (let at = 0; at < value.length; at++) {
-      const clean: unknown = withoutNulls(value[at])
+      const clean: unknown = withoutNulls(value[at], depth + 1)
       if (Object.is(clean, value[at])) continue
       items ??= [...value]
       items[at] = clean
@@ -23,7 +25,7 @@ export function withoutNulls<T>(value: T): T {
   for (const key in value) {
     const field = value[key]
     if (typeof field !== 'object') continue
-    const clean = withoutNulls(field)
+    const clean = withoutNulls(field, depth + 1)
     if (field === null || clean !== field) changed = (changed ?? new Map()).set(key, clean)
   }
   if (changed === undefined) return value
@@ -31,11 +33,73 @@ export function withoutNulls<T>(value: T): T {
   return Object.fromEntries(fields.filter(([, field]) => field !== null)) as T
 }
 
-/** The object without null fields. An item of a client-node list has no `kind`, and gets that of its class. */
-function receivedObject(object: AnyObject): KubeObject {
+const [maxDepth, maxValues] = [10_000, 20_000_000]
+
+/** Why a value in memory cannot be walked; `undefined` if it can. */
+export function whyTooLarge(root: object): string | undefined {
+  const open: { readonly value: object; readonly depth: number }[] = [{ value: root, depth: 0 }]
+  const parents: object[] = []
+  let count = 0
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    const { value, depth } = next
+    parents[depth] = value
+    // On a way that runs in a circle, some value equals the one at half its depth.
+    if (depth > maxDepth || (depth > 0 && parents[depth >> 1] === value))
+      return `it contains itself, or is nested more than ${maxDepth} levels deep`
+    for (const part of Object.values(value)) {
+      if (++count > maxValues) return `it has more than ${maxValues} values`
+      if (typeof part === 'object' && part !== null) open.push({ value: part, depth: depth + 1 })
+    }
+  }
+  return undefined
+}
+
+/** Whether an annotation or a key of ingress-nginx's ConfigMap is an allow list or a login. */
+export function isAccessRule(key: string): boolean {
+  return /(?:^|\/)(?:(?:white|allow)list-source-range|auth-(?:type|secret|url|tls-secret|tls-match-cn)|global-auth-url)$/.test(
+    key,
+  )
+}
+
+/** An item of a client-node list has no `kind`, and gets that of its class. */
+export function kindOf(object: AnyObject): string | undefined {
   const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
-  const typed = withoutNulls(kind === undefined || kind === object.kind ? object : { ...object, kind })
-  return kind === 'NetworkPolicy' ? withPlainFrom(typed) : typed
+  return typeof kind === 'string' ? kind : undefined
+}
+
+/** The object with its kind, and without null fields. */
+export function receivedObject(object: AnyObject): KubeObject {
+  const kind = kindOf(object)
+  const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
+  const paths = [...metadataMaps, ...(textMaps.get(kind) ?? [])]
+  const clean = withoutNulls(paths.reduce<unknown>(withTexts, typed) as KubeObject)
+  return kind === 'NetworkPolicy' ? withPlainFrom(clean) : clean
+}
+
+const metadataMaps = [
+  ['metadata', 'labels'],
+  ['metadata', 'annotations'],
+  ['spec', 'template', 'metadata', 'labels'],
+  ['spec', 'selector', 'matchLabels'],
+]
+const textMaps = new Map<string | undefined, string[][]>([
+  ['ConfigMap', [['data']]],
+  ['Secret', [['data'], ['stringData']]],
+  ['Service', [['spec', 'selector']]],
+])
+
+/** In a map of texts, null is an empty text and `undefined` is absent. An access rule keeps an invalid value, which denies. */
+function withTexts(value: unknown, path: readonly string[]): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  const name = path[0]
+  if (name !== undefined) {
+    const inner: unknown = Reflect.get(value, name)
+    const clean = withTexts(inner, path.slice(1))
+    return clean === inner ? value : { ...value, [name]: clean }
+  }
+  if (Object.values(value).every((text) => text != null)) return value
+  const kept = Object.entries(value).filter(([key, text]) => text !== undefined || isAccessRule(key))
+  return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
 /** client-node calls the field `from` of an ingress rule `_from`. */
@@ -61,16 +125,22 @@ export function receivedObjects(
   const objects: KubeObject[] = []
   const problems: Problem[] = []
   for (const item of given) {
-    const object = typeof item === 'object' && item !== null ? receivedObject(item) : {}
-    if (typeof object.kind === 'string' && object.kind !== '') objects.push(object)
+    const object = typeof item === 'object' && item !== null ? item : {}
+    const [kind, excess] = [kindOf(object), whyTooLarge(object)]
+    if (kind !== undefined && excess === undefined) objects.push(receivedObject(object))
     else {
-      const { name = `number ${first + objects.length + problems.length}`, namespace } = object.metadata ?? {}
+      const { name, namespace } = object.metadata ?? {}
+      const number = first + objects.length + problems.length
       problems.push({
         code: 'MODEL_NOT_AN_OBJECT',
         severity: 'error',
-        object: { kind: 'Object', name, ...(namespace === undefined ? {} : { namespace }) },
-        path: 'kind',
-        message: 'expected an object with a kind; the items of a list response need the kind of their list',
+        object: {
+          kind: kind ?? 'Object',
+          name: name ?? `number ${number}`,
+          ...(namespace == null ? {} : { namespace }),
+        },
+        path: excess === undefined ? 'kind' : '',
+        message: excess ?? 'expected an object with a kind; the items of a list response need the kind of their list',
         fallback: 'this object is skipped',
       })
     }

@@ -1,6 +1,7 @@
 // A consistent set of objects at one moment: what every generator reads. A store of the informer fits
 // `ObjectCollection` as it is, so taking a snapshot in a daemon copies nothing.
 
+import { isOtherGroup } from './api-groups.ts'
 import { compareText } from './deep-equal.ts'
 import type { ConfigMap } from './objects/config-map.ts'
 import type { EndpointSlice } from './objects/endpoint-slice.ts'
@@ -62,6 +63,11 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
   ServiceImport: 'serviceImports',
 }
 
+/** Whether a custom resource could be taken for an object of a snapshot. A custom StatefulSet is not: it does make Pods. */
+export function isNamesake(object: KubeObject): boolean {
+  return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
+}
+
 /** A snapshot that may have Gateway API objects. Every `ClusterSnapshot` is one. */
 export interface GatewaySnapshot extends ClusterSnapshot {
   readonly gatewayClasses?: ObjectCollection<GatewayClass>
@@ -113,7 +119,7 @@ const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
 /**
  * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`. Null fields are dropped. Of two
- * objects with one name the later counts. Other kinds are ignored. An object without a `kind` is skipped, and named in
+ * objects with one name the later counts. Other kinds and groups are ignored. An object without a `kind` is skipped, and named in
  * the `problems` of the generators.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
@@ -122,7 +128,7 @@ export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   for (const object of received) {
     const gatewayKind = gatewayKindOf(object)
     const name = gatewayKind === undefined ? snapshotKinds[object.kind ?? ''] : gatewayKinds[gatewayKind]
-    if (name === undefined) continue
+    if (name === undefined || isOtherGroup(object)) continue
     const map = maps.get(name) ?? new Map<ObjectKey, KubeObject>()
     maps.set(name, map.set(keyOf(object), object))
   }

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { type IngressOptions, type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
 import { type Config, configName, type Environment, pathOfSource } from './config.ts'
 import type { Source } from './config-schema.ts'
@@ -82,7 +83,11 @@ export function loadEnvironment(
     const rendered = renderSources(
       { tree, files, root, workspace, kustomizer, allowsDownloads, namespace, explore },
       environment.sources.map((source) => releaseOf(source, config)),
-      { allowsDownloads, variables: { ...environment.variables, ...options.variables }, progress: hooks.progress },
+      {
+        allowsDownloads,
+        variables: { ...environment.variables, ...definedOptions(options.variables) },
+        progress: hooks.progress,
+      },
     )
     rendered.skipped.push(...unread.filter(({ name }) => !isExcluded(name)))
     if (controller?.config)

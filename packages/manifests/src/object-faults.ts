@@ -4,7 +4,7 @@
 import type { CheckedObject } from '@kubewire/analysis'
 import { parseFieldPath } from '@kubewire/analysis/internal'
 import { type KubeObject, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { checkMetadata, checkObject, type ObjectFault } from '@kubewire/kube-model/internal/api'
+import { checkMetadata, checkObject, type ObjectFault, shortened } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { shapeObject } from './object-shape.ts'
 
@@ -48,9 +48,4 @@ function selectorFaults(object: KubeObject): readonly ObjectFault[] {
 interface WorkloadSpec {
   readonly selector?: { readonly matchLabels?: { readonly [key: string]: string } }
   readonly template?: KubeObject
-}
-
-// The server quotes the whole value, be it a spec of a hundred lines; its end says what is wrong.
-function shortened(message: string): string {
-  return message.length > 240 ? `${message.slice(0, 80)}…${message.slice(-120)}` : message
 }

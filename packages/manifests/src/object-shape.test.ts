@@ -34,7 +34,6 @@ describe('an object that no API server would take is left out', () => {
       'apiVersion: v1\nkind: Service\nmetadata: []\nspec: {ports: [null, {port: a}]}',
       [
         'tea.yaml:3:1: error: Service (unnamed) metadata: expected an object, found a list',
-        'tea.yaml:4:16: error: Service (unnamed) spec.ports[0]: expected an object, found null',
         'tea.yaml:4:23: error: Service (unnamed) spec.ports[1].port: expected an integer, found "a"',
       ],
     ],

@@ -11,7 +11,7 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { workloadKinds } from '@kubewire/kube-model/infer'
-import { checkShape, type UnknownField } from '@kubewire/kube-model/internal/api'
+import { checkShape, checkStoredShape, type UnknownField } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
@@ -22,7 +22,7 @@ function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
   const version = builtInVersions.get(kind)
   if (version !== undefined)
-    return checkShape(object as never, `${version === 'v1' ? 'core' : version.split(/[./]/)[0]}.${kind}`)
+    return checkStoredShape(object as never, `${version === 'v1' ? 'core' : version.split(/[./]/)[0]}.${kind}`)
   if (!workloadKinds.has(kind)) {
     const { metadata, ...rest } = object
     const checked = checkShape({ metadata } as never, 'core.Namespace')

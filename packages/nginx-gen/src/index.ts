@@ -2,7 +2,13 @@
 
 // Objects into the files that stock nginx serves
 
-export { type GeneratedNginx, type GenerateNginxOptions, generateNginx } from './stock/generate-nginx.ts'
+export type { ObjectSource, Problem } from '@kubewire/kube-model'
+export {
+  type GenerateNginxProblemCode,
+  type GeneratedNginx,
+  type GenerateNginxOptions,
+  generateNginx,
+} from './stock/generate-nginx.ts'
 
 // The same in steps: objects into a model, and the model into a configuration tree
 

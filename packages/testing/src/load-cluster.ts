@@ -15,7 +15,7 @@ import {
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type AnyObject, type KubeObject, printProblem, sortedObjects } from '@kubewire/kube-model'
-import { receivedObjects } from '@kubewire/kube-model/internal'
+import { definedOptions, receivedObjects } from '@kubewire/kube-model/internal'
 import type { ManifestOptions } from '@kubewire/manifests'
 import { controllerOptionsIn, loadPaths, validateObject } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
@@ -91,8 +91,8 @@ export function loadCluster(
   return clusterOf(input, {
     isComplete,
     ...(networks?.pods && { podCidr: networks.pods.join() }),
-    ...options,
-    ingress: { ...controllerOptionsIn(environment), ...options.ingress },
+    ...definedOptions(options),
+    ingress: { ...controllerOptionsIn(environment), ...definedOptions(options.ingress) },
   })
 }
 

@@ -1,13 +1,33 @@
 // What TypeScript of somebody else sees of the installed packages; compiled under two kinds of module resolution.
 
-import { createDnsServer, type DnsServer } from '@kubewire/dns-core'
+import {
+  createDnsServer,
+  createResolver,
+  type DnsServer,
+  type Resolver,
+  type ResolverProblemCode,
+  type WireResolver,
+} from '@kubewire/dns-core'
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import { createInformer } from '@kubewire/informer'
-import { buildRuleset, proxyOptions, type Ruleset } from '@kubewire/iptables-gen'
+import {
+  buildRuleset,
+  generateRules,
+  type ObjectSource,
+  proxyOptions,
+  type Ruleset,
+  type RulesProblemCode,
+} from '@kubewire/iptables-gen'
 import { type Explanation, printExplanation, type Service, snapshotOf } from '@kubewire/kube-model'
 import { service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
-import { type Model, translateIngresses } from '@kubewire/nginx-gen'
+import {
+  type GenerateNginxProblemCode,
+  generateNginx,
+  type Model,
+  type Problem,
+  translateIngresses,
+} from '@kubewire/nginx-gen'
 
 const tea: Service = service('shop/tea', { clusterIP: '10.96.4.4' })
 const snapshot = snapshotOf([tea])
@@ -23,3 +43,14 @@ export const makers: readonly [typeof createDnsServer, typeof createInformer, ()
 export type Answering = DnsServer
 // @ts-expect-error a family is 4 or 6: types are not lost on the way
 proxyOptions({ family: 5, nodeName: 'node-1' })
+
+export const objects: ObjectSource = [tea, new Uint8Array()]
+export const resolver: Resolver & WireResolver = createResolver(objects, { previous: createResolver([]) })
+export const problems: readonly Problem[] = [...generateRules(objects).problems, ...generateNginx(objects).problems]
+export const codes: [ResolverProblemCode, RulesProblemCode, GenerateNginxProblemCode] = [
+  'DNS_NEEDS_OPTION',
+  'MODEL_YAML',
+  'NGX_BACKEND',
+]
+// @ts-expect-error a misspelt code
+export const misspelt: RulesProblemCode = 'IPT_SOURCE_RANGES'

@@ -19,6 +19,7 @@ import {
   parseIp,
   printRef,
 } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { frontEnds, outsideAddress } from '../diff/questions/front-ends.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
@@ -75,7 +76,9 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const node = options.node ? nodeOf(input.snapshot, options) : undefined
   if (node === undefined) throw new ArgumentError('expected --node with the name of a Node that is in the input')
   const followsNft = options.configuration === undefined && isNftRuleset(options.rules.text)
-  const settings: ProxyCompareOptions = followsNft ? { nftablesLayout: 'kube-proxy', ...options } : options
+  const settings: ProxyCompareOptions = followsNft
+    ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
+    : options
   const verdicts = ([4, 6] as const).flatMap((family) =>
     compareFamily(input, settings, node, family, running.get(family)),
   )

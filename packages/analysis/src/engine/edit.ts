@@ -1,6 +1,6 @@
 // A fix as a change to objects, so that it can be tried before it is offered.
 import type { KubeObject } from '@kubewire/kube-model'
-import { parseFieldPath } from '../input/field-path.ts'
+import { parseFieldPath } from '@kubewire/kube-model/internal'
 
 /** One possible fix. */
 export interface Edit {

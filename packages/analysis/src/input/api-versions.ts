@@ -3,15 +3,9 @@
 
 import { isOneEditAway, type KubeObject, quoteFound } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
+import { builtInVersions, byKind, groupOf, isOtherGroup } from '@kubewire/kube-model/internal'
 
-/** The current apiVersion of each built-in kind that is analysed. */
-export const builtInVersions: ReadonlyMap<string, string> = byKind({
-  v1: 'ConfigMap Endpoints Namespace Node Pod ReplicationController Secret Service',
-  'apps/v1': 'DaemonSet Deployment ReplicaSet StatefulSet',
-  'batch/v1': 'CronJob Job',
-  'discovery.k8s.io/v1': 'EndpointSlice',
-  'networking.k8s.io/v1': 'Ingress IngressClass NetworkPolicy ServiceCIDR',
-})
+export { builtInVersions }
 
 const customGroups = byKind({
   'multicluster.x-k8s.io': 'ServiceImport',
@@ -59,7 +53,7 @@ export function typeFault({
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
   // The group of a custom resource has a dot.
   const isBuiltIn = !group.includes('.') || group === groupOf(current ?? 'networking.k8s.io/')
-  if (!isBuiltIn) return undefined
+  if (!isBuiltIn && (!builtInVersions.has(kind) || isOtherGroup({ apiVersion, kind }))) return undefined
   if (kind === 'PodSecurityPolicy')
     return { path: 'kind', message: 'PodSecurityPolicy was removed in Kubernetes 1.25: use Pod Security admission' }
   if (current !== undefined)
@@ -77,14 +71,4 @@ function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof
   return meant === undefined || meant === kind
     ? undefined
     : { path: 'kind', message: `there is no kind ${quoteFound(kind)}: use ${meant}` }
-}
-
-function groupOf(apiVersion: string): string {
-  return apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
-}
-
-function byKind(table: { readonly [value: string]: string }): ReadonlyMap<string, string> {
-  return new Map(
-    Object.entries(table).flatMap(([value, kinds]) => kinds.split(' ').map((kind) => [kind, value] as const)),
-  )
 }

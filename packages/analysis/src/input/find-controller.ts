@@ -12,6 +12,7 @@ import {
   sortedObjects,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf, podTemplateOf } from '@kubewire/kube-model/infer'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isReadKind } from './api-versions.ts'
@@ -55,7 +56,7 @@ function readController(input: Input, given: IngressOptions): Controller {
     installed.find(
       ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
     )
-  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...given }
+  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...definedOptions(given) }
   const { ingressClasses } =
     input.isCluster && input.partial?.['IngressClass'] === undefined
       ? input.snapshot

@@ -17,9 +17,9 @@ import {
   servedHostnames,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
+import { parseFieldPath } from '@kubewire/kube-model/internal'
 import { isStreamKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
-import { parseFieldPath } from './field-path.ts'
 
 /** Checks an object against its CRD. One that cannot be resolved is skipped. */
 export function checkGatewayObject(

@@ -2,6 +2,7 @@
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import {
   type ControllerOptions,
   controllerOptionFlags,
@@ -17,7 +18,7 @@ export type IngressOptions = Partial<ControllerOptions>
 
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */
 export function translateInput(snapshot: ClusterSnapshot, options: IngressOptions = {}): Translation {
-  const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...options })
+  const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...definedOptions(options) })
   return { ...translation, problems: [...translation.problems, ...othersIngresses(snapshot, translation)] }
 }
 

@@ -12,10 +12,9 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { withoutNulls } from '@kubewire/kube-model/internal'
+import { parseFieldPath, receivedObject, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
 import { isReadKind, typeFault } from './api-versions.ts'
-import { parseFieldPath } from './field-path.ts'
 import { checkGatewayObject } from './gateway-input.ts'
 import type { Input, Skipped } from './input.ts'
 import {
@@ -104,7 +103,7 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
 
 function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
   const { object, positionOf } = placed
-  const checked = isReadKind(object) && validate ? validate(placed) : { object: withoutNulls(object), problems: [] }
+  const checked = isReadKind(object) && validate ? validate(placed) : { object: receivedObject(object), problems: [] }
   const gatewayKind = gatewayKindOf(object)
   if (gatewayKind !== undefined && checked.object !== undefined)
     return checkGatewayObject(gatewayKind, withoutNulls(object), positionOf)

@@ -21,6 +21,7 @@ export function toInput(source: Source): Input {
   if ('snapshot' in source) return source
   const { objects, problems } = receivedObjects(source)
   const [untyped] = problems
+  if (untyped?.path === '') throw new ArgumentError(`${printRef(untyped.object)}: ${untyped.message}`)
   if (untyped !== undefined)
     throw new ArgumentError(`${printRef(untyped.object)} has no kind; set it, or pass files to readManifests`)
   return { objects, ...manifestSnapshot(objects.filter(isReadKind)), positions: new Map() }

@@ -13,48 +13,90 @@ export interface ImportFiles {
 /** Limits of the original (CoreDNS 1.15 coremain, against imports that import each other). */
 const maxSnippets = 10_000
 const maxFiles = 100_000
+/** Within those limits, a large snippet could still be repeated until the memory is full. */
+const maxWords = 5_000_000
 
 interface Expansion {
   readonly files: ImportFiles
   readonly problems: Problem[]
   readonly snippets: Map<string, readonly Token[]>
+  /** The words of each file. */
+  readonly lexed: Map<string, readonly Token[]>
+  /** The files and snippets that are being expanded. */
+  readonly within: Set<string>
   snippetCount: number
   fileCount: number
 }
 
-/** Expands all imports of a file's words; problems are collected and the import is left out. */
-export function expandImports(tokens: readonly Token[], files: ImportFiles, problems: Problem[]): Token[] {
-  const expansion: Expansion = { files, problems, snippets: new Map(), snippetCount: 0, fileCount: 0 }
-  return expand(tokens, expansion, [])
+/** The words of a file or a snippet, and how far they are read. */
+interface Source {
+  readonly name: string
+  readonly tokens: readonly Token[]
+  at: number
+  depth: number
 }
 
-function expand(tokens: readonly Token[], expansion: Expansion, within: readonly string[]): Token[] {
+/** Expands all imports of a file's words; problems are collected and the import is left out. */
+export function expandImports(tokens: readonly Token[], files: ImportFiles, problems: Problem[]): Token[] {
+  const expansion: Expansion = {
+    files,
+    problems,
+    snippets: new Map(),
+    lexed: new Map(),
+    within: new Set(),
+    snippetCount: 0,
+    fileCount: 0,
+  }
   const out: Token[] = []
-  let depth = 0
-  for (let i = 0; i < tokens.length; i++) {
+  const open = [sourceOf('', tokens)]
+  let wordCount = 0
+  for (let source = open.at(-1); source !== undefined; source = open.at(-1)) {
+    expansion.within.add(source.name)
+    const target = copyUntilImport(source, out, expansion)
+    if (target === undefined) {
+      expansion.within.delete(source.name)
+      open.pop()
+      continue
+    }
+    for (const imported of importOne(target, expansion).toReversed()) {
+      wordCount += imported.tokens.length
+      open.push(imported)
+    }
+    if (wordCount <= maxWords) continue
+    problems.push(corefileProblem(`imports expand to more than ${maxWords} words`, target))
+    return []
+  }
+  return out
+}
+
+function sourceOf(name: string, tokens: readonly Token[]): Source {
+  return { name, tokens, at: 0, depth: 0 }
+}
+
+/** @returns what the next import names; `undefined` at the end of the source */
+function copyUntilImport(source: Source, out: Token[], expansion: Expansion): Token | undefined {
+  const { tokens } = source
+  for (let i = source.at; i < tokens.length; i++) {
     const token = tokens[i]
     if (token === undefined) break
     const isFirst = token.startsLine || tokens[i - 1]?.text === '{'
     const snippet = /^\((.+)\)$/.exec(token.text)?.[1]
-    if (depth === 0 && isFirst && snippet !== undefined && tokens[i + 1]?.text === '{') {
+    if (source.depth === 0 && isFirst && snippet !== undefined && tokens[i + 1]?.text === '{') {
       i = defineSnippet(tokens, i, snippet, expansion)
       continue
     }
     if (isFirst && token.text === 'import') {
       const target = tokens[i + 1]
-      if (target === undefined || target.startsLine) {
-        expansion.problems.push(corefileProblem(`Wrong argument count or unexpected line ending after 'import'`, token))
-        continue
-      }
-      i++
-      out.push(...importOne(target, expansion, within))
+      source.at = i + 2
+      if (target !== undefined && !target.startsLine) return target
+      expansion.problems.push(corefileProblem(`Wrong argument count or unexpected line ending after 'import'`, token))
       continue
     }
-    if (token.text === '{') depth++
-    else if (token.text === '}') depth--
+    if (token.text === '{') source.depth++
+    else if (token.text === '}') source.depth--
     out.push(token)
   }
-  return out
+  return undefined
 }
 
 function defineSnippet(tokens: readonly Token[], at: number, name: string, expansion: Expansion): number {
@@ -76,14 +118,15 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
   return end
 }
 
-function importOne(target: Token, expansion: Expansion, within: readonly string[]): Token[] {
+function importOne(target: Token, expansion: Expansion): readonly Source[] {
+  const { within, lexed } = expansion
   const snippet = expansion.snippets.get(target.text)
   if (snippet !== undefined) {
-    if (within.includes(target.text) || ++expansion.snippetCount > maxSnippets) {
+    if (within.has(target.text) || ++expansion.snippetCount > maxSnippets) {
       expansion.problems.push(corefileProblem(`maximum snippet import depth (${maxSnippets}) exceeded`, target))
       return []
     }
-    return expand(snippet, expansion, [...within, target.text])
+    return [sourceOf(target.text, snippet)]
   }
   if ((target.text.match(/[*?]/g) ?? []).length > 1) {
     expansion.problems.push(
@@ -96,10 +139,12 @@ function importOne(target: Token, expansion: Expansion, within: readonly string[
     expansion.problems.push(corefileProblem(`File to import not found: ${target.text}`, target))
   }
   return found.flatMap(({ file, text }) => {
-    if (within.includes(file) || ++expansion.fileCount > maxFiles) {
+    if (within.has(file) || ++expansion.fileCount > maxFiles) {
       expansion.problems.push(corefileProblem(`maximum file import depth (${maxSnippets}) exceeded`, target))
       return []
     }
-    return expand(lexCorefile(text, file), expansion, [...within, file])
+    const tokens = lexed.get(file) ?? lexCorefile(text, file)
+    lexed.set(file, tokens)
+    return sourceOf(file, tokens)
   })
 }

@@ -93,7 +93,7 @@ function readBlock(reader: TokenReader): CorefileBlock {
 }
 
 /** A server block at the end of the file may lack its brace behind the one of a directive, as in the original. */
-function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file'): Directive[] {
+function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file', depth = 0): Directive[] {
   const lines: Directive[] = []
   for (;;) {
     const token = reader.peek()
@@ -110,11 +110,13 @@ function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file
       return lines
     }
     if (reader.isAtEnd()) return lines
-    lines.push(readLine(reader))
+    lines.push(readLine(reader, depth))
   }
 }
 
-function readLine(reader: TokenReader): Directive {
+const maxDepth = 2500
+
+function readLine(reader: TokenReader, depth: number): Directive {
   const name = reader.take() ?? reader.last()
   const args: DirectiveToken[] = []
   let block: Directive[] | undefined
@@ -123,7 +125,8 @@ function readLine(reader: TokenReader): Directive {
     if (token === undefined || token.startsLine || token.text === '}') break
     reader.take()
     if (token.text === '{') {
-      block = readLines(reader, 'braces')
+      if (depth >= maxDepth) reader.fail(`blocks are nested more than ${maxDepth} levels deep`, token)
+      block = readLines(reader, 'braces', depth + 1)
       break
     }
     args.push(token)

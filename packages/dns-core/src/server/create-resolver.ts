@@ -1,14 +1,24 @@
 // A packet of dns-packet in, a packet out. Both pass through the daemon's codec, so that they mean what they would on the wire.
 
-import { type KubeObject, type ObjectSource, type Problem, refOf, snapshotOf } from '@kubewire/kube-model'
-import { assumeNamespaces, readObjects } from '@kubewire/kube-model/internal/input'
+import { type ClusterSnapshot, type KubeObject, type ObjectSource, type Problem, refOf } from '@kubewire/kube-model'
+import { withApiDefaults } from '@kubewire/kube-model/infer'
+import { misspeltOptions } from '@kubewire/kube-model/internal'
+import {
+  assumeNamespaces,
+  completeProblems,
+  indexObjects,
+  type ReadObjects,
+  readObjects,
+} from '@kubewire/kube-model/internal/input'
 import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet'
 import { type Query, replyLimit } from '../message/query.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { encodeReply } from '../wire/writer.ts'
-import { type OfflineOptions, startOfflineServer } from './offline-server.ts'
-import { type PlainWorld, plainPorts } from './plain-ports.ts'
+import { KeptIndexes } from './kept-indexes.ts'
+import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
+import { type PlainWorld, portsOfWorld } from './plain-ports.ts'
+import { unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -20,6 +30,11 @@ export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'local
   readonly log?: (level: string, message: string) => void
   /** Such as `Math.random`. With it `loadbalance` shuffles; without it the order of records is always the same. */
   readonly random?: () => number
+  /**
+   * An earlier result of this function. An object that it has by identity is not read again, so replace an object
+   * instead of changing it, as an informer does.
+   */
+  readonly previous?: Resolver | undefined
 }
 
 /** A response as dns-packet decodes it. */
@@ -30,16 +45,16 @@ export interface ResponsePacket extends DecodedPacket {
 }
 
 /** Who asks. The default is 192.0.2.1 over TCP. */
-interface Client {
+export interface ResolverClient {
   readonly address?: string
   readonly port?: number
   readonly transport?: 'udp' | 'tcp'
 }
 
 /** Answers without dns-packet, which neither compresses names nor keeps a dot inside a label. */
-interface WireResolver {
+export interface WireResolver {
   /** The messages to send for one that was received: none, one, or several for a zone transfer over TCP. */
-  answerBytes(query: Uint8Array, client?: Client): Promise<readonly Uint8Array[]>
+  answerBytes(query: Uint8Array, client?: ResolverClient): Promise<readonly Uint8Array[]>
 }
 
 /** Answers from the objects that it was created with. It holds no socket or timer, so it needs no closing. */
@@ -49,16 +64,38 @@ export interface Resolver {
    *
    * @param client - With `transport: 'udp'`, the response is truncated until dns-packet's encoding of it fits.
    */
-  answer(query: Packet, client?: Client): Promise<ResponsePacket | undefined>
+  answer(query: Packet, client?: ResolverClient): Promise<ResponsePacket | undefined>
   /** The objects that get no records, and the parts of the Corefile that are not served. */
   readonly problems: readonly Problem[]
 }
+
+const optionNames: readonly (keyof ResolverOptions)[] = [
+  'corefile',
+  'isPreview',
+  'log',
+  'random',
+  'previous',
+  'files',
+  'env',
+  'plugins',
+  'localAddresses',
+]
+
+/** What the next resolver can take over. */
+interface Memory {
+  readonly input: ReadObjects
+  readonly snapshot: ClusterSnapshot
+  readonly indexes: KeptIndexes
+  readonly answered: WeakSet<KubeObject>
+}
+
+const memories = new WeakMap<Resolver, Memory>()
 
 const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes cluster.local in-addr.arpa ip6.arpa\n}'
 
 /**
  * Creates cluster DNS for Services and EndpointSlices. Nothing is sent to a network, so a name that the Corefile forwards
- * gets SERVFAIL, and its clock stands still. When the objects change, create another one.
+ * gets SERVFAIL, and its clock stands still. When the objects change, create another one with this one as `previous`.
  *
  * @throws Error when the Corefile or a zone file is invalid. An invalid object is a problem.
  * @example
@@ -72,16 +109,38 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  * ```
  */
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
-  const { corefile = defaultCorefile, localAddresses = [], log, random } = options
-  const input = readObjects(objects, options)
-  const assumed = assumeNamespaces(input.objects)
-  const ports = plainPorts({
-    localAddresses,
-    snapshot: snapshotOf([...input.objects, ...assumed]),
-    objects: input.objects,
-  })
-  const server = startOfflineServer(corefile, { ...ports, ...(log && { log }), ...(random && { random }) }, options)
-  const exchange = async (bytes: Uint8Array, client: Client): Promise<{ query?: Query; responses: Uint8Array[] }> => {
+  const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
+  const before = previous && memories.get(previous)
+  const input = readObjects(objects, options, undefined, before?.input)
+  const assumed = assumeNamespaces(input.objects).map(withApiDefaults)
+  const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
+  const indexes = new KeptIndexes(snapshot, before?.indexes)
+  const ports = {
+    ...portsOfWorld({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
+    sharedIndex: indexes.open.bind(indexes),
+    ...(log && { log }),
+    ...(random && { random }),
+  }
+  const server = startOfflineServer(corefile, ports, options)
+  const answered = before?.answered ?? new WeakSet()
+  const problems = completeProblems(input, [
+    ...input.problems,
+    ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
+    ...unansweredServices(snapshot, answered),
+    ...missingNamespaces(input.objects, assumed),
+    ...server.missing,
+    ...server.unserved,
+  ])
+  const resolver = resolverOf(server, problems)
+  memories.set(resolver, { input, snapshot, indexes, answered })
+  return resolver
+}
+
+function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+  const exchange = async (
+    bytes: Uint8Array,
+    client: ResolverClient,
+  ): Promise<{ query?: Query; responses: Uint8Array[] }> => {
     const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
     const decoded = decodeQuery(bytes, {
       transport,
@@ -93,14 +152,8 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     return { query, responses: (await server.ask(query)).map((reply) => encodeReply(query, reply)) }
   }
   return {
-    problems: [
-      ...input.problems,
-      ...(ports.problems ?? []),
-      ...missingNamespaces(input.objects, assumed),
-      ...server.missing,
-      ...server.unserved,
-    ],
-    answerBytes: async (bytes, client = {}) => (await exchange(bytes, client)).responses,
+    problems,
+    answerBytes: async (bytes, client = {}) => (await exchange(bytes, client)).responses.map((one) => Buffer.from(one)),
     async answer(packet, client = {}) {
       if (typeof packet !== 'object' || packet instanceof Uint8Array)
         throw new Error(

@@ -1,6 +1,7 @@
 // A Corefile's plain DNS listener without sockets, for `queryDns` and `createResolver`.
 
 import type { Problem } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import type { PluginDefinition, Ports } from '../chain/plugin.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import type { Query } from '../message/query.ts'
@@ -42,7 +43,7 @@ const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
 /** @throws Error when the Corefile or a zone file is invalid, or one of `plugins` cannot start */
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
   const { plugins, env } = options
-  const { imports, missing, ...filePorts } = givenFiles(options.files ?? {})
+  const { imports, missing, ...filePorts } = givenFiles(definedOptions(options.files))
   const unset = new Set<string>()
   const environment = (name: string): string | undefined => {
     if (env?.[name] === undefined) unset.add(name)

@@ -35,9 +35,14 @@ export interface PlainWorld {
  * `problems` names the objects that get no records, such as a Service without its Namespace.
  */
 export function plainPorts(world: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
+  const { snapshot = emptySnapshot } = world
+  return { problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)], ...portsOfWorld(world) }
+}
+
+/** The same without looking for problems. */
+export function portsOfWorld(world: PlainWorld): Ports {
   const { snapshot = emptySnapshot, nowMs = 0, localAddresses = [], files = {} } = world
   return {
-    problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)],
     nowMs: () => nowMs,
     random: () => 0,
     log: () => {},
@@ -69,18 +74,20 @@ export function plainPorts(world: PlainWorld = {}): Ports & { readonly problems?
   }
 }
 
+/** The collection of a snapshot that feeds each watched kind. */
+export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
+  ['Namespace', 'namespaces'],
+  ['Service', 'services'],
+  ['EndpointSlice', 'endpointSlices'],
+  ['Pod', 'pods'],
+  ['ServiceImport', 'serviceImports'],
+  ['ImportedSlice', 'endpointSlices'],
+])
+
 /** The objects of a snapshot that a watch request selects, each with its kind. */
 export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
-  const sources: readonly (readonly [WatchedKind, Iterable<KubeObject>])[] = [
-    ['Namespace', snapshot.namespaces],
-    ['Service', snapshot.services],
-    ['EndpointSlice', snapshot.endpointSlices],
-    ['Pod', snapshot.pods],
-    ['ServiceImport', snapshot.serviceImports],
-    ['ImportedSlice', snapshot.endpointSlices],
-  ]
-  return sources.flatMap(([kind, objects]) =>
-    [...objects].flatMap((object): [WatchedKind, KubeObject][] =>
+  return [...watchedCollections].flatMap(([kind, name]) =>
+    [...snapshot[name]].flatMap((object): [WatchedKind, KubeObject][] =>
       isWatched(request, kind, object) ? [[kind, object]] : [],
     ),
   )

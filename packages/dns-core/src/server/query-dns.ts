@@ -2,7 +2,7 @@
 
 import type { AnyObject, Problem } from '@kubewire/kube-model'
 import { appliedObjects, manifestSnapshot } from '@kubewire/kube-model/infer'
-import { receivedObjects } from '@kubewire/kube-model/internal'
+import { misspeltOptions, receivedObjects } from '@kubewire/kube-model/internal'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Ports } from '../chain/plugin.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
@@ -41,6 +41,8 @@ export interface DnsResponse {
   readonly problems?: readonly Problem[]
 }
 
+const optionNames = ['name', 'type', 'corefile', 'manifests', 'client', 'files', 'env', 'plugins']
+
 /**
  * Answers one query as the cluster's DNS server would. Nothing is sent to a network, so a name that the Corefile forwards
  * gets SERVFAIL.
@@ -70,7 +72,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
     if (level === 'error') errors.push(message)
   }
   const server = startOfflineServer(corefile, { ...ports, log, metrics: { ...ports.metrics, add } }, options)
-  const problems = [...skipped, ...server.missing]
+  const problems = [...skipped, ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'), ...server.missing]
   try {
     // Over TCP, a large response is not truncated.
     const query = queryOf(absoluteName(name), number, { transport: 'tcp', client: { address: client, port: 53000 } })

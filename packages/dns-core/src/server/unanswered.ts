@@ -2,25 +2,38 @@
 
 import {
   type ClusterSnapshot,
+  compareObjects,
   type EndpointSlice,
+  type KubeObject,
   keyOf,
   objectKey,
   type Problem,
   quoteFound,
   refOf,
   serviceNameLabel,
-  sortedObjects,
 } from '@kubewire/kube-model'
 import { recordFamily } from '../kube/go-ip.ts'
 
-/** One warning for each, with the remedy. */
-export function unansweredServices({ services, namespaces, endpointSlices }: ClusterSnapshot): readonly Problem[] {
-  const withSlices = new Set(
-    [...endpointSlices].map(({ metadata }) =>
-      objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
-    ),
-  )
-  const ofServices = sortedObjects(services).flatMap((service): Problem | [] => {
+/**
+ * One warning for each, with the remedy.
+ *
+ * @param answered - The objects that need no second look, to which this adds. Pass it again only if they are unchanged,
+ * and their Namespaces are still there.
+ */
+export function unansweredServices(
+  { services, namespaces, endpointSlices }: ClusterSnapshot,
+  answered: WeakSet<KubeObject> = new WeakSet(),
+): readonly Problem[] {
+  const unchecked = <T extends KubeObject>(all: Iterable<T>): T[] =>
+    [...all].filter((one) => !answered.has(one)).sort(compareObjects)
+  const open = unchecked(services)
+  const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))
+  const withSlices = new Set<string>()
+  for (const { metadata } of headless.size > 0 ? endpointSlices : []) {
+    const name = metadata?.labels?.[serviceNameLabel] ?? ''
+    if (headless.has(name)) withSlices.add(objectKey(metadata?.namespace, name))
+  }
+  const ofServices = open.flatMap((service): Problem | [] => {
     const unanswered = (path: string, message: string): Problem => ({
       code: 'DNS_SERVICE_NO_RECORDS',
       severity: 'warning',
@@ -37,10 +50,16 @@ export function unansweredServices({ services, namespaces, endpointSlices }: Clu
       return unanswered('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
     const invalid = [spec.clusterIP, ...(spec.clusterIPs ?? [])].find((text) => text !== 'None' && !isAddress(text))
     if (invalid !== undefined) return unanswered('spec.clusterIP', `expected an IP address, got ${quoteFound(invalid)}`)
+    if (spec.clusterIP !== 'None') answered.add(service)
     if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })
-  return [...ofServices, ...sortedObjects(endpointSlices).flatMap(invalidEndpoints)]
+  const ofSlices = unchecked(endpointSlices).flatMap((slice) => {
+    const problems = invalidEndpoints(slice)
+    if (problems.length === 0) answered.add(slice)
+    return problems
+  })
+  return [...ofServices, ...ofSlices]
 }
 
 function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {

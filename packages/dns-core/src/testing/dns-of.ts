@@ -2,7 +2,7 @@
 
 import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
-import { objectsUnderTest, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
+import { definedOptions, objectsUnderTest, parsePlace, resolvePlace } from '@kubewire/kube-model/internal'
 import type { CaseServer } from '../cases/case-server.ts'
 import { readDnsCase } from '../cases/dns-case.ts'
 import { createLibraryBench } from '../cases/library-bench.ts'
@@ -26,7 +26,9 @@ export function dnsOf(
   return {
     addressesOf: (name) => addressesOf(name, given),
     async ask(question, more = {}) {
-      server ??= createLibraryBench().start(readDnsCase({ cluster: manifestObjects(objects), ...options }))
+      server ??= createLibraryBench().start(
+        readDnsCase({ cluster: manifestObjects(objects), ...definedOptions(options) }),
+      )
       return (await server).ask({ q: question, ...more, expect: {} })
     },
   }

@@ -5,6 +5,7 @@ export type GeneratedLines = { readonly lines: readonly string[] } | { readonly 
 
 /** More steps than this are refused. */
 const maxSteps = 65_535
+const maxNumber = 2n ** 63n - 1n
 
 /** Fills a template for every number of `START-STOP[/STEP]`; `$` is the number, `${OFFSET,WIDTH,BASE}` a changed one. */
 export function generateLines(range: string, template: string): GeneratedLines {
@@ -15,7 +16,9 @@ export function generateLines(range: string, template: string): GeneratedLines {
   if (stop === undefined || none !== undefined) return fail('start-stop')
   if (!/^[0-9]+$/.test(start ?? '')) return fail('start')
   if (!/^[0-9]+$/.test(stop)) return fail('stop')
-  const [first, last, step] = [Number(start), Number(stop), Number(stepText)]
+  const [first, last, step] = [BigInt(start ?? ''), BigInt(stop), BigInt(stepText)]
+  if (first > maxNumber) return fail('start')
+  if (last > maxNumber) return fail('stop')
   if (last < first || (last - first) / step > maxSteps) return fail('range')
   const lines: string[] = []
   for (let at = first; at <= last; at += step) {
@@ -26,7 +29,15 @@ export function generateLines(range: string, template: string): GeneratedLines {
   return { lines }
 }
 
-function fillTemplate(template: string, value: number): string | { readonly error: string; readonly token: string } {
+/** About how many lines all directives of a text stand for, without making them. */
+export function countGenerated(text: string): number {
+  let count = 0
+  for (const [, start, stop, step] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm))
+    count += Math.min(Math.abs(Number(stop) - Number(start)) / Number(step ?? 1) || 0, maxSteps)
+  return count
+}
+
+function fillTemplate(template: string, value: bigint): string | { readonly error: string; readonly token: string } {
   let failure: { readonly error: string; readonly token: string } | undefined
   // COMPAT: a backslash in front of anything but `$` and itself takes that character with it (miekg/dns generate.go).
   const text = template.replaceAll(
@@ -36,7 +47,7 @@ function fillTemplate(template: string, value: number): string | { readonly erro
       if (whole.startsWith('\\')) return ''
       if (whole === '$$') return '$'
       if (modifier === undefined) return String(value)
-      const filled = fillModifier(modifier, value)
+      const filled = fillModifier(modifier, Number(value))
       if (typeof filled === 'string') return filled
       failure = { error: `bad ${filled.error} in $GENERATE`, token: whole }
       return ''

@@ -3,7 +3,7 @@
 
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
-import { generateLines } from './generate.ts'
+import { countGenerated, generateLines } from './generate.ts'
 import { absolute, parseRecordLine, parseTtl } from './parse-record.ts'
 import { splitZoneText, type ZoneLine } from './words.ts'
 
@@ -20,21 +20,31 @@ interface Start {
   readonly ttlSeconds: number | undefined
   /** Files around this one. */
   readonly depth: number
+  /** Of the whole zone, so far. */
+  readonly counts: { includes: number; generated: number }
 }
 
 /** Includes inside includes, at most (miekg/dns). */
 const maxDepth = 7
+const [maxIncludes, maxGenerated] = [100_000, 5_000_000]
 
 /** COMPAT: generated records do not see the `$TTL` of their file (miekg/dns generate.go). */
 const generatedTtl = 3600
 
 /** Reads all records of a zone file. */
 export function readZoneRecords(text: string, fileName: string, origin: Name, read: ReadZoneFile): ZoneRecords {
-  return readText(text, { fileName, origin, ttlSeconds: undefined, depth: 0 }, read)
+  return readText(
+    text,
+    { fileName, origin, ttlSeconds: undefined, depth: 0, counts: { includes: 0, generated: 0 } },
+    read,
+  )
 }
 
 function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
-  const { fileName } = start
+  const { fileName, counts } = start
+  counts.generated += countGenerated(text)
+  if (counts.generated > maxGenerated)
+    return { error: `${fileName}: dns: $GENERATE makes more than ${maxGenerated} records` }
   let { origin, ttlSeconds } = start
   let hasTtlDirective = false
   let owner = origin
@@ -67,7 +77,7 @@ function readText(text: string, start: Start, read: ReadZoneFile): ZoneRecords {
             : generatedRecords(line, { ...start, origin }, read)
         if ('failure' in inner) return fail(inner.failure)
         if ('error' in inner) return inner
-        records.push(...inner.records)
+        for (const record of inner.records) records.push(record)
         continue
       }
     }
@@ -87,6 +97,7 @@ function includedRecords({ words }: ZoneLine, start: Start, read: ReadZoneFile):
   const name = origin === undefined ? start.origin : absolute(origin, start.origin)
   if (name === undefined) return { failure: 'bad origin name' }
   if (start.depth >= maxDepth) return { failure: 'too deeply nested $INCLUDE' }
+  if (++start.counts.includes > maxIncludes) return { failure: `more than ${maxIncludes} uses of $INCLUDE` }
   const folder = start.fileName.includes('/') ? start.fileName.slice(0, start.fileName.lastIndexOf('/') + 1) : ''
   const path = target.startsWith('/') ? target : `${folder}${target}`
   const text = read(path)

@@ -3,6 +3,8 @@
 // table at the cost of the change.
 
 import { deepEqual } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
+import { oncePer } from '../once-per.ts'
 import { type BuiltRuleset, changedPorts, type PortsChange } from '../proxy/build-ruleset.ts'
 import type { ProxyOptions } from '../proxy/options.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -65,7 +67,19 @@ export function createNftTableBuilder(): NftTableBuilder {
  * buildNftTable(buildRuleset(snapshot, options).ports, options)
  */
 export function buildNftTable(ports: readonly PortView[], options: ProxyOptions & Partial<NftOptions>): BuiltNftTable {
-  return tableOf(() => ports, { serviceCidrs: [], ...options })
+  return tableOf(() => ports, { serviceCidrs: [], ...definedOptions(options) })
+}
+
+/** Makes whole tables, and keeps what belongs to a port for as long as the port lives. */
+export function keepingNftTables(options: NftOptions): (ports: readonly PortView[]) => NftTable {
+  const usual = layoutOf(options)
+  const layout: Layout = {
+    ...usual,
+    ownParts: oncePer((port: PortView) => usual.ownParts(port, options)),
+    claims: oncePer((port: PortView) => usual.claims(port, options)),
+  }
+  const membersOf = oncePer(sharedMembers)
+  return (ports) => withOwn(foldShared(ports, options, layout, membersOf), ports, options, layout)
 }
 
 function tableOf(
@@ -120,13 +134,17 @@ function layoutOf({ layout }: NftOptions): Layout {
   return layout === 'flat' ? flatLayout : kubeProxyLayout
 }
 
-function foldShared(ports: readonly PortView[], options: NftOptions): Required<NftTable> {
-  const layout = layoutOf(options)
+function foldShared(
+  ports: readonly PortView[],
+  options: NftOptions,
+  layout = layoutOf(options),
+  membersOf = sharedMembers,
+): Required<NftTable> {
   const claims = new Map<string, Claim>()
   for (const port of ports) for (const claim of layout.claims(port, options)) claims.set(claim.id, claim)
   const content = new Map<string, AnyElement[]>()
   for (const claim of claims.values()) byContainer(claim.entries(), content)
-  for (const port of ports) byContainer(sharedMembers(port), content)
+  for (const port of ports) byContainer(membersOf(port), content)
   const containers = layout.containers(options).map((one) => {
     const elements = content.get(one.name) ?? one.elements
     return { ...one, elements: one.kind === 'set' ? [...new Set(elements)].sort() : elements } as NftContainer
@@ -149,8 +167,8 @@ function byContainer(entries: readonly Entry[], content = new Map<string, AnyEle
   return content
 }
 
-function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions): NftTable {
-  const { chains, sets } = lotOf(ports, options)()
+function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions, layout?: Layout): NftTable {
+  const { chains, sets } = lotOf(ports, options, layout)()
   return {
     ...frame,
     chains: byName([...frame.chains.values(), ...chains]),
@@ -162,9 +180,9 @@ function byName<T extends { readonly name: string }>(list: readonly T[]): Readon
   return new Map(list.map((one) => [one.name, one]))
 }
 
-function lotOf(ports: readonly PortView[], options: NftOptions): () => NewParts {
+function lotOf(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): () => NewParts {
   return () => {
-    const { hasOwnParts, ownParts } = layoutOf(options)
+    const { hasOwnParts, ownParts } = layout
     const parts = ports.filter(hasOwnParts).map((port) => ownParts(port, options))
     return { chains: parts.flatMap((part) => part.chains), sets: parts.flatMap((part) => part.sets) }
   }

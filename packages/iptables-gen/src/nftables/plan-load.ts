@@ -2,6 +2,7 @@
 // chains, to which nothing leads yet, come first in transactions of their own: in one, the kernel compares every new map
 // with every other. Then one transaction switches; what nobody needs any more goes at its end.
 
+import { oncePer } from '../once-per.ts'
 import type { ElementChange, NewParts, NftChanges, NftContainer } from './changes.ts'
 import { diffNftTables } from './diff-tables.ts'
 import { printContainerType, printNftRule } from './print-rule.ts'
@@ -83,6 +84,13 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
   return planNft(diffNftTables(installed, wanted), options)
     .map((step) => step.text())
     .join('')
+}
+
+/** Prints the texts that replace a table, and keeps that of a chain for as long as the chain lives. */
+export function keepingNftLoads(family: NftTable['family']): (wanted: NftTable) => string {
+  const usual = createPrinter({ family, takesRulesInChains: false })
+  const printer = { ...usual, rules: oncePer(usual.rules) }
+  return (wanted) => printer.newTable(true) + printSwitch(diffNftTables(undefined, wanted), [], printer, false)
 }
 
 function isEmpty({

@@ -3,18 +3,18 @@
 
 import { diffNftListing } from './diff-listing.ts'
 import { parseNftListing } from './parse-listing.ts'
-import { planNft, planNftLoad } from './plan-load.ts'
+import { planNft } from './plan-load.ts'
 import { type NftTable, nftTableName } from './table.ts'
 
 /** The text for `nft -f`; empty when nothing differs. A table that is missing or cannot be edited is replaced. */
-export function planNftReload(listing: string, wanted: NftTable): string {
+export function planNftReload(listing: string, wanted: NftTable, printLoad: (wanted: NftTable) => string): string {
   const { family } = wanted
   const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
   const text = ownTable.exec(listing)?.[0] ?? ''
   const listed = parseNftListing(withNumericPriorities(text))
   const isEditable = Object.keys(listed.chains).length > 0 && !/^\tflags .*dormant/m.test(text)
   const changes = isEditable ? diffNftListing(listed, wanted) : undefined
-  if (changes === undefined) return planNftLoad(undefined, wanted)
+  if (changes === undefined) return printLoad(wanted)
   return planNft(changes, { family, takesRulesInChains: false })
     .map((step) => step.text())
     .join('')

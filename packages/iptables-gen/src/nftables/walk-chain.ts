@@ -1,6 +1,7 @@
 // Runs a packet through one nftables chain and those that it leads to, along every path.
 
 import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { LimitError } from '@kubewire/kube-model/internal'
 import { oncePer } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import { holds, keyOf } from './match-packet.ts'
@@ -26,6 +27,8 @@ export interface Result {
   readonly slot?: NftSlot
 }
 
+const [maxDepth, maxChainsOnPath, maxPaths] = [1000, 25_000, 200_000]
+
 /** Runs a chain. `callers` are the chains that led to it. */
 export function runChain(
   table: TraceableTable,
@@ -33,11 +36,16 @@ export function runChain(
   start: Branch,
   callers: readonly string[] = [],
 ): readonly Result[] {
+  if (callers.length > maxDepth)
+    throw new LimitError(`chains are nested deeper than ${maxDepth}: the kernel would reject them`)
+  if (start.chains.length > maxChainsOnPath)
+    throw new LimitError(`the packet enters more than ${maxChainsOnPath} chains`)
   const results: Result[] = []
   const walk: Walk = { table, callers: [...callers, chain.name] }
   let open: readonly Branch[] = [{ ...start, chains: [...start.chains, chain.name] }]
   for (const [i, rule] of chain.rules.entries()) {
     const after = open.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
+    if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
     open = after.filter(({ end }) => end === 'through').map(({ branch }) => branch)
     for (const result of after) if (result.end !== 'through') results.push(result)
   }

@@ -31,7 +31,13 @@ export function* printStepParts(
   for (const edit of edits) yield* printEdit(edit, family, partRules)
 }
 
-function* printEdit(edit: TableEdit, family: IpFamily, partRules: number): Generator<StepPart> {
+/** What a transaction does to one table. */
+export function* printEdit(
+  edit: TableEdit,
+  family: IpFamily,
+  partRules: number,
+  printChain: typeof printRestoreChain = printRestoreChain,
+): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
   let opening = `*${table}\n`
   // Chains that are there for all are declared first: the new ones jump to them.
@@ -40,9 +46,9 @@ function* printEdit(edit: TableEdit, family: IpFamily, partRules: number): Gener
   let rules = 0
   const printLot = (): string => {
     // Without a function the order is that of `compareText`, in a third of the time.
-    const heads = declared.sort().map((name) => `:${name} - [0:0]\n`)
+    const heads = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
     // Joined lot by lot: a string that is added to keeps all its pieces until the end.
-    const text = [opening, ...heads, ...lines].join('')
+    const text = opening + heads + lines.join('')
     opening = ''
     declared = []
     lines = []
@@ -51,7 +57,7 @@ function* printEdit(edit: TableEdit, family: IpFamily, partRules: number): Gener
   for (const { make } of creates) {
     for (const chain of make()) {
       declared.push(chain.name)
-      lines.push(printRestoreChain(chain, family))
+      lines.push(printChain(chain, family))
       rules += chain.rules.length
     }
     if (rules < partRules) continue
@@ -61,7 +67,7 @@ function* printEdit(edit: TableEdit, family: IpFamily, partRules: number): Gener
   let ends = [printLot()]
   for (const { make } of rewrites)
     for (const chain of make()) {
-      ends.push(printRestoreChain(chain, family))
+      ends.push(printChain(chain, family))
       rules += chain.rules.length
       if (rules < partRules) continue
       yield { table, text: ends.join(''), rules }

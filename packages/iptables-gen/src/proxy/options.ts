@@ -2,6 +2,7 @@
 // Defaults are those of an empty KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1).
 
 import type { Ip, IpFamily } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import type { TextDigest } from './hash.ts'
 import type { LocalDetector } from './local-traffic.ts'
 import type { NodePortAddresses } from './node-addresses.ts'
@@ -49,7 +50,7 @@ export function proxyOptions(given: Partial<ProxyOptions> & Pick<ProxyOptions, '
     allowsExternalIps: true,
     largeClusterEndpoints: 1000,
   } as const
-  const options = { ...defaults, ...given }
+  const options = { ...defaults, ...definedOptions(given) }
   // Localhost node ports exist for IPv4 only, whatever the configuration says (kube-proxy server_linux.go).
   return options.family === 6 ? { ...options, localhostNodePorts: false } : options
 }

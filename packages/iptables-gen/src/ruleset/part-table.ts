@@ -3,6 +3,7 @@
 // part. A class because it has to be a `ReadonlyMap`.
 
 import { compareText } from '@kubewire/kube-model'
+import { oncePer } from '../once-per.ts'
 import type { Chain, Policy } from './chain.ts'
 import type { Rule } from './rule.ts'
 
@@ -40,6 +41,9 @@ export interface PartChange<P extends Part> {
   readonly after?: P
 }
 
+/** A WeakRef would keep the list until the running job ends, and a caller may make thousands of tables in one. */
+const markOf = oncePer((_: readonly Part[]) => Symbol())
+
 /** Chains by name, of a frame and of parts in the order of their keys; never changes. */
 export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Chain> {
   readonly maker: PartMaker<P>
@@ -52,7 +56,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
   readonly #frameCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
   // What led here from the parts of the table before. Those are not kept: their list is only recognised.
-  #change: { readonly from: WeakRef<readonly P[]>; readonly parts: readonly PartChange<P>[] } | undefined
+  #change: { readonly from: symbol; readonly parts: readonly PartChange<P>[] } | undefined
 
   constructor(maker: PartMaker<P>, frame: Frame, parts: readonly P[]) {
     this.maker = maker
@@ -65,7 +69,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
   with(frame: Frame, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const after = new PartTable(this.maker, frame, parts)
     after.#ownCounts = this.#ownCounts
-    after.#change = { from: new WeakRef(this.parts), parts: changes }
+    after.#change = { from: markOf(this.parts), parts: changes }
     if (this.#ruleCount === undefined) return after
     let count = this.#ruleCount + countFrame(frame) - countFrame(this.frame)
     for (const change of changes) {
@@ -79,7 +83,7 @@ export class PartTable<P extends Part = Part> implements ReadonlyMap<string, Cha
   /** The parts that are not the same value in the table before. */
   changesSince(before: PartTable<P>): readonly PartChange<P>[] {
     if (before.parts === this.parts) return []
-    return this.#change?.from.deref() === before.parts ? this.#change.parts : comparedParts(before.parts, this.parts)
+    return this.#change?.from === markOf(before.parts) ? this.#change.parts : comparedParts(before.parts, this.parts)
   }
 
   /** Rules in the chains that are not built in. */

@@ -23,7 +23,7 @@ const maxUndecided = 2000
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
-  const limits: WalkLimits = { branchesLeft: maxUndecided, isCut: false }
+  const limits: WalkLimits = { branchesLeft: maxUndecided, isCut: false, matches: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
   const start: Branch = {
     packet: enterPacket(packet, machine),

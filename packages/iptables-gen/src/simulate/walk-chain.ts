@@ -1,5 +1,6 @@
 // Evaluates one chain for one packet, all ways at once: where chance or an unknown match decides, both are followed.
 
+import { LimitError } from '@kubewire/kube-model/internal'
 import { type Match, matchDefinition } from '../match/registry.ts'
 import type { PacketState } from '../packet.ts'
 import type { Chain } from '../ruleset/chain.ts'
@@ -38,9 +39,12 @@ export interface ChainResult {
 export interface WalkLimits {
   branchesLeft: number
   isCut: boolean
+  /** The rules that have matched, on all paths. */
+  matches: number
 }
 
 const maxDepth = 64
+const maxMatches = 500_000
 
 /** Runs a packet through a chain of a table. */
 export function walkChain(
@@ -51,7 +55,8 @@ export function walkChain(
   limits: WalkLimits,
   depth = 0,
 ): readonly ChainResult[] {
-  if (depth > maxDepth) throw new Error(`chains are nested deeper than ${maxDepth}: the kernel would reject them`)
+  if (depth > maxDepth)
+    throw new LimitError(`chains form a loop or are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
   let open: Branch[] = [start]
   for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
@@ -63,6 +68,7 @@ export function walkChain(
         next.push(branch)
         continue
       }
+      if (++limits.matches > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
       for (const result of runRule(
         rule,
         branch,

@@ -10,6 +10,7 @@ import {
   quoteFound,
   zoneLabel,
 } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
 
 /** The objects of a packet test, and the node whose rules are tested. */
@@ -51,7 +52,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
     ...(detector === undefined ? {} : { detector: { kind: 'cidr', cidr: detector } }),
     ...(zone === undefined ? {} : { zone }),
     ...(nodeIp === undefined ? {} : { nodeIp }),
-    ...setup.options,
+    ...definedOptions(setup.options),
   })
 }
 

@@ -8,8 +8,9 @@ import { forbiddenField, invalidValue } from './field-error.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { validateIngress } from './validate-ingress.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
+import { validatePolicyPorts } from './validate-policy.ts'
 import { setServiceDefaults, validateService } from './validate-service.ts'
-import { setSliceDefaults, validateSlice } from './validate-slice.ts'
+import { validateSlice } from './validate-slice.ts'
 
 /** A validation error, with the API server's message. */
 export interface ObjectFault {
@@ -19,27 +20,38 @@ export interface ObjectFault {
   readonly message: string
 }
 
-const checks: { readonly [kind: string]: (object: ApiObject) => readonly Cause[] } = {
-  EndpointSlice: (slice) => {
-    setSliceDefaults(slice)
-    return validateSlice(slice, undefined)
-  },
-  Ingress: (ingress) => validateIngress(ingress, undefined),
-  Service: (service) => {
-    setServiceDefaults(service)
-    const spec = objectAt(service, 'spec')
-    const first = textAt(spec, 'clusterIP')
-    if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
-    else if (first === '' && textsAt(spec, 'clusterIPs').length > 0) spec['clusterIP'] = textsAt(spec, 'clusterIPs')[0]
-    return [...validateService(service, undefined), ...nodePortCauses(service)]
-  },
-}
-
 /** Validates a networking object as the API server does. The object must have passed `checkShape`. */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
-  const check = checks[object.kind ?? '']
-  if (check === undefined) return []
-  return check(structuredClone(object) as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
+  return causesOf(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
+}
+
+function causesOf(object: ApiObject): readonly Cause[] {
+  switch (object.kind) {
+    case 'EndpointSlice': {
+      const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
+      return validateSlice({ ...object, ports }, undefined)
+    }
+    case 'Ingress':
+      // One that has been in a cluster may have been updated, for which fewer rules hold.
+      return validateIngress(object, undefined, object.metadata?.uid === undefined ? undefined : object)
+    case 'NetworkPolicy':
+      return validatePolicyPorts(object)
+    case 'Service':
+      return serviceCauses(object)
+    default:
+      return []
+  }
+}
+
+function serviceCauses(given: ApiObject): readonly Cause[] {
+  const spec = { ...objectAt(given, 'spec') }
+  spec['ports'] = objectsAt(spec, 'ports').map((port) => ({ ...port }))
+  const service = { ...given, spec }
+  setServiceDefaults(service)
+  const first = textAt(spec, 'clusterIP')
+  if (spec['clusterIPs'] === undefined && first !== '') spec['clusterIPs'] = [first]
+  else if (first === '' && textsAt(spec, 'clusterIPs').length > 0) spec['clusterIP'] = textsAt(spec, 'clusterIPs')[0]
+  return [...validateService(service, undefined), ...nodePortCauses(service)]
 }
 
 /** Invalid names, labels and annotation keys, for kinds whose names are DNS names (not those of RBAC). */

@@ -1,8 +1,10 @@
 // Whether an object from a file has the shape of its type: every field that has not, with its path. Never throws.
 // The server words the first misfit as Go's decoder does (`decode-json.ts`); this is for those who read files.
 
+import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
-import { isObject, type Json, type JsonObject, setKey } from './json.ts'
+import { type Decoded, decodeFields, decodeNetworkObject } from './decode-fields.ts'
+import type { Json, JsonObject } from './json.ts'
 import { messageOf } from './message.ts'
 import type { FieldType } from './parse-table.ts'
 
@@ -31,81 +33,35 @@ export interface CheckedShape {
   readonly unknown: readonly UnknownField[]
 }
 
-interface Found {
-  readonly misfits: Misfit[]
-  readonly unknown: UnknownField[]
-}
-
 /**
  * Checks the fields of a type, all the way down.
  *
  * @param typeName - as in the field tables, `core.Service`
  */
 export function checkShape(value: JsonObject, typeName: string): CheckedShape {
-  const found: Found = { misfits: [], unknown: [] }
-  return { object: checkMessage(value, typeName, '', found), ...found }
+  return shapeOf(decodeFields(value, typeName, { messageOf, isAsStored: false }))
 }
 
-/** What every object has beside the fields of its type, also a claim inside a StatefulSet. */
-const typeFields: ReadonlySet<string> = new Set(['apiVersion', 'kind'])
-
-function checkMessage(value: JsonObject, typeName: string, path: string, found: Found): JsonObject {
-  const { byName } = messageOf(typeName)
-  const result: JsonObject = {}
-  for (const [key, item] of Object.entries(value)) {
-    if (item === undefined || item === null) continue
-    const field = byName.get(key)
-    const itemPath = path === '' ? key : `${path}.${key}`
-    setKey(result, key, field === undefined ? item : checkValue(item, field.type, itemPath, found))
-    if (field !== undefined || ((path === '' || typeName === 'core.PersistentVolumeClaim') && typeFields.has(key)))
-      continue
-    const meant = nearestWord(key, [...byName.keys()])
-    found.unknown.push({ path: itemPath, ...(meant === undefined ? {} : { meant }) })
-  }
-  return result
+/** As `checkShape`, but the kinds that the generators read come out as they do there. */
+export function checkStoredShape(value: JsonObject, typeName: string): CheckedShape {
+  const decoded = decodeNetworkObject(value)
+  return decoded === undefined ? checkShape(value, typeName) : shapeOf(decoded)
 }
 
-function checkValue(value: Json, type: FieldType, path: string, found: Found): Json {
-  if (!fits(value, type)) {
-    found.misfits.push({ path, expected: expectedOf(type), found: value })
-    return value
-  }
-  if (type.kind === 'message') return checkMessage(value as JsonObject, type.name, path, found)
-  if (type.kind === 'list') return (value as Json[]).map((item, i) => checkValue(item, type.of, `${path}[${i}]`, found))
-  if (type.kind !== 'map') return value
-  const result: JsonObject = {}
-  for (const [key, item = null] of Object.entries(value as JsonObject)) {
-    const itemPath = `${path}[${JSON.stringify(key)}]`
-    // COMPAT: Go reads a null in a map of texts as an empty text.
-    const isEmptyText = item === null && type.of.kind === 'string'
-    setKey(result, key, isEmptyText ? '' : checkValue(item, type.of, itemPath, found))
-  }
-  return result
-}
-
-function fits(value: Json, type: FieldType): boolean {
-  switch (type.kind) {
-    case 'list':
-      return Array.isArray(value)
-    case 'map':
-    case 'message':
-    case 'Fields':
-      return isObject(value)
-    case 'bool':
-      return typeof value === 'boolean'
-    case 'int':
-    case 'long':
-      return Number.isInteger(value)
-    case 'double':
-      return typeof value === 'number'
-    case 'Quantity':
-      return typeof value === 'string' || typeof value === 'number'
-    case 'IntOrString':
-      return typeof value === 'string' || Number.isInteger(value)
-    case 'Raw':
-      return true
-    default:
-      return typeof value === 'string'
+function shapeOf({ object, misfits, unknown }: Decoded): CheckedShape {
+  return {
+    object,
+    misfits: misfits.map(({ steps, key, type, value }) => ({
+      path: printFieldPath(steps) + (key === undefined ? '' : `[${JSON.stringify(key)}]`),
+      expected: expectedOf(type),
+      found: value,
+    })),
+    unknown: unknown
+      .filter(({ value }) => value !== null)
+      .map(({ steps, name, known }) => {
+        const meant = nearestWord(name, [...known.keys()])
+        return { path: printFieldPath([...steps, name]), ...(meant === undefined ? {} : { meant }) }
+      }),
   }
 }
 

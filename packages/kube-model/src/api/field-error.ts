@@ -44,3 +44,8 @@ export function tooLong(field: string, maxBytes: number): Cause {
 function quoteValue(value: Json | undefined): string {
   return JSON.stringify(value ?? '')
 }
+
+/** The server quotes the whole value, be it a spec of a hundred lines; its end says what is wrong. */
+export function shortened(message: string): string {
+  return message.length > 240 ? `${message.slice(0, 80)}…${message.slice(-120)}` : message
+}

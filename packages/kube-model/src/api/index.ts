@@ -3,8 +3,16 @@
 
 export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } from './api-object.ts'
 export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
-export { type CheckedShape, checkShape, type Misfit, type UnknownField } from './check-shape.ts'
-export { type Cause, duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
+export { type CheckedShape, checkShape, checkStoredShape, type Misfit, type UnknownField } from './check-shape.ts'
+export {
+  type Cause,
+  duplicate,
+  forbiddenField,
+  invalidValue,
+  notSupported,
+  required,
+  shortened,
+} from './field-error.ts'
 export {
   copyJson,
   freezeJson,
@@ -18,8 +26,8 @@ export {
   textAt,
   textsAt,
 } from './json.ts'
-export { type Message, messageOf } from './message.ts'
-export type { Field, FieldType } from './parse-table.ts'
+export { messageOf } from './message.ts'
+export type { Field, FieldType, Message } from './parse-table.ts'
 export { validateConfigMap, validateSecret } from './validate-data.ts'
 export { classAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
 export {
@@ -30,5 +38,6 @@ export {
   validateMeta,
   validateMetaUpdate,
 } from './validate-meta.ts'
+export { validatePolicyPorts } from './validate-policy.ts'
 export { serviceWarnings, setServiceDefaults, validateService, validateServiceStatus } from './validate-service.ts'
 export { setSliceDefaults, specialAddressProblem, validateSlice } from './validate-slice.ts'

@@ -49,6 +49,37 @@ const scalarKinds = [
   'Fields',
 ] as const
 
+/** A type: its fields in the order in which they are printed. */
+export interface Message {
+  /** `core.Service`: group of the table and name of the type. */
+  readonly name: string
+  readonly fields: readonly Field[]
+  readonly byName: ReadonlyMap<string, Field>
+}
+
+/** Finds a type by its name, such as `core.Service`. */
+export type MessageOf = (name: string) => Message
+
+/** The types of some tables, each parsed when first asked for. */
+export function messagesIn(tables: { readonly [group: string]: { readonly [type: string]: string } }): MessageOf {
+  const parsed = new Map<string, Message>()
+  return function messageOf(name: string): Message {
+    const known = parsed.get(name)
+    if (known) return known
+    const dot = name.indexOf('.')
+    const row = tables[name.slice(0, dot)]?.[name.slice(dot + 1)]
+    if (row === undefined) throw new Error(`no field table for type ${name}`)
+    const fields = parseRow(row, name.slice(0, dot)).flatMap((entry) =>
+      'spread' in entry
+        ? messageOf(entry.spread).fields.map((field) => ({ ...field, inlineNumber: entry.number }))
+        : [entry],
+    )
+    const message: Message = { name, fields, byName: new Map(fields.map((field) => [field.name, field])) }
+    parsed.set(name, message)
+    return message
+  }
+}
+
 /** A field, or the name of a type whose fields stand here. */
 export type TableEntry = Field | { readonly spread: string; readonly number: number }
 

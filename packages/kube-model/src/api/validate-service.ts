@@ -12,7 +12,8 @@ import { specialAddressProblem } from './validate-slice.ts'
 const protocols = ['SCTP', 'TCP', 'UDP']
 const types = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const ipRule = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
-const portRule = 'must be between 1 and 65535, inclusive'
+/** What is wrong with a number that is no port. */
+export const portRule = 'must be between 1 and 65535, inclusive'
 
 /** What the server fills in. */
 export function setServiceDefaults(service: ApiObject): void {
@@ -115,12 +116,13 @@ function portCauses(port: JsonObject, path: string, needsName: boolean, names: S
     for (const problem of portNameProblems(target)) causes.push(invalidValue(`${path}.targetPort`, target, problem))
   }
   const appProtocol = textAt(port, 'appProtocol')
-  const appProblem = appProtocol === '' ? undefined : qualifiedNameProblem(appProtocol)
+  const appProblem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
   if (appProblem !== undefined) causes.push(invalidValue(`${path}.appProtocol`, appProtocol, appProblem))
   return causes
 }
 
-function isPort(value: number): boolean {
+/** Whether a number is a port. */
+export function isPort(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= 65535
 }
 

@@ -73,7 +73,7 @@ function portCauses(ports: readonly JsonObject[]): Cause[] {
     }
     // COMPAT: the number of a port is not checked.
     const appProtocol = textAt(port, 'appProtocol')
-    const problem = appProtocol === '' ? undefined : qualifiedNameProblem(appProtocol)
+    const problem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
     if (problem !== undefined) causes.push(invalidValue(`${path}.appProtocol`, appProtocol, problem))
     return causes
   })
@@ -120,13 +120,13 @@ export function specialAddressProblem(address: string): string | undefined {
 
 function hostnameCauses(endpoint: JsonObject, path: string): Cause[] {
   const hostname = textAt(endpoint, 'hostname')
-  const problem = hostname === '' ? undefined : dnsLabelProblem(hostname)
+  const problem = endpoint['hostname'] == null ? undefined : dnsLabelProblem(hostname)
   return problem === undefined ? [] : [invalidValue(`${path}.hostname`, hostname, problem)]
 }
 
 function placeCauses(endpoint: JsonObject, path: string): Cause[] {
   const nodeName = textAt(endpoint, 'nodeName')
-  const problem = nodeName === '' ? undefined : subdomainProblem(nodeName)
+  const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)
   const causes = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]
   const hints = endpoint['hints'] as JsonObject | undefined
   for (const list of ['forZones', 'forNodes']) {

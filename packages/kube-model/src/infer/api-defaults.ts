@@ -3,6 +3,7 @@
 
 import type { EndpointSlice } from '../objects/endpoint-slice.ts'
 import type { KubeObject } from '../objects/meta.ts'
+import { clusterScopedKinds } from '../objects/scope.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 
@@ -15,9 +16,22 @@ export function withApiDefaults(object: KubeObject): KubeObject {
       return sliceDefaults(object)
     case 'Secret':
       return secretDefaults(object)
+    case 'Namespace':
+      return namespaceDefaults(withoutNamespace(object))
     default:
-      return object
+      return clusterScopedKinds.has(object.kind ?? '') ? withoutNamespace(object) : object
   }
+}
+
+/** Charts often give every object a namespace. */
+function withoutNamespace(object: KubeObject): KubeObject {
+  const { namespace, ...metadata } = object.metadata ?? {}
+  return namespace === undefined ? object : { ...object, metadata }
+}
+
+function namespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
+  const labels = { ...metadata?.labels, 'kubernetes.io/metadata.name': metadata?.name ?? '' }
+  return { ...rest, metadata: { ...metadata, labels } }
 }
 
 function serviceDefaults(service: Service): Service {
@@ -27,6 +41,7 @@ function serviceDefaults(service: Service): Service {
     ...withoutZeros(port),
     port: port.port,
     protocol: port.protocol || 'TCP',
+    targetPort: port.targetPort || port.port,
   }))
   const isAddressed = clusterIPs !== undefined && clusterIPs[0] !== 'None' && clusterIPs[0] !== ''
   const families = isAddressed ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
@@ -48,6 +63,7 @@ function serviceDefaults(service: Service): Service {
 function withoutZeros<T extends object>(fields: T): T {
   const isZero = (value: unknown): boolean =>
     value == null || value === '' || value === 0 || (Array.isArray(value) && value.length === 0)
+  if (!Object.values(fields).some(isZero)) return fields
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isZero(value))) as T
 }
 

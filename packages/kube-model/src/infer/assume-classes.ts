@@ -2,7 +2,8 @@
 
 import type { Ingress } from '../objects/ingress.ts'
 import type { IngressClass } from '../objects/ingress-class.ts'
-import type { KubeObject } from '../objects/meta.ts'
+import { creationTimeMs, type KubeObject } from '../objects/meta.ts'
+import { compareObjects } from '../snapshot.ts'
 
 /** The controller's `--ingress-class` and `--controller-class`; the defaults are ingress-nginx's. */
 export interface ClassOptions {
@@ -27,9 +28,10 @@ export function classOf({ metadata, spec }: Ingress): string | undefined {
 
 /** What the DefaultIngressClass admission plugin does to Ingresses that are not yet in a cluster. */
 export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeObject[] {
-  const ingressClassName = classesOf(objects).find(
-    ({ metadata }) => metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true',
-  )?.metadata?.name
+  // Of several, the newest counts, and then the first by name.
+  const ingressClassName = classesOf(objects)
+    .filter(({ metadata }) => metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true')
+    .sort((a, b) => (creationTimeMs(b) ?? 0) - (creationTimeMs(a) ?? 0) || compareObjects(a, b))[0]?.metadata?.name
   if (ingressClassName === undefined) return objects
   return objects.map((object: Ingress) =>
     object.kind === 'Ingress' && classOf(object) === undefined && object.metadata?.uid === undefined

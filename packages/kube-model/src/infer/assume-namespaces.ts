@@ -4,8 +4,11 @@ import type { KubeObject } from '../objects/meta.ts'
 
 /** The missing Namespaces, by name. */
 export function assumeNamespaces(objects: readonly KubeObject[]): readonly KubeObject[] {
-  const declared = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata?.name))
-  const used = new Set(objects.flatMap(({ metadata }) => metadata?.namespace ?? []))
+  const [declared, used] = [new Set<string | undefined>(), new Set<string>()]
+  for (const { kind, metadata } of objects) {
+    if (kind === 'Namespace') declared.add(metadata?.name)
+    if (metadata?.namespace !== undefined) used.add(metadata.namespace)
+  }
   return [...used]
     .filter((name) => !declared.has(name))
     .sort()

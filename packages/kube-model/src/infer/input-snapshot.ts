@@ -1,11 +1,12 @@
 // Objects as they were read → what the generators see: defaults that an API server would fill in, and what manifests
 // of a repository leave to the cluster. Pure: the commands and the browser page see the same.
 
-import { type AnyObject, type KubeObject, keyOf } from '../objects/meta.ts'
+import { identityOf } from '../api-groups.ts'
+import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import type { Problem } from '../problem.ts'
 import { receivedObjects } from '../received.ts'
-import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
+import { type ClusterSnapshot, isNamesake, snapshotOf } from '../snapshot.ts'
 import { withApiDefaults } from './api-defaults.ts'
 import type { ClassOptions } from './assume-classes.ts'
 import { assumeObjects } from './assume-objects.ts'
@@ -31,14 +32,14 @@ export function manifestObjects(objects: readonly AnyObject[], options: ClassOpt
   return assumeObjects(appliedObjects(objects), options).objects
 }
 
-/** The objects with their defaults, each once: the last one wins. A Service of another group, as Knative's, is dropped. */
+/** The objects with their defaults, each once: the last one wins. The likes of a Knative Service are dropped. */
 export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObject[] {
   return withDefaults(receivedObjects(objects).objects)
 }
 
 function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
   const complete = objects
-    .filter(({ kind, apiVersion }) => kind !== 'Service' || !apiVersion?.includes('/'))
+    .filter((object) => !isNamesake(object) && (object.kind !== 'Service' || !object.apiVersion?.includes('/')))
     .map((object) => withApiDefaults(withDefaultNamespace(object)))
-  return [...new Map(complete.map((object) => [`${object.kind} ${keyOf(object)}`, object])).values()]
+  return [...new Map(complete.map((object) => [identityOf(object), object])).values()]
 }

@@ -1,53 +1,71 @@
-// Protections that an object names, but that would have no effect: those without a value, and those in the wrong place.
+// Protections that an object names where they have no effect. Every part that an API server would reject is searched, at
+// any depth. What it accepts is taken at its word, so a copy in an annotation or in `managedFields` is no mistake.
 
-import type { ConfigMap } from '../objects/config-map.ts'
-import type { KubeObject } from '../objects/meta.ts'
-import type { Problem } from '../problem.ts'
-import { rejection } from './object-types.ts'
+import type { Decoded } from '../api/decode-fields.ts'
+import { type JsonObject, objectAt } from '../api/json.ts'
+import type { FieldPath } from '../decode/document.ts'
+import { isLabelKey, isLabelValue } from '../labels.ts'
+import { nearestWord } from '../nearest-word.ts'
+import type { Fault } from './object-faults.ts'
 
-/** Whether an annotation, a ConfigMap key or a field of a Service restricts access. */
-export type IsProtection = (key: string) => boolean
-
-const homeByKind = new Map([
-  ['Ingress', 'metadata.annotations'],
-  ['ConfigMap', 'data'],
-  ['Service', 'spec'],
-])
-
-/** Where a wrong indentation, or a wrong heading above it, leaves a key. */
-const places = ['', 'metadata', 'metadata.labels', 'spec']
-
-/** An error for each protection whose value is `null`, which would otherwise count as its absence. */
-export function nullProtections(object: ConfigMap, isProtection: IsProtection): readonly Problem[] {
-  const maps = { 'metadata.annotations': object.metadata?.annotations, data: object.data }
-  return Object.entries(maps).flatMap(([path, map]) =>
-    Object.entries(map ?? {})
-      .filter(([key, value]) => value === null && isProtection(key))
-      .map(([key]) => rejection(object, `${path}.${key}`, 'expected string, got null')),
-  )
+interface Part {
+  readonly steps: FieldPath
+  readonly value: unknown
 }
 
-/** An error for each protection that stands only where nothing reads it. */
-export function misplacedProtections(object: KubeObject, isProtection: IsProtection): readonly Problem[] {
-  const home = homeByKind.get(object.kind ?? '')
-  if (home === undefined) return []
-  const inPlace = keysAt(object, home)
-  return places.flatMap((place) =>
-    keysAt(object, place)
-      .filter((key) => !inPlace.includes(key) && isProtection(key))
-      .map((key) => ({
-        ...rejection(object, place === '' ? key : `${place}.${key}`, `expected it under ${home}`),
-        fallback: 'this object is skipped',
-      })),
-  )
+/**
+ * A fault for each protection that is misplaced or misspelt, and does not also stand in its place.
+ *
+ * @param home - the mapping in which the `keys` restrict access, such as `['spec']`
+ */
+export function lostProtections(decoded: Decoded, home: readonly string[], keys: readonly string[]): readonly Fault[] {
+  const inPlace = mappingAt(decoded.object, home)
+  const faults: Fault[] = []
+  const open = rejectedParts(decoded, home)
+  const seen = new Set<unknown>()
+  for (const { steps, value } of open) {
+    // A mapping may have become lines of text, or a list of names and values.
+    const words = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
+    const key = words
+      .map((word) => nearestWord(word.trim(), keys, word.length > 12 ? 2 : 0))
+      .find((one) => one !== undefined && !inPlace[one])
+    const isAtHome = steps.slice(0, -1).join() === home.join()
+    const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
+    if (key !== undefined && !isEmpty) {
+      if (!isAtHome) faults.push({ steps, message: `expected it under ${home.join('.')}` })
+      else if (key !== steps.at(-1)) faults.push({ steps, message: `unknown field, did you mean ${key}?` })
+    } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
+      seen.add(value)
+      for (const [name, part] of Object.entries(value))
+        open.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: part })
+    }
+  }
+  return faults
 }
 
-function keysAt(object: KubeObject, path: string): readonly string[] {
-  let value: unknown = object
-  for (const name of path === '' ? [] : path.split('.')) value = isObject(value) ? Reflect.get(value, name) : undefined
-  return isObject(value) ? Object.keys(value) : []
+/** The path in a message is cut here. */
+const maxSteps = 20
+
+const labelMaps = [
+  ['metadata', 'labels'],
+  ['spec', 'selector'],
+]
+const textMaps = [['metadata', 'annotations'], ['data']]
+
+function rejectedParts({ object, unknown, misfits }: Decoded, home: readonly string[]): Part[] {
+  const parts: Part[] = []
+  for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
+  for (const { steps, key, value } of misfits)
+    if ((typeof value !== 'number' && typeof value !== 'boolean') || steps.join() !== home.join())
+      parts.push({ steps: key === undefined ? steps : [...steps, key], value })
+  for (const path of [...labelMaps, ...textMaps])
+    for (const [key, value] of Object.entries(mappingAt(object, path))) {
+      const isValid = isLabelKey(key.toLowerCase()) && (textMaps.includes(path) || isLabelValue(String(value)))
+      if (!isValid && typeof value === 'string') parts.push({ steps: [...path, key], value: null })
+    }
+  return parts
 }
 
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
+function mappingAt(object: JsonObject, path: readonly string[]): JsonObject {
+  return path.reduce(objectAt, object)
 }

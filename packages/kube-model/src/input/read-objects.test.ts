@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseManifests } from '../manifest.ts'
+import { snapshotOf } from '../snapshot.ts'
 import { readObjects } from './read-objects.ts'
 
 const item = { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
@@ -13,12 +14,13 @@ it.each([
   ["kubectl's List", { apiVersion: 'v1', kind: 'List', items: [web] }],
   ["the items of client-node's list", [Object.assign(new V1Service(), item)]],
   ['text', JSON.stringify(web)],
+  ['bytes', Buffer.from(JSON.stringify(web))],
   ['parsed manifests', parseManifests(JSON.stringify(web), 'web.json')],
 ])('reads %s, with defaults and no assumed address', (_, source) => {
   const { objects, problems } = readObjects(source)
   expect(problems).toEqual([])
   expect(objects).toMatchObject([{ kind: 'Service', metadata: { namespace: 'default' } }])
-  expect(objects[0].spec).toEqual({ type: 'ClusterIP', ports: [{ port: 80, protocol: 'TCP' }] })
+  expect(objects[0].spec).toEqual({ type: 'ClusterIP', ports: [{ port: 80, protocol: 'TCP', targetPort: 80 }] })
 })
 
 it.each([
@@ -126,7 +128,7 @@ it.each([
   ['loadbalancerSourceRange', 'loadBalancerSourceRanges'],
   ['port', 'ports'],
 ])('warns of the field %s, and keeps the object', (key, meant) => {
-  expect(readObjects(withSpec('Service', { [key]: [], selector: {}, posts1: [] }))).toMatchObject({
+  expect(readObjects(withSpec('Service', { [key]: [], selector: {} }))).toMatchObject({
     objects: [{ kind: 'Service' }],
     problems: [
       { code: 'MODEL_FIELD_UNKNOWN', severity: 'warning', path: 'spec', message: expect.stringContaining(`${meant}?`) },
@@ -142,12 +144,10 @@ it('does not fall back to an earlier version of an object, which may lack its pr
   expect(readObjects([web, { ...broken, metadata: { name: 'web', namespace: 'shop' } }]).objects).toHaveLength(1)
 })
 
-it('takes null for an absent value, except in a protection', () => {
-  const configMap = (key) => ({ kind: 'ConfigMap', metadata: { name: key }, data: { [key]: null, open: 'a' } })
-  const annotated = { kind: 'Ingress', metadata: { name: 'a', annotations: { guard: null } } }
-  const { problems } = readObjects([configMap('guard'), configMap('other'), annotated], {}, (key) => key === 'guard')
-  expect(problems.map(({ path }) => path)).toEqual(['data.guard', 'metadata.annotations.guard'])
-  expect(readObjects(annotated).problems).toEqual([])
+it('takes null in a map for an empty text, and undefined for no entry', () => {
+  const configMap = { kind: 'ConfigMap', metadata: { name: 'a' }, data: { blank: null, unset: undefined } }
+  expect(readObjects(configMap).objects[0].data).toStrictEqual({ blank: '' })
+  expect([...snapshotOf([configMap]).configMaps][0].data).toStrictEqual({ blank: '' })
 })
 
 it.each([
@@ -164,7 +164,48 @@ it('says which of several texts is broken', () => {
   expect(problems).toMatchObject([{ position: { file: 'manifests #2' } }])
 })
 
-it('takes a key that also stands in its place for a copy, and not for a lost protection', () => {
-  const both = { ...web, metadata: { name: 'web', labels: { guard: 'a' } }, spec: { ...item.spec, guard: 'a' } }
-  expect(readObjects(both, {}, (key) => key === 'guard').problems).toEqual([])
+it.each([
+  ['networking.internal.knative.dev/v1alpha1', true],
+  ['networking.gke.io/v1', true],
+  ['networking.x-k8s.io/v1', true],
+  ['networking.ks8.io/v1', false],
+  ['networking.io/v1', false],
+  ['extensions/v1', false],
+])('takes %s for another group: %s', (apiVersion, isOther) => {
+  const { others, invalid } = readObjects({ ...withSpec('Ingress', { defaultBackend: backend }), apiVersion })
+  expect([others.length, invalid.map(({ path }) => path)]).toEqual(isOther ? [1, []] : [0, ['apiVersion']])
+})
+
+it('gives the line of a wrong type', () => {
+  const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: b\n  c.d: 5'
+  expect(readObjects(text).problems).toMatchObject([{ position: { line: 6 } }])
+})
+
+it('names an unknown field, unless the object comes from a cluster', () => {
+  expect(readObjects({ ...web, newer: 1 })).toMatchObject({ objects: [{}], problems: [{ severity: 'warning' }] })
+  expect(readObjects({ ...web, newer: 1, metadata: { name: 'web', uid: '1' } }).problems).toEqual([])
+})
+
+it.each(['Service', 'Pod'])('skips a %s that contains itself, and reads a deep one', (kind) => {
+  const cyclic = { ...web, kind }
+  cyclic.parents = [cyclic, cyclic]
+  expect(readObjects(cyclic).problems).toMatchObject([{ message: expect.stringContaining('contains itself') }])
+  const deep = Array(9000)
+    .fill()
+    .reduce((inner) => ({ inner }), {})
+  expect(readObjects({ ...web, kind, deep }).objects).toHaveLength(1)
+})
+
+it('stores an IngressClass without a namespace, a Namespace with its label, and a name for a generateName', () => {
+  const metadata = { name: 'a', namespace: 'shop' }
+  const given = [
+    { kind: 'IngressClass', metadata },
+    { kind: 'Namespace', metadata },
+    { ...web, metadata: { generateName: 'a-' } },
+  ]
+  expect(readObjects(given).objects.map((one) => one.metadata)).toEqual([
+    { name: 'a' },
+    { name: 'a', labels: { 'kubernetes.io/metadata.name': 'a' } },
+    { name: expect.stringMatching(/^a-\w+$/), generateName: 'a-', namespace: 'default' },
+  ])
 })

@@ -1,116 +1,114 @@
 // The input of `generateRules`, `generateNginx` and `createResolver`. Their output carries real traffic, so no address
 // or endpoint is assumed, except for a preview.
 
+import { parseFieldPath } from '../decode/field-path.ts'
+import { groupBy } from '../group-by.ts'
 import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
-import { appliedObjects } from '../infer/input-snapshot.ts'
-import { parseManifests } from '../manifest.ts'
-import type { AnyObject, KubeObject } from '../objects/meta.ts'
+import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
-import { receivedObjects } from '../received.ts'
-import { type IsProtection, misplacedProtections, nullProtections } from './lost-protections.ts'
 import type { ObjectSource } from './object-source.ts'
-import { typeProblems } from './object-types.ts'
+import { type FindProtections, type Reading, readItem, type Unread } from './read-item.ts'
+import { type Item, isSameItem, type ParsedText, sourceItems } from './source-items.ts'
 
+export type { Decoded } from '../api/decode-fields.ts'
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
-
-/** An object, or the text of a document, that could not be read. It may have been a protection. */
-export interface Unread {
-  readonly source: KubeObject | string
-  readonly problem: Problem
-  /** It has a protection outside the field in which one is looked for. */
-  readonly hasMisplacedProtection?: boolean
-}
+export { changedObjects, indexObjects } from './index-objects.ts'
+export { lostProtections } from './lost-protections.ts'
+export { type Fault, meantField } from './object-faults.ts'
+export type { FindProtections, Protections, Unread } from './read-item.ts'
 
 /** What `readObjects` found. */
 export interface ReadObjects {
   readonly objects: readonly KubeObject[]
+  /** The custom resources that are named like a built-in kind. */
+  readonly others: readonly KubeObject[]
   readonly unread: readonly Unread[]
   /** Includes those of `unread`. */
   readonly problems: readonly Problem[]
-}
-
-interface Findings {
-  readonly unread: Unread[]
-  readonly problems: Problem[]
-  /** How many texts have been read. */
-  texts: number
+  /** Why an API server would reject objects that are used. `completeProblems` adds them. */
+  readonly invalid: readonly Problem[]
+  readonly readings: readonly Reading[]
+  readonly texts: readonly ParsedText[]
 }
 
 /**
- * The objects with the API server's defaults, and an error for each one that it could not decode. The last version of an
- * object counts, also if it cannot be read: an earlier one may lack its protection.
+ * The objects as an API server would store them, and an error for each one that is unusable. The last version of an object
+ * counts, also if it cannot be read: an earlier one may lack its protection.
  *
- * @param isProtection - a key that restricts access is an error if it is `null` or in the wrong place
+ * @param before - a result for the same `findProtections`; the objects that it has by identity are not read again
  */
 export function readObjects(
   source: ObjectSource,
   options: ClassOptions & { readonly isPreview?: boolean } = {},
-  isProtection: IsProtection = () => false,
+  findProtections?: FindProtections,
+  before?: ReadObjects,
 ): ReadObjects {
-  const findings: Findings = { unread: [], problems: [], texts: 0 }
-  const valid = new Map<string, KubeObject>()
-  for (const [at, item] of [...flatten(source, findings)].entries()) {
-    const received = receivedObjects([item], at)
-    const object = received.objects[0]
-    const misplaced = misplacedProtections(item, isProtection)
-    const problems =
-      object === undefined
-        ? received.problems
-        : [...misplaced, ...nullProtections(item, isProtection), ...typeProblems(object)]
-    findings.problems.push(...problems)
-    const problem = problems.find(({ severity }) => severity === 'error')
-    const identity = identityOf(object ?? item)
-    if (problem === undefined) valid.set(identity, object ?? item)
-    else {
-      valid.delete(identity)
-      findings.unread.push({ source: item, problem, ...(misplaced.length > 0 && { hasMisplacedProtection: true }) })
+  const { items, texts, problems } = sourceItems(source, before?.texts)
+  const readings = readItems(items, before?.readings ?? [], findProtections)
+  const latest = new Map<string, Reading>()
+  const invalid: Problem[] = []
+  const skipped: Reading[] = []
+  for (const reading of readings) {
+    if (reading.problems.length + reading.invalid.length > 0) {
+      for (const problem of reading.problems) problems.push(problem)
+      for (const problem of reading.invalid) invalid.push(problem)
+      // As in a cluster, a version that is rejected does not take away the protection of the one before it.
+      const isRejected = reading.invalid.length > 0 || reading.problems.some(({ code }) => code.startsWith('MODEL_'))
+      if (isRejected && !reading.isProtected && latest.get(reading.identity)?.isProtected) continue
+      if (reading.unread !== undefined) skipped.push(reading)
     }
+    latest.set(reading.identity, reading)
   }
-  const objects = appliedObjects([...valid.values()])
+  const [objects, others]: [KubeObject[], KubeObject[]] = [[], []]
+  for (const { object, isOtherGroup } of latest.values())
+    if (object !== undefined) (isOtherGroup ? others : objects).push(object)
+  const unread = [
+    ...texts.flatMap(({ broken }) => broken),
+    ...skipped.flatMap(({ identity, unread }) => (latest.get(identity)?.object ? [] : (unread ?? []))),
+  ]
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
-  const unread = findings.unread.filter(({ source }) => typeof source === 'string' || !valid.has(identityOf(source)))
-  return { objects: complete.objects, unread, problems: [...findings.problems, ...complete.problems] }
+  return {
+    objects: complete.objects,
+    others,
+    unread,
+    problems: [...problems, ...complete.problems],
+    invalid,
+    readings,
+    texts,
+  }
 }
 
-function identityOf({ apiVersion, kind, metadata }: KubeObject): string {
-  // Knative has a kind Service too.
-  const isOtherService = kind === 'Service' && String(apiVersion).includes('/')
-  return JSON.stringify([kind, isOtherService, metadata?.namespace ?? 'default', metadata?.name])
+function readItems(items: readonly Item[], known: readonly Reading[], findProtections?: FindProtections): Reading[] {
+  const moved = new Map<unknown, Reading>()
+  known.forEach((reading, at) => {
+    // An object without a kind is named by its place.
+    if (reading.item.given !== items[at]?.given && reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT')
+      moved.set(reading.item.given, reading)
+  })
+  return items.map((item, at) => {
+    const earlier = known[at]?.item.given === item.given ? known[at] : moved.get(item.given)
+    return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, findProtections)
+  })
 }
 
-function* flatten(source: ObjectSource, findings: Findings): Iterable<AnyObject> {
-  if (typeof source === 'string') {
-    findings.texts++
-    const parsed = parseManifests(source, findings.texts === 1 ? 'manifests' : `manifests #${findings.texts}`)
-    for (const problem of parsed.problems)
-      findings.unread.push({ source: documentAt(source, problem.position?.line ?? 1), problem })
-    yield* flatten(parsed, findings)
-  } else if (typeof source !== 'object' || source === null) yield {}
-  else if (Symbol.iterator in source) for (const part of source) yield* flatten(part, findings)
-  else if (isParsed(source)) {
-    findings.problems.push(...source.problems)
-    yield* source.objects
-  } else if ('items' in source && Array.isArray(source.items)) {
-    for (const item of source.items) yield withTypeOfList(item ?? {}, source)
-  } else yield source
-}
-
-/** The YAML document that holds a line, counted from 1. */
-function documentAt(text: string, line: number): string {
-  const lines = text.split('\n')
-  const start = lines.findLastIndex((one, at) => at < line && one.startsWith('---'))
-  const end = lines.findIndex((one, at) => at >= line && one.startsWith('---'))
-  return lines.slice(start + 1, end === -1 ? undefined : end).join('\n')
-}
-
-function isParsed(source: object): source is Extract<ObjectSource, { readonly problems: readonly Problem[] }> {
-  return 'objects' in source && 'problems' in source && [source.objects, source.problems].every(Array.isArray)
-}
-
-/** The items of a ServiceList do not repeat their type. */
-function withTypeOfList(item: AnyObject, { apiVersion, kind: listKind }: KubeObject): AnyObject {
-  const kind = listKind?.replace(/List$/, '')
-  return item.kind || !kind ? item : { ...item, kind, ...(apiVersion && { apiVersion }) }
+/** The problems of a call, then the invalid values that none of them names. Those of objects in a text get their line. */
+export function completeProblems({ invalid, readings }: ReadObjects, found: readonly Problem[]): readonly Problem[] {
+  const byObject = groupBy(invalid.length === 0 ? [] : found, ({ object }) => printRef(object))
+  const isNamed = ({ object, path }: Problem): boolean =>
+    (byObject.get(printRef(object)) ?? []).some(
+      (other) =>
+        other.severity === 'error' || (other.path !== '' && path.toLowerCase().startsWith(other.path.toLowerCase())),
+    )
+  const problems = [...found, ...invalid.filter((problem) => !isNamed(problem))]
+  if (problems.length === 0) return problems
+  const places = new Map<string, Item['positionOf']>()
+  for (const { object, item, isOtherGroup } of readings)
+    if (object !== undefined && !isOtherGroup && (item.positionOf !== undefined || places.size > 0))
+      places.set(printRef(refOf(object)), item.positionOf)
+  return problems.map((problem) => {
+    const position = problem.position ?? places.get(printRef(problem.object))?.(parseFieldPath(problem.path))
+    return position === undefined ? problem : { ...problem, position }
+  })
 }

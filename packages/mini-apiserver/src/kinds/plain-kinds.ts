@@ -1,6 +1,6 @@
 // Kinds without rules of their own: kept and shown so that manifests made for a whole cluster load unchanged.
 
-import { pathSegmentProblem } from '@kubewire/kube-model/internal/api'
+import { pathSegmentProblem, validatePolicyPorts } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
 
 const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
@@ -74,6 +74,7 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'networkpolicies',
     shortNames: ['netpol'],
     type: 'networking.NetworkPolicy',
+    rules: { validate: validatePolicyPorts },
     hasGeneration: true,
   }),
   defineKind({

@@ -9,6 +9,7 @@ import {
   type Problem,
   printRef,
 } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { type Claimant, ingressClaimant } from '../read/claims/claims.ts'
 import { recordedOwners } from '../read/claims/owner-record.ts'
 import { decideAliases, decideOwnership } from '../read/claims/ownership.ts'
@@ -115,7 +116,7 @@ function joinClaimants(
 function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): Base {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
-  return translateBase(snapshot, { ...defaultExtendedOptions, ...options }, data)
+  return translateBase(snapshot, { ...defaultExtendedOptions, ...definedOptions(options) }, data)
 }
 
 function ownIngresses({ snapshot, options }: Base['context']): {

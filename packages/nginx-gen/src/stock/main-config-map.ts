@@ -2,6 +2,7 @@
 // about access cannot be used, every request gets 503. A controller would keep its last good version; here there is none.
 
 import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
+import { isAccessRule } from '@kubewire/kube-model/internal'
 import type { ReadObjects } from '@kubewire/kube-model/internal/input'
 import { parseSettings, settingOf } from '../read/config-map/parse.ts'
 import { entriesOf, isMapping, scalarText } from './unread-values.ts'
@@ -36,7 +37,7 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
   const object = { kind: 'ConfigMap', namespace, name: name ?? 'unnamed' }
   const isNamed = (one: ConfigMap): boolean =>
-    one.kind === 'ConfigMap' && one.metadata?.name === name && (one.metadata?.namespace ?? 'default') === namespace
+    one.kind === 'ConfigMap' && one.metadata?.name === name && (one.metadata?.namespace || 'default') === namespace
   if (name === undefined)
     return missing(object, `expected namespace/name as the option configMap, got ${quoteFound(reference)}`)
 
@@ -46,9 +47,12 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
   if (unread === undefined) return missing(object, 'the option configMap names it, but it is not among the objects')
 
   const { data } = unread.source as ConfigMap
-  const entries = entriesOf(data).map(([key, value]) => [key, scalarText(value)] as const)
+  const entries = entriesOf(data)
+    .filter(([key, value]) => value !== undefined || isAccessRule(key))
+    .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
   const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
-  if (!isMapping(data) || hasUnreadProtection || unread.hasMisplacedProtection) return closed(object, [unread.problem])
+  if (!isMapping(data) || hasUnreadProtection || unread.protections?.misplaced.length)
+    return closed(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
   return checked(object, { data: readable }, [{ ...unread.problem, fallback }])
@@ -59,7 +63,20 @@ function checked(object: ObjectRef, { data }: ConfigMap, problems: readonly Prob
     ({ code, path }) => code === 'NGX_SETTING_VALUE' && openingKeys.some((key) => path === `data["${key}"]`),
   )
   if (opening.length > 0) return closed(object, [...problems, ...opening])
-  return { configMap: configMapOf(object, data ?? {}), problems }
+  const blank = Object.entries(data ?? {})
+    .filter(([key, text]) => isAccessRule(key) && decidesAccess(key) && text.trim() === '')
+    .map(
+      ([key]): Problem => ({
+        code: 'NGX_SETTING_VALUE',
+        severity: 'warning',
+        object,
+        path: `data["${key}"]`,
+        message: 'the value is blank',
+        fallback: 'it keeps nobody out',
+        effect: 'ignored',
+      }),
+    )
+  return { configMap: configMapOf(object, data ?? {}), problems: [...problems, ...blank] }
 }
 
 function missing(object: ObjectRef, message: string): MainConfigMap {

@@ -55,8 +55,8 @@ describe('an Ingress that cannot be used', () => {
   it.each([
     ['an unquoted annotation', admin(unquoted), pathDenied],
     ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
-    ['an empty protection under its other name', admin({ 'whitelist-source-range': null }), pathDenied],
-    ['an empty protection', admin({ 'auth-url': null }), pathDenied],
+    ['an allow list that is undefined', admin({ 'whitelist-source-range': undefined }), pathDenied],
+    ['a login that is undefined', admin({ 'auth-url': undefined }), pathDenied],
     ['a protection beside its annotations', withMetadata({ annotations: null, ...misplaced }), hostClosed],
     ['a protection among its labels', withMetadata({ annotations: {}, labels: misplaced }), hostClosed],
     ['a removed API', { ...admin(), apiVersion: 'extensions/v1beta1' }, pathDenied],
@@ -69,7 +69,21 @@ describe('an Ingress that cannot be used', () => {
     ['a URL as host', withRule(rule('https://a.test/\n', '/admin')), pathDenied],
     ['a path without a backend', withRule({ host: 'a.test', http: { paths: [{ path: '/admin' }] } }), pathDenied],
     ['an unknown class', admin(office, { ingressClassName: 'ngnix' }), pathDenied],
-    ['no class', admin(office, { ingressClassName: undefined }), pathDenied],
+    ['an empty class', admin(office, { ingressClassName: '' }), pathDenied],
+    [
+      'a misspelt field for its class',
+      admin(office, { ingressClassName: undefined, ingressClassname: 'nginx' }),
+      pathDenied,
+    ],
+    ['annotations at the top', { ...admin({}), annotations: misplaced }, hostClosed],
+    [
+      'annotations in a rule',
+      admin({}, { rules: [{ ...rule('a.test', '/admin'), annotations: misplaced }] }),
+      hostClosed,
+    ],
+    ['a space in the name of a protection', admin({ 'auth-url ': 'http://10.0.0.1/' }), hostClosed],
+    ['hosts in place of host', withRule({ ...rule(undefined, '/admin'), hosts: ['a.test'] }), hostClosed],
+    ['a path that no request has', withRule(rule('a.test', '//admin')), hostClosed],
     ['a class that is no string', admin(office, { ingressClassName: 5 }), pathDenied],
     ['a host that cannot be told', withRule(rule(5, '/admin')), '503 200 503 200'],
     ['a path without its slash', withRule(rule('a.test', 'admin')), hostClosed],
@@ -110,22 +124,31 @@ describe('an Ingress that cannot be used', () => {
 
   it.each([
     ['has no access rules', admin({ 'ssl-redirect': false })],
+    ...['nginx2', 'nginx-internal', undefined].map((name) => [
+      `has the class ${name}`,
+      admin(office, { ingressClassName: name }),
+    ]),
+    ['is broken, and of another class', admin(unquoted, { ingressClassName: 'alb' })],
+    [
+      'is of another group',
+      { ...withMetadata({ name: 'open' }), apiVersion: 'networking.internal.knative.dev/v1alpha1' },
+    ],
     ['is a canary', admin({ ...office, canary: true })],
     ['belongs to another controller', [admin(unquoted, { ingressClassName: 'b' }), ingressClass('b', 'example.org/b')]],
     [
       'may be the internal twin of a served one',
-      admin(office, { ingressClassName: 'b', rules: [rule('a.test', '/')] }),
+      admin(office, { ingressClassName: 'ngnix', rules: [rule('a.test', '/')] }),
     ],
     [
       'may belong to another controller, as does its host',
-      admin(office, { ingressClassName: 'b', rules: [rule('d.test', '/')] }),
+      admin(office, { ingressClassName: 'ngnix', rules: [rule('d.test', '/')] }),
     ],
     ['is a broken document of another kind', 'kind: Role\nrules: [\nhost: a.test'],
     ['is a broken document that only mentions one', 'kind: Ingress\nhost: a.test\na: ['],
     ['is another kind with rules', { ...admin(), kind: 'Secret', data: 5 }],
     [
       'is a twin that would win its path',
-      site('shop/twin', office, { ingressClassName: 'b', rules: [rule('a.test', '/')] }),
+      site('shop/twin', office, { ingressClassName: 'ngnix', rules: [rule('a.test', '/')] }),
     ],
     [
       'has no access rules, and a path that cannot be read',
@@ -142,7 +165,7 @@ describe('an Ingress that cannot be used', () => {
     ['', '503 503 200 200'],
     ['*.example', '404 404 200 200'],
   ])('of an unknown class is not replaced by the host %s', (openHost, statuses) => {
-    expect(generate(admin(office, { ingressClassName: 'b' }), {}, openHost).statuses).toBe(statuses)
+    expect(generate(admin(office, { ingressClassName: 'ngnix' }), {}, openHost).statuses).toBe(statuses)
   })
 
   it.each([
@@ -161,12 +184,12 @@ describe('an Ingress that cannot be used', () => {
 
   it('of an unknown class is denied a path that only another host has', () => {
     const other = site('blog/more', {}, { rules: [rule('c.test', '/admin'), { host: 'a.test' }] })
-    expect(generate([admin(office, { ingressClassName: 'b' }), other]).statuses).toBe(pathDenied)
+    expect(generate([admin(office, { ingressClassName: 'ngnix' }), other]).statuses).toBe(pathDenied)
   })
 
   it('of an unknown class is not replaced by a default backend', () => {
     const rest = site('blog/rest', {}, { defaultBackend: backend })
-    const unknown = admin(office, { ingressClassName: 'b', rules: [rule('d.test', '/admin')] })
+    const unknown = admin(office, { ingressClassName: 'ngnix', rules: [rule('d.test', '/admin')] })
     expect(generate([unknown, rest]).statusOf('d.test', '/admin')).toBe(503)
   })
 
@@ -244,7 +267,7 @@ describe('the main ConfigMap', () => {
   it.each([
     'text',
     { 'whitelist-source-range': ['10.0.0.0/8'] },
-    { 'whitelist-source-range': null },
+    { 'whitelist-source-range': undefined },
     { 'use-proxy-protocol': {}, 'use-gzip': 'true' },
     { 'block-cidrs': '10.0.0.0/8,192.0.2.1/33' },
     { 'denylist-source-range': '10.0.0.0/8,192.0.2.1/33' },
@@ -320,6 +343,7 @@ it('says nothing of what other programs read', () => {
   const annotations = {
     ...admin().metadata.annotations,
     'b.org/whitelist-source-range': 'a',
+    'alb.ingress.kubernetes.io/auth-type': 'oidc',
     'b.org/app-root': 'a',
     'b.org/c': null,
   }
@@ -354,3 +378,46 @@ it.each([{ 'auth-secret': 'users' }, { 'auth-secret': 'users', 'auth-type': '' }
     expect(generate([admin(annotations)]).problems).toMatchObject([{ fallback: 'it asks nobody to log in' }])
   },
 )
+
+it.each([
+  ['a blank annotation', admin({ ...office, 'limit-rps': null, 'proxy-body-size': undefined })],
+  ['a label like a setting', withMetadata({ labels: { 'enable-modsecurity': 'true' } })],
+  ['a field of a newer Kubernetes', admin(office, { newer: { host: 'b.test' } })],
+  ['a copy of its annotations', { ...admin(), annotations: admin().metadata.annotations }],
+  [
+    'a former login in managedFields',
+    withMetadata({ managedFields: [{ fieldsV1: { [`f:${prefix}/auth-url`]: {} } }] }),
+  ],
+  ['no pathType', withRule(rule('a.test', '/admin', null))],
+  ['a later version that is rejected', [admin(), admin({ 'ssl-redirect': false })]],
+])('serves an Ingress with %s, with its allow list', (_, object) => {
+  const settings = main({ 'http-snippet': null, 'block-cidrs': null, 'server-snippet': undefined })
+  expect(generate([object, settings], { configMap: 'edge/main' }).statuses).toBe('403 200 200 200')
+})
+
+it.each([
+  [admin({ 'whitelist-source-range': null }), main({})],
+  [admin({ 'auth-url': null }), main({})],
+  [admin({ 'auth-type': ' ' }), main({})],
+  [admin(office, { ingressClassName: null }), main({})],
+  [[], main({ 'whitelist-source-range': null })],
+  [[], main({ 'global-auth-url': '' })],
+])('admits as a cluster does, with a warning, in case %#', (...objects) => {
+  expect(generate(objects, { configMap: 'edge/main' })).toMatchObject({
+    statuses: '200 200 200 200',
+    problems: [{ severity: 'warning' }],
+  })
+})
+
+it.each([
+  ['nginx-b', 200],
+  ['ngix-a', 503],
+])('with the class nginx-a, a protected Ingress of %s leaves %i', (ingressClassName, status) => {
+  const objects = [ingressClass('nginx', 'k8s.io/ingress-nginx'), admin(office, { ingressClassName })]
+  expect(generate(objects, { ingressClass: 'nginx-a' }).statusOf('a.test', '/admin')).toBe(status)
+})
+
+it('gives the line of an invalid annotation in a text', () => {
+  const text = JSON.stringify(admin({ 'proxy-body-size': 'big' }), null, 1)
+  expect(text.split('\n')[generate(text).problems[0].position.line - 1]).toContain('proxy-body-size')
+})

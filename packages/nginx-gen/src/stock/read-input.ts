@@ -6,61 +6,55 @@ import {
   type Ingress,
   type KubeObject,
   keyOf,
-  type ObjectSource,
   type Problem,
   printRef,
   refOf,
-  snapshotOf,
 } from '@kubewire/kube-model'
 import { assumeClasses } from '@kubewire/kube-model/infer'
-import { readObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
+import { indexObjects, type ReadObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
 import { leftOutProblems } from '../generate/left-out.ts'
-import { annotations } from '../read/annotations/registry.ts'
 import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
-import { decidesAccess, mainConfigMap } from './main-config-map.ts'
+import { mainConfigMap } from './main-config-map.ts'
 import { standIns } from './stand-ins.ts'
 
 /** What is translated. */
 export interface StockInput {
-  /** The objects that could be read. */
-  readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
   readonly flags: Partial<ControllerOptions>
   readonly problems: readonly Problem[]
 }
 
-/** Reads the objects, and puts a denial in the place of each protection that cannot be read. */
-export function readInput(
-  source: ObjectSource,
-  given: Partial<ControllerOptions> & { readonly isPreview?: boolean },
-): StockInput {
-  const prefix = given.annotationsPrefix ?? defaultExtendedOptions.annotationsPrefix
-  const input = readObjects(source, given, (key) => decidesAccess(key) || isProtectiveAnnotation(key, prefix))
+/** Puts a denial in the place of each protection that could not be read. */
+export function readInput(input: ReadObjects, given: Partial<ControllerOptions>): StockInput {
   const main = (given.configMap ?? '') === '' ? undefined : mainConfigMap(input, given.configMap)
   const flags = main === undefined ? given : { ...given, configMap: keyOf(main.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
   // The class is also needed by an Ingress that could not be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
-  const objects = [...withDefaultClass(input.objects), ...classes, ...(main ? [main.configMap] : [])]
-  const snapshot = snapshotOf(objects)
+  const read = indexObjects([...withDefaultClass(input.objects), ...classes])
+  const snapshot = { ...read, configMaps: withObjects(read.configMaps, main ? [main.configMap] : []).configMaps }
   const denied = standIns(input.unread, { snapshot, options, settings: parseSettings(main?.configMap.data).value })
 
   const updated = [...(main?.problems ?? []), ...denied.map(({ problem }) => problem)]
-  const problems = [
-    ...input.problems,
-    ...missingClasses(input.objects, classes),
-    ...leftOutProblems(snapshot, options),
-    ...updated,
-  ]
-  return {
-    objects: input.objects,
-    snapshot: snapshotOf([...objects, ...denied.map(({ denial }) => denial)]),
-    flags,
-    problems: [...new Map(problems.map((problem) => [causeOf(problem), problem])).values()],
-  }
+  const { ingresses } = withObjects(
+    snapshot.ingresses,
+    denied.map(({ denial }) => denial),
+  )
+  const problems = [...missingClasses(input.objects, classes), ...leftOutProblems(snapshot, options), ...updated]
+  return { snapshot: { ...snapshot, ingresses }, flags, problems }
+}
+
+/** The problems of reading, each with the effect that it has now. */
+export function inputProblems(read: ReadObjects, { problems }: StockInput): readonly Problem[] {
+  return [...new Map([...read.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]
+}
+
+/** Objects of one kind, of which `added` replace those of their names. */
+function withObjects(objects: Iterable<KubeObject>, added: readonly KubeObject[]): ClusterSnapshot {
+  return indexObjects([...new Map([...objects, ...added].map((object) => [keyOf(object), object])).values()])
 }
 
 /** Objects without any IngressClass are a selection of kinds. Among others, a missing one may be a mistake. */
@@ -76,10 +70,6 @@ function missingClasses(objects: readonly Ingress[], assumed: readonly KubeObjec
       message: 'the objects have other IngressClasses, but not this one',
       fallback: 'it is assumed to exist; a controller would not serve its Ingresses',
     }))
-}
-
-function isProtectiveAnnotation(key: string, prefix: string): boolean {
-  return annotations.some(({ protective, names }) => protective && names.some((name) => key === `${prefix}/${name}`))
 }
 
 /** Equal for two problems that differ only in their effect. */

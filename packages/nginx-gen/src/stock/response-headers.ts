@@ -12,6 +12,7 @@ import {
 } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
+import { oncePerTerms } from '../read/model/once-per-object.ts'
 
 /** An empty value removes the header. */
 interface Header {
@@ -41,6 +42,8 @@ export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
   return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))
 }
 
+const rewriteServer = oncePerTerms(rewrite)
+
 function rewrite(scope: Block, inherited: Inherited): Block {
   const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
   const own = headersIn(children)
@@ -50,9 +53,10 @@ function rewrite(scope: Block, inherited: Inherited): Block {
     inherited.native,
     nativeDirectives.filter((name) => named(ownNative, [name]).length === 0),
   )
+  const passed = { headers, native: [...repeated, ...ownNative] }
   const rest = children
     .filter((node) => !isNamed(node, moduleDirectives))
-    .map((node) => (isScope(node) ? rewrite(node, { headers, native: [...repeated, ...ownNative] }) : node))
+    .map((node) => (isScope(node) ? (node.name === 'server' ? rewriteServer : rewrite)(node, passed) : node))
 
   // An `if` cannot hide a header, so its location does. One that returns has no backend.
   const conditional = children

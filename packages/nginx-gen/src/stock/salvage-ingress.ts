@@ -1,8 +1,10 @@
 // What an Ingress that cannot be read was meant to protect: its annotations, hosts and paths, as far as they can be told.
 
-import { type Ingress, type IngressPath, isOneEditAway, type KubeObject } from '@kubewire/kube-model'
+import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
+import { isAccessRule, isOtherGroup } from '@kubewire/kube-model/internal'
+import type { Unread } from '@kubewire/kube-model/internal/input'
 import { inspect } from '../read/translate/select.ts'
-import { entriesOf, fieldOf, isMapping, itemsOf, scalarText } from './unread-values.ts'
+import { entriesOf, fieldOf, isMapping, itemsOf, jsonText, matchesNoRequest, scalarText } from './unread-values.ts'
 
 /** A rule. Its hosts or its paths are `undefined` where they cannot be told. The host `''` is the catch-all. */
 export interface SalvagedRule {
@@ -19,16 +21,17 @@ export interface Salvaged {
 }
 
 /** `undefined` if it does not look like an Ingress. */
-export function salvageIngress(source: KubeObject | string): Salvaged | undefined {
+export function salvageIngress({ source, kind: meant, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
   const [metadata, spec] = [fieldOf(source, 'metadata'), fieldOf(source, 'spec')]
-  const kind = typeof source.kind === 'string' ? source.kind : ''
-  const isIngress =
-    kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress' || isOneEditAway(kind, 'Ingress')
-  if (!isIngress) return undefined
+  const kind = meant ?? (typeof source.kind === 'string' ? source.kind : '')
+  const isIngress = kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress'
+  if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
 
   const annotations = fieldOf(metadata, 'annotations') ?? {}
-  const texts = entriesOf(annotations).map(([key, value]) => [key, scalarText(value) ?? JSON.stringify(value) ?? ''])
+  const texts = entriesOf(annotations)
+    .filter(([key, value]) => value !== undefined || isAccessRule(key))
+    .map(([key, value]) => [key, scalarText(value ?? '') ?? jsonText(value)])
   const tls = itemsOf(fieldOf(spec, 'tls')).map((one) => ({
     hosts: hostsIn(fieldOf(one, 'hosts')),
     secretName: scalarText(fieldOf(one, 'secretName')) ?? '',
@@ -46,12 +49,24 @@ export function salvageIngress(source: KubeObject | string): Salvaged | undefine
       },
       spec: { tls, ...(typeof className === 'string' && { ingressClassName: className }) },
     },
-    rules: isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule],
-    hasAllAnnotations: isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations),
+    rules: salvageRules(source, protections?.lostFields ?? []),
+    hasAllAnnotations:
+      isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations) && !protections?.misplaced.length,
   }
 }
 
 const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
+
+function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly string[]): readonly SalvagedRule[] {
+  const spec = fieldOf(source, 'spec')
+  const rules = isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule]
+  const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
+  if (!hasLost('spec', 'rules', 'host'))
+    return hasLost('http', 'paths', 'path') ? rules.map(({ hosts }) => ({ hosts, paths: undefined })) : rules
+  // A host may stand anywhere.
+  const hosts = hostsIn({ ...source, metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] } })
+  return [{ hosts: hosts.length > 0 ? hosts : undefined, paths: undefined }]
+}
 
 function salvageRule(rule: unknown): SalvagedRule {
   if (!isMapping(rule)) return unknownRule
@@ -61,13 +76,17 @@ function salvageRule(rule: unknown): SalvagedRule {
   const paths = itemsOf(fieldOf(http, 'paths')).map(salvagePath)
   return {
     hosts: hosts.length > 0 ? hosts : undefined,
-    paths: isMapping(http) && paths.every((one) => one !== undefined) ? paths : undefined,
+    paths:
+      isMapping(http) && (paths.length > 0 || rule['http'] == null) && paths.every((one) => one !== undefined)
+        ? paths
+        : undefined,
   }
 }
 
 function salvagePath(entry: unknown): IngressPath | undefined {
   const path = fieldOf(entry, 'path') ?? '/'
   if (!isMapping(entry) || typeof path !== 'string' || !path.startsWith('/')) return undefined
+  if (matchesNoRequest(path, fieldOf(entry, 'pathType'))) return undefined
   const salvaged = { path, pathType: fieldOf(entry, 'pathType') === 'Exact' ? 'Exact' : 'Prefix' } as const
   return isPlain({ http: { paths: [salvaged] } }) ? salvaged : undefined
 }
@@ -84,17 +103,17 @@ function salvageDocument(text: string): Salvaged | undefined {
 }
 
 function hasUnreadSnippet(annotations: unknown): boolean {
-  return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof value !== 'string')
+  return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof (value ?? '') !== 'string')
 }
 
 /** The domain names anywhere in a value, such as `a.example` in `[https://a.example/]`. */
 function hostsIn(value: unknown): readonly string[] {
-  const text = JSON.stringify(value ?? '').replaceAll(/\\[a-z]/g, ' ')
+  const text = jsonText(value).replaceAll(/\\[a-z]/g, ' ')
   return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []
 }
 
 function nameIn(value: unknown): string | undefined {
-  return JSON.stringify(value)?.match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
+  return jsonText(value).match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
 }
 
 function isPlain(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {

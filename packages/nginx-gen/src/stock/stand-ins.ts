@@ -1,7 +1,7 @@
 // Denials for the Ingresses with access rules that never reach the translation whole: those that cannot be read, those with
-// an invalid host or path, and those of an unknown class. Their requests would otherwise go to another Ingress.
+// an invalid host or path, and those whose class is a slip from ours. Their requests would otherwise go to another Ingress.
 
-import { type ClusterSnapshot, type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
+import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Unread } from '@kubewire/kube-model/internal/input'
 import { leftOutProblems } from '../generate/left-out.ts'
@@ -22,15 +22,26 @@ export interface StandIn {
 export function standIns(unread: readonly Unread[], context: Context): readonly StandIn[] {
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
-  const unselected = [...invalid, ...leftOutProblems(snapshot, options)].flatMap((problem): Unread | [] => {
+  const mayBeOurs = nearOwnClass(context)
+  const withSource = (problem: Problem): { source: Ingress; problem: Problem } | [] => {
     const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
     return source === undefined ? [] : { source, problem }
-  })
+  }
+  const slips = leftOutProblems(snapshot, options)
+    .flatMap(withSource)
+    .filter(({ source }) => mayBeOurs(source))
+  const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...slips]
+  if (candidates.length === 0) return []
   const taken = new Set(served.map(keyOf))
-  return [...unread, ...unselected].flatMap(({ source, problem, hasMisplacedProtection }): StandIn | [] => {
-    const found = salvageIngress(source)
-    const salvaged = found && hasMisplacedProtection ? { ...found, hasAllAnnotations: false } : found
-    const denial = salvaged && denialFor(withFreeName(salvaged, taken), served, context)
+  const isOurs = ownClass(snapshot, options)
+  const neighbours = neighboursAmong(served)
+  return candidates.flatMap((candidate): StandIn | [] => {
+    const { problem } = candidate
+    const salvaged = salvageIngress(candidate)
+    if (salvaged === undefined) return []
+    const { ingress } = salvaged
+    if (classOf(ingress) && !isOurs(ingress) && !mayBeOurs(ingress)) return []
+    const denial = denialFor(withFreeName(salvaged, taken), neighbours, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
     const effect = `${effectOfDenial(denial)} (${hosts})`
@@ -38,13 +49,53 @@ export function standIns(unread: readonly Unread[], context: Context): readonly 
   })
 }
 
-function denialFor(salvaged: Salvaged, served: readonly Ingress[], context: Context): Ingress | undefined {
+/** Tells whether the class of an Ingress is undeclared, and is a slip from ours or one that an API server rejects. */
+function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
+  const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
+  const ours = [options.ingressClass, ...declared.map(keyOf)]
+  return (ingress) => {
+    const name = classOf(ingress)
+    if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
+    const field = ingress.spec?.ingressClassName
+    const contradictsAnnotation =
+      field !== options.ingressClass &&
+      classOf({ ...ingress, spec: {} }) === options.ingressClass &&
+      !ingress.metadata?.uid
+    const isRejected =
+      field !== undefined && (contradictsAnnotation || !/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field))
+    return isRejected || ours.some((own) => isSlip(name, own))
+  }
+}
+
+/** `ngnix` is a slip from `nginx`. Sibling classes differ in a number or a short word: `nginx2`, `nginx-a` and `nginx-b`. */
+function isSlip(name: string, own: string): boolean {
+  const [words = [], ownWords = []] = [name, own].map((text): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? [])
+  if (words.join('') === ownWords.join('')) return name !== own
+  const differing = ownWords.find((word, at) => word !== words[at]) ?? ''
+  return /^[a-z]{4}/.test(differing) && isOneEditAway(name.trim().toLowerCase(), own)
+}
+
+/** The Ingresses that are served. */
+interface Neighbours {
+  readonly byNamespace: ReadonlyMap<string | undefined, readonly Ingress[]>
+  readonly byHost: ReadonlyMap<string, readonly NonNullable<NonNullable<Ingress['spec']>['rules']>[number][]>
+}
+
+function neighboursAmong(served: readonly Ingress[]): Neighbours {
+  return {
+    byNamespace: groupBy(served, ({ metadata }) => metadata?.namespace),
+    byHost: groupBy(
+      served.flatMap(({ spec }) => spec?.rules ?? [{}]),
+      ({ host }) => host ?? '',
+    ),
+  }
+}
+
+function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): Ingress | undefined {
   const { snapshot, options } = context
   const { ingress, hasAllAnnotations } = salvaged
   const isOurs = ownClass(snapshot, options)(ingress)
-  if (!isOurs && isDeclaredClass(ingress, snapshot)) return undefined
-
-  const neighbours = served.filter(({ metadata }) => metadata?.namespace === ingress.metadata?.namespace)
+  const neighbours = served.byNamespace.get(ingress.metadata?.namespace) ?? []
   const rules = salvaged.rules.flatMap(({ hosts, paths }) => {
     if (hosts === undefined) return guessedRules({ hosts: neighbours.flatMap(hostsOf), paths }, served)
     return isOurs
@@ -69,12 +120,11 @@ function denialFor(salvaged: Salvaged, served: readonly Ingress[], context: Cont
 /** Rules that may not be ours. They cover only hosts that are served, and take no path from an Ingress that has it. */
 function guessedRules(
   { hosts = [], paths }: SalvagedRule,
-  served: readonly Ingress[],
+  { byHost }: Neighbours,
 ): readonly { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }[] {
-  const servedRules = served.flatMap(({ spec }) => spec?.rules ?? [])
   return [...new Set(hosts)].flatMap((host) => {
-    if (!served.some((one) => hostsOf(one).some((pattern) => takesHost(pattern, host)))) return []
-    const own = servedRules.filter((rule) => (rule.host ?? '') === host).flatMap(({ http }) => http?.paths ?? [])
+    if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []
+    const own = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])
     const free = paths?.filter(({ path }) => !own.some((one) => one.path === path))
     return free?.length === 0 ? [] : { host, http: { paths: free ?? [] } }
   })
@@ -84,12 +134,9 @@ function hostsOf({ spec }: Ingress): readonly string[] {
   return spec?.rules?.map(({ host = '' }) => host) ?? ['']
 }
 
-function takesHost(pattern: string, host: string): boolean {
-  return pattern === '' || pattern === host || (pattern.startsWith('*.') && host.endsWith(pattern.slice(1)))
-}
-
-function isDeclaredClass(ingress: Ingress, { ingressClasses }: ClusterSnapshot): boolean {
-  return typeof ingressClasses.get(classOf(ingress) ?? '')?.spec?.controller === 'string'
+/** The hosts of the rules that could take its requests. */
+function patternsFor(host: string): readonly string[] {
+  return ['', host, ...[...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`)]
 }
 
 /** A name that could not be read must not replace an Ingress that is served, nor another denial. */

@@ -4,16 +4,17 @@
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import type { Model } from '../read/model/model.ts'
+import { oncePerTerms } from '../read/model/once-per-object.ts'
 
 /** @param defaultCertificate - the path that the tree has for it, whether or not the model has one */
 export function standalone(tree: ConfigTree, model: Model, defaultCertificate: string): ConfigTree {
-  const inHttp = (node: ConfigNode): ConfigNode | [] => {
-    if (node.kind !== 'block' || node.name !== 'server') return node
-    if (node.children.some((one) => has(one, 'listen', `127.0.0.1:${model.options.statusPort}`))) return []
-    return model.tls.defaultCertificate === undefined
-      ? withoutDefaultCertificate(node, model, defaultCertificate)
-      : node
+  const terms: Terms = {
+    statusAddress: `127.0.0.1:${model.options.statusPort}`,
+    missingCertificate: model.tls.defaultCertificate === undefined ? defaultCertificate : undefined,
+    hasCertificates: model.tls.certificates.length > 0,
   }
+  const inHttp = (node: ConfigNode): ConfigNode | [] =>
+    node.kind === 'block' && node.name === 'server' ? standaloneServer(node, terms) : node
   return without(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
     if (node.name === 'events') return { ...node, children: without(node.children, 'use') }
@@ -21,14 +22,27 @@ export function standalone(tree: ConfigTree, model: Model, defaultCertificate: s
   })
 }
 
+/** What a server depends on. */
+interface Terms {
+  readonly statusAddress: string
+  readonly missingCertificate: string | undefined
+  readonly hasCertificates: boolean
+}
+
+const standaloneServer = oncePerTerms((server: Block, terms: Terms): Block | [] => {
+  if (server.children.some((one) => has(one, 'listen', terms.statusAddress))) return []
+  return terms.missingCertificate === undefined
+    ? server
+    : withoutDefaultCertificate(server, terms, terms.missingCertificate)
+})
+
 /** A host without a certificate rejects the handshake. If no host has one, the HTTPS port stays closed. */
-function withoutDefaultCertificate(server: Block, model: Model, path: string): Block {
+function withoutDefaultCertificate(server: Block, { hasCertificates }: Terms, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => has(node, 'listen', 'ssl')
   const children = server.children.filter(
     (node) => !has(node, 'ssl_certificate', path) && !has(node, 'ssl_certificate_key', path),
   )
-  if (model.tls.certificates.length === 0)
-    return { ...server, children: children.filter((node) => !isTlsListener(node)) }
+  if (!hasCertificates) return { ...server, children: children.filter((node) => !isTlsListener(node)) }
   const hasOwn = children.some((node) => node.kind === 'directive' && node.name === 'ssl_certificate')
   if (hasOwn || !children.some(isTlsListener)) return server
   return {

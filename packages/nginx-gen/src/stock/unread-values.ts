@@ -24,3 +24,17 @@ export function itemsOf(value: unknown): readonly unknown[] {
 export function scalarText(value: unknown): string | undefined {
   return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : undefined
 }
+
+/** Whether an API server rejects the path, because no request has it once nginx has normalised that. */
+export function matchesNoRequest(path: string, pathType: unknown): boolean {
+  return (pathType === 'Exact' || pathType === 'Prefix') && /\/\/|\/\.\.?(?:\/|$)|%2f/i.test(path)
+}
+
+/** The value as JSON; empty if it has none, as when it contains itself. */
+export function jsonText(value: unknown): string {
+  try {
+    return JSON.stringify(value) ?? ''
+  } catch {
+    return ''
+  }
+}

@@ -27,7 +27,9 @@ export function unservedProblems(
       settingProblems({ kind: 'ConfigMap', namespace, name }, key, String(value), resolvers),
     ),
     ...objects
-      .filter((object) => served.has(printRef(refOf(object))))
+      .filter(
+        (object) => object.kind === 'Ingress' && object.metadata?.annotations && served.has(printRef(refOf(object))),
+      )
       .flatMap((ingress) =>
         Object.entries(ingress.metadata?.annotations ?? {})
           .filter(([key]) => key.startsWith(prefix))

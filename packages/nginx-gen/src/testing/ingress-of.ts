@@ -2,7 +2,7 @@
 
 import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { objectsUnderTest } from '@kubewire/kube-model/internal'
+import { definedOptions, objectsUnderTest } from '@kubewire/kube-model/internal'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
@@ -48,7 +48,7 @@ export function ingressOf(
     refused,
   } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
-    ...options,
+    ...definedOptions(options),
   })
   return {
     model,

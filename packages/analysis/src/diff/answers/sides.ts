@@ -13,6 +13,7 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
 import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { nginx } from '../../engine/ingress-rules.ts'
@@ -67,7 +68,8 @@ export function completeSides(
 
   const isMeantForNginx = (ingress: Ingress): boolean =>
     classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginx))
-  const flags = converts || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...options } : options
+  const flags =
+    converts || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...definedOptions(options) } : options
   return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
 }
 

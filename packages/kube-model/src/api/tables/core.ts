@@ -16,10 +16,8 @@ export const coreTypes: { readonly [type: string]: string } = {
   CephFSVolumeSource:
     'monitors:1 []string!; path:2 string; user:3 string; secretFile:4 string; secretRef:5 *LocalObjectReference; readOnly:6 bool',
   CinderVolumeSource: 'volumeID:1 string!; fsType:2 string; readOnly:3 bool; secretRef:4 *LocalObjectReference',
-  ClientIPConfig: 'timeoutSeconds:1 *int',
   ClusterTrustBundleProjection:
     'name:1 *string; signerName:2 *string; labelSelector:3 *meta.LabelSelector; optional:5 *bool; path:4 string!; user:6 *long',
-  ConfigMap: 'metadata:1 meta.ObjectMeta!; immutable:4 *bool; data:2 {}string; binaryData:3 {}bytes',
   ConfigMapEnvSource: '<LocalObjectReference:1; optional:2 *bool',
   ConfigMapKeySelector: '<LocalObjectReference:1; key:2 string!; optional:3 *bool',
   ConfigMapNodeConfigSource:
@@ -95,8 +93,6 @@ export const coreTypes: { readonly [type: string]: string } = {
     'type:1 string!; max:2 {}Quantity; min:3 {}Quantity; default:4 {}Quantity; defaultRequest:5 {}Quantity; maxLimitRequestRatio:6 {}Quantity',
   LimitRangeSpec: 'limits:1 []LimitRangeItem!',
   LinuxContainerUser: 'uid:1 long!; gid:2 long!; supplementalGroups:3 []long',
-  LoadBalancerIngress: 'ip:1 string; hostname:2 string; ipMode:3 *string; ports:4 []PortStatus',
-  LoadBalancerStatus: 'ingress:1 []LoadBalancerIngress',
   LocalObjectReference: 'name:1 string',
   ModifyVolumeStatus: 'targetVolumeAttributesClassName:1 string; status:2 string!',
   NFSVolumeSource: 'server:1 string!; path:2 string!; readOnly:3 bool',
@@ -133,8 +129,6 @@ export const coreTypes: { readonly [type: string]: string } = {
   NodeSystemInfo:
     'machineID:1 string!; systemUUID:2 string!; bootID:3 string!; kernelVersion:4 string!; osImage:5 string!; containerRuntimeVersion:6 string!; kubeletVersion:7 string!; kubeProxyVersion:8 string!; operatingSystem:9 string!; architecture:10 string!; swap:11 *NodeSwapStatus; runningInUserNamespace:12 *bool',
   ObjectFieldSelector: 'apiVersion:1 string; fieldPath:2 string!',
-  ObjectReference:
-    'kind:1 string; namespace:2 string; name:3 string; uid:4 string; apiVersion:5 string; resourceVersion:6 string; fieldPath:7 string',
   PersistentVolumeClaim:
     'metadata:1 meta.ObjectMeta!; spec:2 PersistentVolumeClaimSpec!; status:3 PersistentVolumeClaimStatus!',
   PersistentVolumeClaimCondition:
@@ -177,7 +171,6 @@ export const coreTypes: { readonly [type: string]: string } = {
   PodTemplateSpec: 'metadata:1 meta.ObjectMeta!; spec:2 PodSpec!',
   PodVolumeHealth:
     'name:1 string!; healthConditions:2 []VolumeHealthCondition~status@status|reason; lastTransitionTime:3 Time!',
-  PortStatus: 'port:1 int!; protocol:2 string!; error:3 *string',
   PortworxVolumeSource: 'volumeID:1 string!; fsType:2 string; readOnly:3 bool',
   PreferredSchedulingTerm: 'weight:1 int!; preference:2 NodeSelectorTerm!',
   Probe:
@@ -210,7 +203,6 @@ export const coreTypes: { readonly [type: string]: string } = {
   ScopeSelector: 'matchExpressions:1 []ScopedResourceSelectorRequirement',
   ScopedResourceSelectorRequirement: 'scopeName:1 string!; operator:2 string!; values:3 []string',
   SeccompProfile: 'type:1 string!; localhostProfile:2 *string',
-  Secret: 'metadata:1 meta.ObjectMeta!; immutable:5 *bool; data:2 {}bytes; stringData:4 {}string; type:3 string',
   SecretEnvSource: '<LocalObjectReference:1; optional:2 *bool',
   SecretKeySelector: '<LocalObjectReference:1; key:2 string!; optional:3 *bool',
   SecretProjection: '<LocalObjectReference:1; items:2 []KeyToPath; optional:4 *bool',
@@ -218,16 +210,9 @@ export const coreTypes: { readonly [type: string]: string } = {
     'secretName:1 string; items:2 []KeyToPath; defaultMode:3 *int; optional:4 *bool; defaultUser:5 *long',
   SecurityContext:
     'capabilities:1 *Capabilities; privileged:2 *bool; seLinuxOptions:3 *SELinuxOptions; windowsOptions:10 *WindowsSecurityContextOptions; runAsUser:4 *long; runAsGroup:8 *long; runAsNonRoot:5 *bool; readOnlyRootFilesystem:6 *bool; allowPrivilegeEscalation:7 *bool; procMount:9 *string; seccompProfile:11 *SeccompProfile; appArmorProfile:12 *AppArmorProfile',
-  Service: 'metadata:1 meta.ObjectMeta!; spec:2 ServiceSpec!; status:3 ServiceStatus!',
   ServiceAccount:
     'metadata:1 meta.ObjectMeta!; secrets:2 []ObjectReference~name@name; imagePullSecrets:3 []LocalObjectReference; automountServiceAccountToken:4 *bool',
   ServiceAccountTokenProjection: 'audience:1 string; expirationSeconds:2 *long; path:3 string!; user:4 *long',
-  ServicePort:
-    'name:1 string; protocol:2 string; appProtocol:6 *string; port:3 int!; targetPort:4 IntOrString!; nodePort:5 int',
-  ServiceSpec:
-    'ports:1 []ServicePort~port@port|protocol; selector:2 {}string%; clusterIP:3 string; clusterIPs:18 []string; type:4 string; externalIPs:5 []string; sessionAffinity:7 string; loadBalancerIP:8 string; loadBalancerSourceRanges:9 []string; externalName:10 string; externalTrafficPolicy:11 string; healthCheckNodePort:12 int; publishNotReadyAddresses:13 bool; sessionAffinityConfig:14 *SessionAffinityConfig; ipFamilies:19 []string; ipFamilyPolicy:17 *string; allocateLoadBalancerNodePorts:20 *bool; loadBalancerClass:21 *string; internalTrafficPolicy:22 *string; trafficDistribution:23 *string',
-  ServiceStatus: 'loadBalancer:1 LoadBalancerStatus!; conditions:2 []meta.Condition~type@type',
-  SessionAffinityConfig: 'clientIP:1 *ClientIPConfig',
   SleepAction: 'seconds:1 long!',
   StorageOSVolumeSource:
     'volumeName:1 string; volumeNamespace:2 string; fsType:3 string; readOnly:4 bool; secretRef:5 *LocalObjectReference',
@@ -239,7 +224,6 @@ export const coreTypes: { readonly [type: string]: string } = {
   TopologySelectorTerm: 'matchLabelExpressions:1 []TopologySelectorLabelRequirement',
   TopologySpreadConstraint:
     'maxSkew:1 int!; topologyKey:2 string!; whenUnsatisfiable:3 string!; labelSelector:4 *meta.LabelSelector; minDomains:5 *int; nodeAffinityPolicy:6 *string; nodeTaintsPolicy:7 *string; matchLabelKeys:8 []string',
-  TypedLocalObjectReference: 'apiGroup:1 *string!; kind:2 string!; name:3 string!',
   TypedObjectReference: 'apiGroup:1 *string!; kind:2 string!; name:3 string!; namespace:4 *string',
   Volume: 'name:1 string!; <VolumeSource:2',
   VolumeDevice: 'name:1 string!; devicePath:2 string!',

@@ -13,6 +13,7 @@ import {
   quoteFound,
   refOf,
 } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
@@ -62,7 +63,7 @@ export function admitAmong(
   given: Partial<ExtendedOptions>,
   whyForeign: (claimant: Claimant) => string | undefined,
 ): Admission {
-  const options = { ...defaultExtendedOptions, ...given }
+  const options = { ...defaultExtendedOptions, ...definedOptions(given) }
   if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
   const finding = inspect(ingress, options)
   if (finding !== undefined) return refused(`${finding.path}: ${finding.message}`)

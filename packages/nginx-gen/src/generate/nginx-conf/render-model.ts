@@ -8,6 +8,7 @@ import { featureOf, type HostRedirect, type RenderContext } from '../../read/mod
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
+import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { RouteData } from '../../read/model/route-data.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { type Inherited, inheritedFrom } from './inherit.ts'
@@ -68,6 +69,15 @@ export function renderModelOf(
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
   if (before?.hoists === hoists && isOnSameTerms(before, model, paths)) {
+    if (!hasLua(model.options))
+      return {
+        ...before,
+        model,
+        paths,
+        backends,
+        rendered: new WeakMap(),
+        servers: unchangedServers(before, model, backends),
+      }
     // An extension may look at more of a location than its values.
     const rendered = model.options.extraFamilies.length === 0 ? before.rendered : new WeakMap()
     return { ...before, model, paths, backends, rendered }
@@ -100,7 +110,38 @@ export function renderModelOf(
   }
 }
 
-// In the static form the text of a location depends on endpoints and canaries, too: there everything is rendered anew.
+/** Without Lua, the text of a server also depends on the endpoints and canaries of its backends. */
+function unchangedServers(
+  before: RenderModel,
+  model: Model,
+  backends: RenderModel['backends'],
+): RenderModel['servers'] {
+  const isSameBackend = (name: string): boolean => deepEqual(before.backends.get(name), backends.get(name))
+  const isSameFeatures = oncePerObject((now: FeatureValues) =>
+    oncePerObject((old: FeatureValues) => deepEqual(old, now)),
+  )
+  const isSameLocation = (now: Location, old: Location | undefined): boolean =>
+    old !== undefined &&
+    isSameFeatures(now.features)(old.features) &&
+    deepEqual({ ...now, features: old.features }, old)
+  const isSameServer = (now: Server, old: Server): boolean =>
+    now.locations.length === old.locations.length &&
+    now.locations.every((one, at) => isSameLocation(one, old.locations[at])) &&
+    deepEqual({ ...now, locations: old.locations }, old)
+  const byHost = new Map(before.model.servers.map((server) => [server.host, server]))
+  const kept: RenderModel['servers'] = new WeakMap()
+  for (const server of model.servers) {
+    const old = byHost.get(server.host)
+    const rendered = old && (old === server || isSameServer(server, old)) && before.servers.get(old)
+    const hasSameBackends = server.locations.every(
+      ({ route: { backend } }) =>
+        isSameBackend(backend) && (backends.get(backend)?.alternatives ?? []).every(isSameBackend),
+    )
+    if (rendered && hasSameBackends) kept.set(server, rendered)
+  }
+  return kept
+}
+
 function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): boolean {
   const terms = (one: Model, where: ConfigPaths): unknown => [
     { ...where, sharedDicts: undefined },
@@ -110,7 +151,9 @@ function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): b
     one.defaults,
     hasTenantDefaultContext(one),
   ]
-  return hasLua(model.options) && deepEqual(terms(before.model, before.paths), terms(model, paths))
+  // Without Lua, servers are compared by value, and those of an extension may hold anything.
+  const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
+  return isComparable && deepEqual(terms(before.model, before.paths), terms(model, paths))
 }
 
 /** Rendered once as HTTP and once as gRPC, since each has directives of its own. */

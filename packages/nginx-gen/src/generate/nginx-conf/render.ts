@@ -1,5 +1,6 @@
 // Model → configuration tree. Pure and total: whatever translation made can be rendered.
 
+import { definedOptions } from '@kubewire/kube-model/internal'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { usesGeoip2 } from '../../read/config-map/geoip2.ts'
 import { hasLua } from '../../read/flags/form.ts'
@@ -38,7 +39,7 @@ export function createRenderer(): Renderer {
   let before: RenderModel | undefined
   return {
     render: (model, paths = {}) => {
-      const render = renderModelOf(model, { ...defaultConfigPaths, ...paths }, before, mayHoist(model))
+      const render = renderModelOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, before, mayHoist(model))
       before = render
       return renderTree(render)
     },

@@ -4,6 +4,7 @@ import { type Argument, type ConfigNode, type TextArgument, word } from '../../l
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { replaceTexts } from '../../language/syntax/replace-texts.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
+import { oncePerTerms } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
 /** The nodes of `http` with it. Behind a hop, they also read the address from a variable that is right before that try. */
@@ -33,12 +34,20 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
       {
         ...node,
         args: isHidden ? args.map((arg) => (arg.kind === 'list' ? arg : renamed(arg))) : node.args,
-        children: [...node.children.flatMap(complete), ...(isAdded ? added : [])],
+        children: [
+          ...node.children.flatMap((child) =>
+            child.kind === 'block' && child.name === 'server' ? withSecondTryOnce(child, source) : complete(child),
+          ),
+          ...(isAdded ? added : []),
+        ],
       },
     ]
   }
   return nodes.flatMap(complete)
 }
+
+/** A server that has not changed stays the same object, and is not printed again. */
+const withSecondTryOnce = oncePerTerms((node: ConfigNode, source: ClientSource) => withSecondTry([node], source))
 
 function isOwnVariable(argument: Argument | undefined): boolean {
   return argument?.kind === 'word' && argument.text.startsWith('$kubewire_')

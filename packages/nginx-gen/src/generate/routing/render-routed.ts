@@ -2,6 +2,7 @@
 // alone can do: the global part, one server for all routed hosts, a named location for each class of settings, and the
 // servers of hosts that cannot be routed. Everything else is the table.
 
+import { definedOptions } from '@kubewire/kube-model/internal'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../nginx-conf/paths.ts'
@@ -44,7 +45,7 @@ export function createRoutedRenderer(): RoutedRenderer {
   const keeper = createClassKeeper()
   return {
     render: (model, paths = {}, keep = [], entered = []) => {
-      routing = routingOf(model, { ...defaultConfigPaths, ...paths }, routing)
+      routing = routingOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, routing)
       const frame = renderFrame(routing)
       const { hash, table, hosts, used } = frame
       const kept = used.size === 0 ? [] : keeper(used, { all: keep, entered }, routing.render)

@@ -42,17 +42,6 @@ export function lexStatement(text: string, offset: number): Statement {
   }
 }
 
-/** Line and column of an offset, both from 1. */
-export function positionOf(text: string, offset: number): { readonly line: number; readonly column: number } {
-  let line = 1
-  let lineStart = 0
-  for (let at = text.indexOf('\n'); at !== -1 && at < offset; at = text.indexOf('\n', at + 1)) {
-    line++
-    lineStart = at + 1
-  }
-  return { line, column: offset - lineStart + 1 }
-}
-
 type Word = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
 
 function lexQuoted(text: string, from: number): Word {

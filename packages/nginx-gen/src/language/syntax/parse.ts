@@ -2,7 +2,7 @@
 
 import type { Problem, WithProblems } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
-import { lexStatement, positionOf, type Statement } from './lex.ts'
+import { lexStatement, type Statement } from './lex.ts'
 import { endOfLua } from './lex-lua.ts'
 import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, interpolated } from './node.ts'
 
@@ -14,10 +14,11 @@ import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, i
  * @returns the tree, with `NGX_CONFIG_SYNTAX` for what could not be read
  */
 export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems<ConfigTree> {
-  const reading: Reading = { text, fileName, problems: [], lines: lineStarts(text), at: 0 }
+  const reading: Reading = { text, fileName, problems: [], lines: lineStarts(text), at: 0, depth: 0 }
   const nodes: ConfigNode[] = []
   for (;;) {
     const { children, isClosed } = parseChildren(reading)
+    if (reading.depth > maxDepth) return { value: [], problems: reading.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: reading.problems }
     report(reading, 'unexpected "}"', reading.at - 1)
@@ -30,7 +31,11 @@ interface Reading {
   readonly problems: Problem[]
   readonly lines: readonly number[]
   at: number
+  depth: number
 }
+
+/** Everything that reads a tree calls itself for each block. */
+const maxDepth = 1250
 
 // Reads up to the `}` of the block (which is taken) or the end of the text.
 function parseChildren(reading: Reading): { readonly children: ConfigNode[]; readonly isClosed: boolean } {
@@ -52,8 +57,13 @@ function parseStatement(reading: Reading, statement: Statement): ConfigNode {
   const args = words.map(interpolated)
   if (statement.kind === 'simple') return { kind: 'directive', name, args, position }
   if (/^\w+_by_lua_block$/.test(name)) return parseLua(reading, name, position)
+  if (++reading.depth > maxDepth) {
+    report(reading, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
+    reading.at = reading.text.length
+  }
   const { children, isClosed } = parseChildren(reading)
-  if (!isClosed) {
+  if (isClosed) reading.depth--
+  else if (reading.depth <= maxDepth) {
     report(reading, `expected "}" that closes ${name}, found the end of the file`, statement.start)
   }
   return { kind: 'block', name, args: name === 'if' ? conditionOf(reading, statement) : args, children, position }
@@ -86,19 +96,19 @@ function dedent(code: string): string {
   while (lines[0] === '') lines.shift()
   while (lines.at(-1) === '') lines.pop()
   const indents = lines.filter((line) => line !== '').map((line) => line.length - line.trimStart().length)
-  const indent = Math.min(...indents, Number.MAX_SAFE_INTEGER)
+  const indent = indents.reduce((least, one) => Math.min(least, one), Number.MAX_SAFE_INTEGER)
   return lines.map((line) => line.slice(indent)).join('\n')
 }
 
-function report(reading: Reading, message: string, offset: number): void {
+function report(reading: Reading, message: string, offset: number, fallback = 'the statement is skipped'): void {
   reading.problems.push({
     code: 'NGX_CONFIG_SYNTAX' satisfies NginxProblemCode,
     severity: 'error',
     object: { kind: 'File', name: reading.fileName },
     path: '',
     message,
-    fallback: 'the statement is skipped',
-    position: { file: reading.fileName, ...positionOf(reading.text, offset) },
+    fallback,
+    position: { file: reading.fileName, ...place(reading, offset) },
   })
 }
 

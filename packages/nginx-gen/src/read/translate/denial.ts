@@ -120,13 +120,16 @@ const accessAnnotations: ReadonlySet<string> = new Set(
     .filter((name) => name !== 'enable-global-auth'),
 )
 
+/** Whether an annotation, named without its prefix, restricts access. */
+export function isAccessAnnotation(name: string, text: string): boolean {
+  return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
+}
+
 function hasAccessRules(own: ReadonlyMap<string, string>, { settings }: Pick<ReadContext, 'settings'>): boolean {
   const hasGlobalAuth = settings['global-auth-url'] !== '' && flag.parse(own.get('enable-global-auth') ?? '') !== false
   return (
     hasGlobalAuth ||
     settings['whitelist-source-range'].length > 0 ||
-    [...own].some(
-      ([name, text]) => accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text)),
-    )
+    [...own].some(([name, text]) => isAccessAnnotation(name, text))
   )
 }

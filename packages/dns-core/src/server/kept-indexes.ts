@@ -1,0 +1,87 @@
+// The zone indexes of one resolver. The next resolver takes them over and applies what has changed, as the daemon does.
+// If the earlier one is asked after that, it builds its own again.
+
+import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey } from '@kubewire/kube-model'
+import { changedObjects } from '@kubewire/kube-model/internal/input'
+import type { WatchRequest } from '../kube/cluster-view.ts'
+import { createZoneIndex, type ZoneIndex } from '../kube/zone-index.ts'
+import { applyObject, watchedCollections } from './plain-ports.ts'
+
+/** An index, and the objects that it holds. */
+interface Filled {
+  readonly index: ZoneIndex
+  readonly snapshot: ClusterSnapshot
+}
+
+/** One index for each watch request of a Corefile. */
+export class KeptIndexes {
+  readonly #snapshot: ClusterSnapshot
+  readonly #filled = new Map<string, Filled>()
+  readonly #places = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
+
+  constructor(snapshot: ClusterSnapshot, before?: KeptIndexes) {
+    this.#snapshot = snapshot
+    if (before === undefined) return
+    // An index that `before` never opened belongs to an older Corefile.
+    for (const [key, filled] of before.#filled) if (filled.snapshot === before.#snapshot) this.#filled.set(key, filled)
+    before.#filled.clear()
+  }
+
+  /** A view that always shows this resolver's objects. It is the port `sharedIndex`. */
+  open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
+    const key = JSON.stringify([request, keepsZones])
+    const own = (): ZoneIndex => this.#index(key, request, keepsZones)
+    const index: ZoneIndex = {
+      serials: own().serials,
+      apply: (change, nowMs) => own().apply(change, nowMs),
+      markSynced: () => {},
+      hasSynced: () => true,
+      onChange: () => {},
+      hasNamespace: (name) => own().hasNamespace(name),
+      namespaceNames: () => [...this.#snapshot.namespaces].map(keyOf).filter(own().hasNamespace),
+      service: (namespace, name) => own().service(namespace, name),
+      services: () => this.#inOrder('services', own().services()),
+      servicesByAddress: (address) => this.#inOrder('services', own().servicesByAddress(address)),
+      servicesByExternalAddress: (address) => this.#inOrder('services', own().servicesByExternalAddress(address)),
+      slices: (namespace, service) => this.#inOrder('endpointSlices', own().slices(namespace, service)),
+      slicesByAddress: (address) => this.#inOrder('endpointSlices', own().slicesByAddress(address)),
+      podsByAddress: (address) => this.#inOrder('pods', own().podsByAddress(address)),
+      imported: (namespace, name) => own().imported(namespace, name),
+      imports: () => this.#inOrder('serviceImports', own().imports()),
+      importedSlices: (namespace, service) => this.#inOrder('endpointSlices', own().importedSlices(namespace, service)),
+    }
+    return { index, close: () => {} }
+  }
+
+  #index(key: string, request: WatchRequest, keepsZones: boolean): ZoneIndex {
+    const { index, snapshot } = this.#filled.get(key) ?? {
+      index: createZoneIndex({ keepsZones }),
+      snapshot: emptySnapshot,
+    }
+    if (snapshot === this.#snapshot) return index
+    for (const [kind, collection] of watchedCollections) {
+      if (request.kinds[kind] === undefined) continue
+      const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
+      // A changed object is removed first: the index would ignore one with the same resourceVersion.
+      for (const object of gone) applyObject(index, request, kind, nameOf(object), 0)
+      for (const object of added) applyObject(index, request, kind, { ...nameOf(object), object }, 0)
+    }
+    this.#filled.set(key, { index, snapshot: this.#snapshot })
+    return index
+  }
+
+  /** An index lists in the order of changes, and answers have the order of the objects. */
+  #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
+    const list = [...values]
+    if (list.length < 2) return list
+    const places =
+      this.#places.get(collection) ?? new Map([...this.#snapshot[collection]].map((one, at) => [keyOf(one), at]))
+    this.#places.set(collection, places)
+    const placeOf = ({ namespace, name }: T): number => places.get(objectKey(namespace, name)) ?? 0
+    return list.sort((a, b) => placeOf(a) - placeOf(b))
+  }
+}
+
+function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {
+  return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }
+}

@@ -1,0 +1,25 @@
+// Checks of the port numbers of a NetworkPolicy (kube-apiserver 1.37 `pkg/apis/networking/validation`).
+
+import type { ApiObject } from './api-object.ts'
+import { type Cause, invalidValue } from './field-error.ts'
+import { type JsonObject, objectAt, objectsAt } from './json.ts'
+import { isPort, portRule } from './validate-service.ts'
+
+/** Causes for the ports of all its rules. */
+export function validatePolicyPorts(policy: ApiObject): Cause[] {
+  return ['ingress', 'egress'].flatMap((direction) =>
+    objectsAt(objectAt(policy, 'spec'), direction).flatMap((rule, i) =>
+      objectsAt(rule, 'ports').flatMap((port, j) => portCause(port, `spec.${direction}[${i}].ports[${j}]`) ?? []),
+    ),
+  )
+}
+
+function portCause({ port, endPort }: JsonObject, path: string): Cause | undefined {
+  if (typeof port === 'number' && !isPort(port)) return invalidValue(`${path}.port`, port, portRule)
+  if (typeof endPort !== 'number') return undefined
+  const invalid = (detail: string): Cause => invalidValue(`${path}.endPort`, endPort, detail)
+  if (typeof port !== 'number')
+    return invalid(`may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`)
+  if (endPort < port) return invalid('must be greater than or equal to `port`')
+  return isPort(endPort) ? undefined : invalid(portRule)
+}

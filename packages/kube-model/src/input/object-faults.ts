@@ -1,0 +1,158 @@
+// Why an API server would reject an object. It is unusable if a generator could not tell what it means. Otherwise it is
+// only invalid, and is used as it stands: a program that has no cluster may well leave out a `pathType`.
+
+import type { ApiObject } from '../api/api-object.ts'
+import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
+import type { Decoded, StrayField, WrongValue } from '../api/decode-fields.ts'
+import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
+import { validateIngressClass } from '../api/validate-ingress.ts'
+import { builtInVersions } from '../api-groups.ts'
+import type { FieldPath } from '../decode/document.ts'
+import { parseFieldPath, printFieldPath } from '../decode/field-path.ts'
+import { nearestWord } from '../nearest-word.ts'
+import type { EndpointSlice } from '../objects/endpoint-slice.ts'
+import type { Ingress, IngressBackend } from '../objects/ingress.ts'
+import type { KubeObject } from '../objects/meta.ts'
+import type { Secret } from '../objects/secret.ts'
+import type { Service } from '../objects/service.ts'
+import { quoteFound } from '../problem.ts'
+
+/** What is wrong, and where. */
+export interface Fault {
+  readonly steps: FieldPath
+  readonly message: string
+}
+
+/** The first reason for which the object is skipped. */
+export function whyUnusable(object: KubeObject, { misfits }: Decoded): Fault | undefined {
+  const { apiVersion, kind, metadata } = object
+  if (kind === 'IngressClass') return undefined
+  if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
+    return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
+  if (kind === 'Service' && String(apiVersion).includes('/')) return noneOf(['apiVersion'], apiVersion, 'v1')
+  const misfit = misfits.find(isEssential)
+  if (misfit !== undefined) return typeFault(misfit)
+  if (metadata?.name === undefined) return { steps: ['metadata', 'name'], message: 'expected a name, got none' }
+  if (kind === 'Service') return serviceFault(object)
+  return kind === 'Ingress' ? ingressFault(object) : undefined
+}
+
+const essentialFields: ReadonlySet<string> = new Set(
+  `metadata name namespace labels annotations data stringData spec type ports protocol port nodePort clusterIP clusterIPs
+  ipFamilies externalName externalIPs externalTrafficPolicy internalTrafficPolicy loadBalancerSourceRanges status
+  loadBalancer ingress ip hostname endpoints addresses conditions ready serving terminating ingressClassName
+  defaultBackend service number rules host http paths path pathType backend tls hosts secretName`.split(/\s+/),
+)
+
+function isEssential({ steps, type, value }: WrongValue): boolean {
+  const isEmptyMapping = Array.isArray(value) && value.length === 0 && ['map', 'message'].includes(type.kind)
+  // A port that is no whole number is left out where it is used.
+  if (isEmptyMapping || (type.kind === 'int' && typeof value === 'number')) return false
+  return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
+}
+
+const typeWords: { readonly [kind: string]: string } = {
+  list: 'array',
+  map: 'object',
+  message: 'object',
+  int: 'number',
+  long: 'number',
+  bool: 'boolean',
+}
+
+/** It does not quote the value, which may be part of a Secret. */
+function typeFault({ steps, key, type, value }: WrongValue): Fault {
+  const message = `expected ${typeWords[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
+  return { steps: key === undefined ? steps : [...steps, key], message }
+}
+
+function noneOf(steps: FieldPath, value: string | undefined, ...words: string[]): Fault | undefined {
+  if (!value || words.includes(value)) return undefined
+  return { steps, message: `expected one of ${words.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
+}
+
+function serviceFault({ spec }: Service): Fault | undefined {
+  return (
+    noneOf(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
+    noneOf(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
+    noneOf(['spec', 'internalTrafficPolicy'], spec?.internalTrafficPolicy, 'Cluster', 'Local')
+  )
+}
+
+function ingressFault({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): Fault | undefined {
+  for (const [i, { http }] of rules.entries())
+    for (const [j, { path = '/', pathType, backend }] of (http?.paths ?? []).entries()) {
+      const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
+      if (!path.startsWith('/')) return { steps: at('path'), message: 'expected a path that starts with /' }
+      const fault =
+        noneOf(at('pathType'), pathType, 'Exact', 'Prefix', 'ImplementationSpecific') ??
+        backendFault(at('backend'), backend)
+      if (fault !== undefined) return fault
+    }
+  for (const [i, { hosts = [] }] of tls.entries()) {
+    const j = hosts.findIndex((host) => !/^[\w*.-]*$/.test(host))
+    if (j >= 0) return { steps: ['spec', 'tls', i, 'hosts', j], message: 'expected a host name' }
+  }
+  return defaultBackend && backendFault(['spec', 'defaultBackend'], defaultBackend)
+}
+
+function backendFault(steps: FieldPath, backend: IngressBackend | undefined): Fault | undefined {
+  if (backend === undefined) return { steps, message: 'expected object, got undefined' }
+  const { service, resource } = backend
+  if (resource !== undefined || (service?.name && (service.port?.number || service.port?.name))) return undefined
+  return { steps, message: 'expected a resource, or a service with a name and a port' }
+}
+
+/** The known field that an unknown one is a slip of. */
+export function meantField({ name, known }: StrayField): string | undefined {
+  const names = [...known.keys()]
+  return (
+    names.find((one) => one.toLowerCase() === name.toLowerCase()) ?? nearestWord(name, names, name.length > 8 ? 2 : 1)
+  )
+}
+
+/** Every other reason, for an object that is usable and has its defaults. */
+export function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): readonly ObjectFault[] {
+  const faults = [
+    ...misfits.map(typeFault),
+    noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),
+  ]
+  const { spec }: Service = given
+  if (spec?.clusterIPs && !spec.clusterIP)
+    faults.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
+  const ofTypes = faults.flatMap((fault) =>
+    fault ? { field: printFieldPath(fault.steps), message: fault.message } : [],
+  )
+  // The checks of values rely on the types. They fill in their own defaults, except for `stringData`.
+  return misfits.length > 0
+    ? ofTypes
+    : [...ofTypes, ...checkMetadata(object), ...valueFaults(object.kind === 'Secret' ? object : given)]
+}
+
+function valueFaults(object: KubeObject): readonly ObjectFault[] {
+  const stored = object as unknown as ApiObject
+  switch (object.kind) {
+    case 'ConfigMap':
+      return validateConfigMap(stored, undefined)
+    case 'Secret':
+      return [...validateSecret(stored, undefined), ...base64Faults(object)]
+    case 'IngressClass':
+      return validateIngressClass(stored, undefined)
+    default:
+      // A program without a cluster has its endpoints on its own machine.
+      return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
+  }
+}
+
+function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
+  const [, i, list, j] = parseFieldPath(field)
+  return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
+}
+
+function base64Faults({ data = {} }: Secret): readonly ObjectFault[] {
+  return Object.entries(data).flatMap(([key, value]) => {
+    const text = value.replaceAll(/[\r\n]/g, '')
+    const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
+    return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }
+  })
+}

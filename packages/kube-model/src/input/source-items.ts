@@ -1,0 +1,98 @@
+// The objects of a source one by one, each with what its surroundings say about it.
+
+import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
+import type { AnyObject, KubeObject } from '../objects/meta.ts'
+import type { Problem } from '../problem.ts'
+import type { ObjectSource } from './object-source.ts'
+
+/** One object as it was given. */
+export interface Item {
+  readonly given: AnyObject
+  /** The list response around it, whose items do not repeat their type. */
+  readonly listKind?: string | undefined
+  readonly listVersion?: string | undefined
+  readonly positionOf?: ManifestObject['positionOf'] | undefined
+}
+
+/** A text, and the documents in it that are no objects. */
+export interface ParsedText {
+  readonly text: string
+  readonly parsed: Manifests
+  readonly broken: readonly { readonly source: string; readonly problem: Problem }[]
+}
+
+/** What a source holds. */
+export interface SourceItems {
+  readonly items: Item[]
+  readonly texts: ParsedText[]
+  readonly problems: Problem[]
+}
+
+/** A text that is the same as in `known` is not parsed again. */
+export function sourceItems(root: ObjectSource, known: readonly ParsedText[] = []): SourceItems {
+  const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
+  const open = new Set<object>()
+  const add = (source: ObjectSource): void => {
+    if (typeof source === 'string') {
+      const earlier = known[texts.length]
+      const text = earlier?.text === source ? earlier : parseText(source, texts.length + 1)
+      texts.push(text)
+      add(text.parsed)
+    } else if (typeof source !== 'object' || source === null) items.push({ given: {} })
+    else if (Symbol.iterator in source) addAll(source)
+    else if (isParsed(source)) {
+      for (const problem of source.problems) problems.push(problem)
+      const places = new Map(source.placed?.map(({ object, positionOf }) => [object, positionOf]))
+      for (const given of source.objects) items.push({ given: given ?? {}, positionOf: places.get(given) })
+    } else if ('items' in source && Array.isArray(source.items)) {
+      for (const given of source.items)
+        items.push({ given: given ?? {}, listKind: source.kind, listVersion: source.apiVersion })
+    } else items.push({ given: source })
+  }
+  const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
+    if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
+    else if (!open.has(parts)) {
+      // A list that contains itself adds nothing the second time.
+      open.add(parts)
+      for (const part of parts) add(part)
+      open.delete(parts)
+    }
+  }
+  add(root)
+  return { items, texts, problems }
+}
+
+/** Whether both would be read alike, if no object is changed in place. */
+export function isSameItem(a: Item, b: Item | undefined): boolean {
+  return (
+    a.given === b?.given &&
+    a.positionOf === b.positionOf &&
+    a.listKind === b.listKind &&
+    a.listVersion === b.listVersion
+  )
+}
+
+/** The object with the type of its list. */
+export function typedObject({ given, listKind, listVersion }: Item): KubeObject {
+  const kind = listKind?.replace(/List$/, '')
+  return given.kind || !kind ? given : { ...given, kind, ...(listVersion && { apiVersion: listVersion }) }
+}
+
+function parseText(text: string, number: number): ParsedText {
+  const parsed = parseManifests(text, number === 1 ? 'manifests' : `manifests #${number}`)
+  const lines = parsed.problems.length === 0 ? [] : text.split('\n')
+  const broken = parsed.problems.map((problem) => ({ source: documentAt(lines, problem.position?.line ?? 1), problem }))
+  return { text, parsed, broken }
+}
+
+/** The YAML document that holds a line, counted from 1. */
+function documentAt(lines: readonly string[], line: number): string {
+  let [start, end] = [line, line]
+  while (start > 0 && !lines[start - 1]?.startsWith('---')) start--
+  while (end < lines.length && !lines[end]?.startsWith('---')) end++
+  return lines.slice(start, end).join('\n')
+}
+
+function isParsed(source: object): source is Pick<Manifests, 'objects' | 'problems'> & Partial<Manifests> {
+  return 'objects' in source && 'problems' in source && [source.objects, source.problems].every(Array.isArray)
+}

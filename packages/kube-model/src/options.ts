@@ -1,0 +1,42 @@
+// The boundary at which a library reads the options of a call.
+
+import { nearestWord } from './nearest-word.ts'
+import type { Problem } from './problem.ts'
+
+/** The options without those that are `undefined`, which would replace their defaults in a spread. */
+export function definedOptions<T extends object>(options: T | undefined): T {
+  return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined)) as T
+}
+
+/** The known ones as a deep copy, for a call that compares them with those of the next. The caller may change its own. */
+export function keptOptions<T extends object>(options: T, known: readonly string[]): T {
+  return copyOf(Object.fromEntries(Object.entries(options).filter(([name]) => known.includes(name)))) as T
+}
+
+function copyOf(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyOf)
+  if (value?.constructor !== Object) return value
+  return Object.fromEntries(Object.entries(definedOptions(value)).map(([name, part]) => [name, copyOf(part)]))
+}
+
+/** A warning for each name that is close to a known one. Other names may be the caller's own. */
+export function misspeltOptions(options: object, known: readonly string[], code: string): readonly Problem[] {
+  const folded = known.map(foldName)
+  return Object.keys(definedOptions(options)).flatMap((name): Problem | [] => {
+    const nearest = known.includes(name) ? undefined : nearestWord(foldName(name), folded, name.length > 5 ? 2 : 1)
+    if (nearest === undefined) return []
+    const message = `unknown option, did you mean ${known[folded.indexOf(nearest)]}?`
+    return {
+      code,
+      severity: 'warning',
+      object: { kind: 'Option', name },
+      path: '',
+      message,
+      fallback: 'the option is ignored',
+    }
+  })
+}
+
+function foldName(name: string): string {
+  return name.toLowerCase().replaceAll(/[-_]/g, '')
+}

@@ -1,0 +1,94 @@
+// The mistakes in one Ingress or ConfigMap after which it would admit more clients than its author meant.
+
+import type { ConfigMap, Ingress } from '@kubewire/kube-model'
+import { isAccessRule } from '@kubewire/kube-model/internal'
+import {
+  type Decoded,
+  type Fault,
+  type FindProtections,
+  lostProtections,
+  meantField,
+} from '@kubewire/kube-model/internal/input'
+import { annotations } from '../read/annotations/registry.ts'
+import { settings } from '../read/config-map/registry.ts'
+import { defaultExtendedOptions } from '../read/model/extended-options.ts'
+import { isAccessAnnotation } from '../read/translate/denial.ts'
+import { decidesAccess } from './main-config-map.ts'
+import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
+
+/** What `readObjects` asks about each object. */
+export function protectionsUnder(
+  annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
+): FindProtections {
+  const prefix = `${annotationsPrefix}/`
+  const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
+  const keys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
+  return (decoded, given) => {
+    const object: Ingress & ConfigMap = decoded.object
+    const isIngress = object.kind === 'Ingress'
+    if (!isIngress && object.kind !== 'ConfigMap') return undefined
+    const home = isIngress ? ['metadata', 'annotations'] : ['data']
+    const inPlace = (isIngress ? object.metadata?.annotations : object.data) ?? {}
+    const isOwnRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
+    const inLabels = Object.keys(object.metadata?.labels ?? {})
+      .filter((key) => isOwnRule(key) && !inPlace[key])
+      .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${home.join('.')}` }))
+    const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, home, keys)
+    const unset = entriesOf(home.reduce<unknown>(fieldOf, given))
+      .filter(([key, value]) => value === undefined && (isIngress ? isOwnRule : isAccessRule)(key))
+      .map(([key]) => ({ steps: [...home, key], message: 'expected string, got undefined' }))
+    if (!isIngress) return { isProtected: Object.keys(inPlace).some(decidesAccess), misplaced, mistakes: unset }
+
+    const isProtected =
+      unset.length > 0 ||
+      Object.entries(inPlace).some(
+        ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
+      )
+    const lost = lostFields(decoded, object).filter(
+      ({ field }) => isProtected || misplaced.length > 0 || narrowingFields.includes(field),
+    )
+    const mistakes = [...unset, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
+    return { isProtected, misplaced, mistakes, lostFields: lost.map(({ field }) => field) }
+  }
+}
+
+/** Without one of these, any Ingress takes requests that it was not meant to. */
+const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingressClassName']
+
+/** The fields that say where an Ingress applies, which it lacks although it has them misspelt or elsewhere. */
+function lostFields({ unknown }: Decoded, { spec }: Ingress): readonly (Fault & { readonly field: string })[] {
+  if (unknown.length === 0) return []
+  const rules = spec?.rules ?? []
+  const paths = rules.flatMap(({ http }) => http?.paths ?? [])
+  const isMissing: { readonly [field: string]: boolean } = {
+    spec: spec === undefined,
+    ingressClassName: spec?.ingressClassName === undefined,
+    tls: spec?.tls === undefined,
+    rules: rules.length === 0,
+    host: rules.length === 0 || rules.some(({ host }) => host === undefined),
+    http: rules.some(({ http }) => http === undefined),
+    paths: rules.some(({ http }) => http?.paths === undefined),
+    path: paths.some(({ path }) => path === undefined),
+    pathType: paths.some(({ pathType }) => pathType === undefined),
+  }
+  return unknown.flatMap((stray) => {
+    const field = [meantField(stray), stray.name].find((name) => isMissing[name ?? ''] === true)
+    // A path without a type is a prefix.
+    if (field === undefined || stray.value === null || (field === 'pathType' && stray.value !== 'Exact')) return []
+    const message = field === stray.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
+    return { field, steps: [...stray.steps, stray.name], message }
+  })
+}
+
+/** An API server rejects these, and here their requests would go to another Ingress. */
+function unmatchedPaths({ spec }: Ingress): readonly Fault[] {
+  return (spec?.rules ?? []).flatMap(({ http }, i) => {
+    const steps = ['spec', 'rules', i, 'http', 'paths']
+    if (http !== undefined && !http.paths?.length) return { steps, message: 'expected a path, got none' }
+    return (http?.paths ?? []).flatMap(({ path, pathType }, j) =>
+      matchesNoRequest(String(path), pathType)
+        ? { steps: [...steps, j, 'path'], message: 'expected a path without //, /./, /../ or %2f' }
+        : [],
+    )
+  })
+}
