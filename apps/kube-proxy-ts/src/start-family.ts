@@ -155,7 +155,7 @@ export function startFamily(shared: Shared, usable: UsableFamily, watched: Watch
   let turn: Promise<boolean> = Promise.resolve(true)
   const sync = (): Promise<boolean> => {
     turn = turn.then(async () => {
-      if (await proxier.sync()) return healthPorts.isComplete
+      if (await proxier.sync()) return healthPorts.isComplete && !backend.mayHaveStaleChains?.()
       // Whatever asked for the sync, the rules are overdue from now on.
       state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
       if (!proxier.hasServices()) onUnusedFailure()

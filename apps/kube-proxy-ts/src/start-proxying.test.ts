@@ -250,6 +250,21 @@ it('becomes unhealthy while a sync hangs, and starts no second one for a flush',
   expect([whileHanging, isHealthy()]).toEqual([[false, 1], true])
 })
 
+it('stays healthy while iptables-save fails, and then reads the kernel once for stale chains', async () => {
+  const {
+    kernels: [kernel],
+    clock,
+    isHealthy,
+  } = await running()
+  const save = vi.spyOn(kernel.usable.iptables, 'save').mockRejectedValue(new Error('killed'))
+  kernel.hasCanary = false
+  await clock.advance(4 * periodMs)
+  expect(isHealthy()).toBe(true)
+  save.mockRestore()
+  await clock.advance(3 * periodMs)
+  expect(kernel.reads).toBe(2)
+})
+
 it('keeps minSyncPeriod between syncs, and reads the kernel every hour', async () => {
   const {
     slices,

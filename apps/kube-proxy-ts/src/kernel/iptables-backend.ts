@@ -46,12 +46,22 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
   let reading: Promise<Ruleset> | undefined
   let auditPlace = 0
   let onListed = options.onFirstListing
+  let hasSaveFailed = false
+  const save = async (): Promise<string> => {
+    hasSaveFailed = true
+    const saved = await options.iptables.save()
+    hasSaveFailed = false
+    onListed?.(saved)
+    return saved
+  }
   const read = (isFull: boolean): Promise<Ruleset> => {
-    const started = isFull || installed === undefined ? readInstalled(options, onListed) : Promise.resolve(installed)
+    const known = isFull ? undefined : installed
+    const started = known === undefined || hasSaveFailed ? readInstalled(options, save, known) : Promise.resolve(known)
     started.catch(() => {})
     return started
   }
   return {
+    mayHaveStaleChains: () => hasSaveFailed,
     prepare(isFull) {
       reading = read(isFull)
     },
@@ -94,11 +104,14 @@ async function auditJumps(
   return undefined
 }
 
-async function readInstalled(options: IptablesBackendOptions, onListed?: (listing: string) => void): Promise<Ruleset> {
-  const { iptables, family, log } = options
+async function readInstalled(
+  options: IptablesBackendOptions,
+  save: () => Promise<string>,
+  known?: Ruleset,
+): Promise<Ruleset> {
+  const { family, log } = options
   try {
-    const saved = await iptables.save()
-    onListed?.(saved)
+    const saved = await save()
     const unprinted = unprintedTables(saved).find((table) => table === 'nat' || table === 'filter')
     if (unprinted !== undefined) throw new Error(`table ${unprinted} holds rules that iptables-save cannot print`)
     const { value, problems } = parseSave(saved, { family })
@@ -106,9 +119,9 @@ async function readInstalled(options: IptablesBackendOptions, onListed?: (listin
       log.warn('Ignoring a line of iptables-save output that cannot be parsed', { message: problem.message })
     return value
   } catch (error) {
-    // Without the saved state everything is written; chains that are stale stay until the next full sync.
+    // Without the saved state everything is written; chains that are stale stay until it can be read.
     log.error('Failed to execute iptables-save: stale chains will not be deleted', { err: messageOf(error) })
-    return presentJumps(options)
+    return known ?? presentJumps(options)
   }
 }
 

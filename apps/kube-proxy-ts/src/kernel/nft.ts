@@ -7,7 +7,7 @@ import { fitsSession, startNftSession } from './nft-session.ts'
 import { throwIfUnanswered } from './unanswered.ts'
 
 /** nft said no, or could not be run. */
-export class NftError extends Error {
+class NftError extends Error {
   override readonly name = 'NftError'
   readonly code: 'IPT_NFT' | 'IPT_NFT_MISSING'
   readonly exitCode: number | undefined
