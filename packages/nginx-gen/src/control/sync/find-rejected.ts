@@ -102,8 +102,13 @@ class Search {
     if (invalid.length > 0) return invalid
     const outage = await this.#running?.test()
     if (outage !== undefined) {
-      const holdingUp = this.#running?.isOverdue() ? await this.#findInvalid([...this.#served]) : []
-      if (holdingUp.length > 0) return holdingUp
+      if (this.#running?.isOverdue()) {
+        const holdingUp = await this.#findInvalid([...this.#served])
+        if (holdingUp.length > 0) return holdingUp
+        // What fails in the running configuration may have been deleted since.
+        const conflicts = fresh.length > 0 ? await this.#findConflicts([...this.#served, ...fresh]) : []
+        if (conflicts.length > 0) return conflicts
+      }
       throw new Error(`nginx rejects the running configuration too: ${outage.message}`)
     }
     const broken = await this.#findInvalid([...this.#served], this.#running?.test)

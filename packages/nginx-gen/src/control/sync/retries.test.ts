@@ -9,6 +9,7 @@ import { backend, settings, site, tea, withSnippets } from '../../testing/sync-o
 const timeout = (name, seconds) => site(name, { 'proxy-next-upstream-timeout': String(seconds) })
 const snippet = 'location /assets { proxy_pass http://assets.example.test; }'
 const tenant = (more) => site('tenant', { 'server-snippet': snippet, 'whitelist-source-range': '10.0.0.0/8', ...more })
+const twice = (name) => site(name, { 'server-snippet': 'location /twice {}' })
 const syslog = { 'enable-syslog': 'true', 'syslog-host': 'logs.example.test' }
 const machine = (...objects) => new FailingMachine([...tea, settings(withSnippets), site('a'), ...objects])
 const has = (world, text) => JSON.stringify(world.nginx).includes(text)
@@ -76,7 +77,6 @@ it('an nginx that exits during an outage does not wait two minutes', async () =>
 })
 
 it('invalid Ingresses and one of a conflicting pair are retried without a report, until the rival goes', async () => {
-  const twice = (name) => site(name, { 'server-snippet': 'location /twice {}' })
   const world = await machine(twice('first')).pass(2)
   await world.put(timeout('x', 13), timeout('y', 13), timeout('b', 61), twice('second')).pass(60)
   const [reports, tests] = [world.reports.length, world.tests]
@@ -85,6 +85,12 @@ it('invalid Ingresses and one of a conflicting pair are retried without a report
   expect([world.reports.length - reports, world.tests - tests]).toEqual([0, 6])
   await world.remove(twice('first'), timeout('x', 13), timeout('y', 13)).pass(35)
   expect([world.quarantined(), world.tests]).toEqual([[], (await world.pass(60)).tests])
+})
+
+it('a conflict is found although the running configuration has the name of a deleted tenant', async () => {
+  const world = await machine(tenant(), twice('first')).pass(2)
+  world.failing.add('names')
+  expect((await world.remove(tenant()).put(twice('second')).pass(140)).quarantined()).toEqual(['shop/second'])
 })
 
 it('a password file that cannot be written holds back its own route alone', async () => {
