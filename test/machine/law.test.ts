@@ -49,7 +49,9 @@ function histories(outage, change, maxPauseSeconds) {
     )
 }
 
-afterEach(() => void vi.useRealTimers().unstubAllEnvs())
+// No program of this machine can run, also not for a case that is still under way when its time is up.
+vi.stubEnv('PATH', '/does/not/exist')
+afterEach(() => void vi.useRealTimers())
 
 it('holds for ingress-ts', async () => {
   const kept = { ...withSnippets, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
@@ -164,8 +166,6 @@ async function startProxy(slices) {
 }
 
 it('holds for kube-proxy-ts', async () => {
-  // No program of this machine can run.
-  vi.stubEnv('PATH', '/does/not/exist')
   const sliceOf = (at, n) => endpointSlice(`shop/s${at}`, [`10.244.${at}.${n}`])
   const history = histories(
     fc.constantFrom('4', '4 restore', '4 save', '4 has', '4 list', '6', '6 restore'),

@@ -1,0 +1,50 @@
+// When the wiring speaks about sessions, with scripted workers.
+
+import { createMetrics } from '@kubewire/daemon-kit'
+import { Subject } from 'rxjs'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createOldWorkerCheck } from './nginx/old-workers.ts'
+import { serveSessions } from './sessions/serve-sessions.ts'
+import { isWatching, takeCrashedWorkers } from './sessions/worker-files.ts'
+import { startSessions } from './start-sessions.ts'
+
+vi.mock('./nginx/old-workers.ts')
+vi.mock('./sessions/serve-sessions.ts')
+vi.mock('./sessions/worker-files.ts')
+
+async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, crashed = [] } = {}) {
+  createOldWorkerCheck.mockReturnValue({ check: () => [{ pid: 7, ageMs }], isStopping: () => false })
+  isWatching.mockReturnValue(watches)
+  takeCrashedWorkers.mockReturnValue(crashed)
+  const [shutdown, reports$, tell, warn] = [new AbortController(), new Subject(), vi.fn(), vi.fn()]
+  onTestFinished(() => shutdown.abort())
+  const settings = { 'end-refused-sessions': endsSessions, 'worker-shutdown-timeout': '240s' }
+  const sessions = await startSessions(
+    { log: { warn }, pod: {}, events: { tell }, shutdown, metrics: createMetrics(), labels: {} },
+    { nginx: {}, push: {}, streams: { nginx: { files: {} } }, reports$ },
+    { pipeline: { settings: { model: { settings } }, sessionRules: () => 'rules' }, files: { runDir: '/run' } },
+  )
+  reports$.next({ kind: 'reloaded' })
+  return { ...sessions, ...serveSessions.mock.lastCall[1], reports$, tell, warn }
+}
+
+it.each([
+  [{}, 1],
+  [{ ageMs: 0 }, 0],
+  [{ watches: true }, 0],
+  [{ endsSessions: false }, 0],
+])('an old worker with %o causes %i Events', async (worker, count) => {
+  expect((await start(worker)).tell).toHaveBeenCalledTimes(count)
+})
+
+it.each([[[]], [[8]]])('logs the crashed workers %j', async (crashed) => {
+  expect((await start({ crashed, watches: true })).warn).toHaveBeenCalledTimes(crashed.length)
+})
+
+it('judges no session before the first sync, and closes shared connections only on request', async () => {
+  const { rules, reports$, ordersFor, endStuck } = await start()
+  expect([rules(), ordersFor(7).endsShared]).toEqual([undefined, false])
+  reports$.next({ kind: 'accepted' })
+  endStuck()
+  expect([rules(), ordersFor(7).endsShared]).toEqual(['rules', true])
+})
