@@ -666,9 +666,6 @@ importers:
       js-yaml:
         specifier: 'catalog:'
         version: 4.3.2
-      valibot:
-        specifier: 'catalog:'
-        version: 1.6.0(typescript@7.0.2)
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

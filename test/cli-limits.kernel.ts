@@ -51,7 +51,7 @@ it.each([
   ['14 chains of four jumps', packet, iptables(14, fourJumps), 'more than 500000 rules'],
   ['8 chains of four jumps', packet, iptables(8, fourJumps), 'too long to explain'],
   ['6 chains of four jumps', packet, iptables(6, fourJumps), undefined],
-  ['14 nftables chains of four jumps', packet, nftables(14, 4), 'more than 25000 chains'],
+  ['14 nftables chains of four jumps', packet, nftables(14, 4), 'more than 100000 chains'],
   ['5,000 nested nftables chains', packet, nftables(5000, 1), 'deeper than'],
   ['6 nftables chains of four jumps', packet, nftables(6, 4), undefined],
   [

@@ -123,6 +123,13 @@ describe.each([
       const history = []
       for (const options of [{}, { isPreview: true }, ...choices])
         for (let step = 0; step < 25; step++) {
+          // Broken documents and repeated names would pile up.
+          if (step % 12 === 0)
+            objects = [
+              ...new Map(
+                objects.filter((one) => one.metadata).map((one) => [one.kind + one.metadata.name, one]),
+              ).values(),
+            ]
           objects = changed(random, objects)
           const earlier = history.length > 0 && random.chance(0.15) ? random.pick(history) : history.at(-1)
           const result = call(objects, { ...options, previous: earlier?.result })

@@ -23,7 +23,7 @@ export interface ImportRule {
 export const importTable: Readonly<Record<string, ImportRule>> = {
   'packages/kube-model': {
     ours: [],
-    thirdParty: ['ip-address', 'valibot'],
+    thirdParty: ['ip-address'],
     only: [
       { module: 'yaml', below: ['src/decode/'] },
       { module: 'js-yaml', below: ['src/decode/'] },

@@ -18,7 +18,7 @@ import { encodeReply } from '../wire/writer.ts'
 import { KeptIndexes } from './kept-indexes.ts'
 import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
 import { type PlainWorld, portsOfWorld } from './plain-ports.ts'
-import { unansweredServices } from './unanswered.ts'
+import { type Suspects, suspectsIn, unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -86,7 +86,8 @@ interface Memory {
   readonly input: ReadObjects
   readonly snapshot: ClusterSnapshot
   readonly indexes: KeptIndexes
-  readonly answered: WeakSet<KubeObject>
+  readonly assumed: readonly KubeObject[]
+  readonly suspects: Suspects
 }
 
 const memories = new WeakMap<Resolver, Memory>()
@@ -112,7 +113,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
   const before = previous && memories.get(previous)
   const input = readObjects(objects, options, undefined, before?.input)
-  const assumed = assumeNamespaces(input.objects).map(withApiDefaults)
+  const assumed = before && input.hasSameNames ? before.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumed), before?.snapshot)
   const indexes = new KeptIndexes(snapshot, before?.indexes)
   const ports = {
@@ -122,17 +123,17 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const answered = before?.answered ?? new WeakSet()
+  const suspects = suspectsIn(snapshot, before?.suspects)
   const problems = completeProblems(input, [
     ...input.problems,
     ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...unansweredServices(snapshot, answered),
-    ...missingNamespaces(input.objects, assumed),
+    ...unansweredServices(snapshot, suspects),
+    ...missingNamespaces(snapshot, assumed),
     ...server.missing,
     ...server.unserved,
   ])
   const resolver = resolverOf(server, problems)
-  memories.set(resolver, { input, snapshot, indexes, answered })
+  memories.set(resolver, { input, snapshot, indexes, assumed, suspects })
   return resolver
 }
 
@@ -170,8 +171,8 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
 }
 
 /** Objects without any Namespace are a selection of kinds. Among others, a missing one may be a mistake. */
-function missingNamespaces(objects: readonly KubeObject[], assumed: readonly KubeObject[]): readonly Problem[] {
-  if (!objects.some(({ kind }) => kind === 'Namespace')) return []
+function missingNamespaces({ namespaces }: ClusterSnapshot, assumed: readonly KubeObject[]): readonly Problem[] {
+  if (namespaces.size === assumed.length) return []
   return assumed.map((namespace) => ({
     code: 'MODEL_ASSUMED',
     severity: 'warning',

@@ -64,7 +64,7 @@ export class KeptIndexes {
       const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
       // A changed object is removed first: the index would ignore one with the same resourceVersion.
       for (const object of gone) applyObject(index, request, kind, nameOf(object), 0)
-      for (const object of added) applyObject(index, request, kind, { ...nameOf(object), object }, 0)
+      for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, 0)
     }
     this.#filled.set(key, { index, snapshot: this.#snapshot })
     return index

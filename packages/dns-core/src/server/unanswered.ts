@@ -10,23 +10,42 @@ import {
   type Problem,
   quoteFound,
   refOf,
+  type Service,
   serviceNameLabel,
 } from '@kubewire/kube-model'
+import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { recordFamily } from '../kube/go-ip.ts'
 
-/**
- * One warning for each, with the remedy.
- *
- * @param answered - The objects that need no second look, to which this adds. Pass it again only if they are unchanged,
- * and their Namespaces are still there.
- */
+/** The few objects of a snapshot that may lack records although their Namespace exists. */
+export interface Suspects {
+  readonly snapshot: ClusterSnapshot
+  readonly services: readonly Service[]
+  readonly slices: readonly EndpointSlice[]
+}
+
+/** It looks only at the objects that `before` lacks. */
+export function suspectsIn(snapshot: ClusterSnapshot, before?: Suspects): Suspects {
+  const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
+  const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
+  const gone = new Set([...services.gone, ...slices.gone])
+  const kept = <T extends KubeObject>(old: readonly T[] = []): T[] => old.filter((one) => !gone.has(one))
+  const lacksAddress = ({ spec }: Service): boolean =>
+    !isAddress(spec?.clusterIP ?? '') || !spec?.clusterIPs?.every(isAddress)
+  const hasOtherText = ({ endpoints = [] }: EndpointSlice): boolean =>
+    !endpoints.every(({ addresses }) => addresses?.every(isAddress))
+  return {
+    snapshot,
+    services: [...kept(before?.services), ...services.added.filter(lacksAddress)],
+    slices: [...kept(before?.slices), ...slices.added.filter(hasOtherText)],
+  }
+}
+
+/** One warning for each, with the remedy. */
 export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
-  answered: WeakSet<KubeObject> = new WeakSet(),
+  suspects?: Suspects,
 ): readonly Problem[] {
-  const unchecked = <T extends KubeObject>(all: Iterable<T>): T[] =>
-    [...all].filter((one) => !answered.has(one)).sort(compareObjects)
-  const open = unchecked(services)
+  const open = [...(suspects?.services ?? services)].sort(compareObjects)
   const headless = new Set(open.filter(({ spec }) => spec?.clusterIP === 'None').map(({ metadata }) => metadata?.name))
   const withSlices = new Set<string>()
   for (const { metadata } of headless.size > 0 ? endpointSlices : []) {
@@ -50,16 +69,10 @@ export function unansweredServices(
       return unanswered('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
     const invalid = [spec.clusterIP, ...(spec.clusterIPs ?? [])].find((text) => text !== 'None' && !isAddress(text))
     if (invalid !== undefined) return unanswered('spec.clusterIP', `expected an IP address, got ${quoteFound(invalid)}`)
-    if (spec.clusterIP !== 'None') answered.add(service)
     if (spec.clusterIP !== 'None' || withSlices.has(keyOf(service))) return []
     return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
   })
-  const ofSlices = unchecked(endpointSlices).flatMap((slice) => {
-    const problems = invalidEndpoints(slice)
-    if (problems.length === 0) answered.add(slice)
-    return problems
-  })
-  return [...ofServices, ...ofSlices]
+  return [...ofServices, ...[...(suspects?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints)]
 }
 
 function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {

@@ -34,8 +34,14 @@ export function simulateNftPacket(table: TraceableTable, packet: Packet, machine
 
 /** The same, with details. */
 export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
-  const start: Branch = { packet: enterPacket(packet, machine), probability: 1, chains: [], steps: [], assumptions: [] }
-  const denied: NftPath[] = []
+  const start: Branch = {
+    packet: enterPacket(packet, machine),
+    probability: 1,
+    entered: undefined,
+    steps: [],
+    assumptions: [],
+  }
+  const denied: Ended[] = []
   const run = (hooks: readonly NftHook['hook'][], branches: readonly Branch[]): readonly Branch[] =>
     hooks.reduce((open, hook) => runHook(table, hook, open, denied), branches)
   const isLocal = (branch: Branch): boolean => isLocalAddress(machine, branch.packet.destination)
@@ -46,7 +52,15 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
     ...run(isSent ? [] : ['forward', 'postrouting'], leaving),
     ...run(['input'], routed.filter(isLocal)),
   ]
-  return [...denied, ...accepted.map((branch): NftPath => ({ ...branch, verdict: 'accept' }))]
+  return [...denied, ...accepted.map((branch): Ended => ({ ...branch, verdict: 'accept' }))].map(withChains)
+}
+
+type Ended = Omit<NftPath, 'chains'>
+
+function withChains(path: Ended): NftPath {
+  const chains: string[] = []
+  for (let chain = path.entered; chain !== undefined; chain = chain.previous) chains.push(chain.name)
+  return { chains: chains.reverse(), ...path }
 }
 
 const baseChains = oncePer(({ chains }: TraceableTable) =>
@@ -57,7 +71,7 @@ function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],
   start: readonly Branch[],
-  denied: NftPath[],
+  denied: Ended[],
 ): readonly Branch[] {
   const bases = baseChains(table).filter((chain) => chain.hook?.hook === hook)
   bases.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))

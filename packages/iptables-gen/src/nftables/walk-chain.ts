@@ -13,10 +13,17 @@ import type { TraceableChain, TraceableStatement, TraceableTable } from './trace
 export interface Branch {
   readonly packet: PacketState
   readonly probability: number
-  readonly chains: readonly string[]
+  readonly entered: EnteredChain | undefined
   /** The rules that had an effect. Paths share the objects of their common steps. */
   readonly steps: readonly Explanation[]
   readonly assumptions: readonly string[]
+}
+
+/** The last chain of a path, in a list that paths share. */
+interface EnteredChain {
+  readonly name: string
+  readonly count: number
+  readonly previous: EnteredChain | undefined
 }
 
 /** How a path left a rule or chain. `through`: the next rule runs. `returned`: the rule after the last jump runs. */
@@ -27,7 +34,7 @@ export interface Result {
   readonly slot?: NftSlot
 }
 
-const [maxDepth, maxChainsOnPath, maxPaths] = [1000, 25_000, 200_000]
+const [maxDepth, maxChainsOnPath, maxPaths] = [500, 100_000, 200_000]
 
 /** Runs a chain. `callers` are the chains that led to it. */
 export function runChain(
@@ -38,11 +45,11 @@ export function runChain(
 ): readonly Result[] {
   if (callers.length > maxDepth)
     throw new LimitError(`chains are nested deeper than ${maxDepth}: the kernel would reject them`)
-  if (start.chains.length > maxChainsOnPath)
-    throw new LimitError(`the packet enters more than ${maxChainsOnPath} chains`)
+  const entered = { name: chain.name, count: (start.entered?.count ?? 0) + 1, previous: start.entered }
+  if (entered.count > maxChainsOnPath) throw new LimitError(`the packet enters more than ${maxChainsOnPath} chains`)
   const results: Result[] = []
   const walk: Walk = { table, callers: [...callers, chain.name] }
-  let open: readonly Branch[] = [{ ...start, chains: [...start.chains, chain.name] }]
+  let open: readonly Branch[] = [{ ...start, entered }]
   for (const [i, rule] of chain.rules.entries()) {
     const after = open.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
     if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)

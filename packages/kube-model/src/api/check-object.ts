@@ -44,8 +44,9 @@ function causesOf(object: ApiObject): readonly Cause[] {
 }
 
 function serviceCauses(given: ApiObject): readonly Cause[] {
-  const spec = { ...objectAt(given, 'spec') }
-  spec['ports'] = objectsAt(spec, 'ports').map((port) => ({ ...port }))
+  // Node 20 is slow to add fields to the result of a spread.
+  const spec = Object.assign({}, objectAt(given, 'spec'))
+  spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
   const service = { ...given, spec }
   setServiceDefaults(service)
   const first = textAt(spec, 'clusterIP')

@@ -37,26 +37,23 @@ function namespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
 function serviceDefaults(service: Service): Service {
   const spec = withoutZeros(service.spec ?? {})
   const { type = 'ClusterIP', clusterIP, clusterIPs = clusterIP === undefined ? undefined : [clusterIP] } = spec
-  const ports = spec.ports?.map((port) => ({
-    ...withoutZeros(port),
-    port: port.port,
-    protocol: port.protocol || 'TCP',
-    targetPort: port.targetPort || port.port,
-  }))
+  // Node 20 is slow to add fields to the result of a spread, and to read them afterwards.
+  const ports = spec.ports?.map((port) =>
+    Object.assign({}, withoutZeros(port), {
+      port: port.port,
+      protocol: port.protocol || 'TCP',
+      targetPort: port.targetPort || port.port,
+    }),
+  )
   const isAddressed = clusterIPs !== undefined && clusterIPs[0] !== 'None' && clusterIPs[0] !== ''
   const families = isAddressed ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
   const first = clusterIP ?? clusterIPs?.[0]
-  return {
-    ...service,
-    spec: {
-      ...spec,
-      type,
-      ...(ports === undefined ? {} : { ports }),
-      ...(first === undefined ? {} : { clusterIP: first }),
-      ...(clusterIPs === undefined ? {} : { clusterIPs }),
-      ...(families === undefined || spec.ipFamilies !== undefined ? {} : { ipFamilies: families }),
-    },
-  }
+  const filled: { -readonly [key in keyof typeof spec]: (typeof spec)[key] } = Object.assign({}, spec, { type })
+  if (ports !== undefined) filled.ports = ports
+  if (first !== undefined) filled.clusterIP = first
+  if (clusterIPs !== undefined) filled.clusterIPs = clusterIPs
+  if (families !== undefined) filled.ipFamilies ??= families
+  return { ...service, spec: filled }
 }
 
 // The API server cannot tell an empty string, a zero or an empty list from an absent field.
@@ -71,7 +68,9 @@ function sliceDefaults(slice: EndpointSlice): EndpointSlice {
   if (slice.ports == null) return slice
   return {
     ...slice,
-    ports: slice.ports.map((port) => ({ ...port, name: port.name ?? '', protocol: port.protocol || 'TCP' })),
+    ports: slice.ports.map((port) =>
+      Object.assign({}, port, { name: port.name ?? '', protocol: port.protocol || 'TCP' }),
+    ),
   }
 }
 

@@ -29,6 +29,10 @@ export interface ReadObjects {
   readonly problems: readonly Problem[]
   /** Why an API server would reject objects that are used. `completeProblems` adds them. */
   readonly invalid: readonly Problem[]
+  /** Objects have only been replaced since the result before, so their kinds and names are the same. */
+  readonly hasSameNames: boolean
+  /** There is no preview and no broken document, and no two objects have one name. */
+  readonly isPlain: boolean
   readonly readings: readonly Reading[]
   readonly texts: readonly ParsedText[]
 }
@@ -47,6 +51,10 @@ export function readObjects(
 ): ReadObjects {
   const { items, texts, problems } = sourceItems(source, before?.texts)
   const readings = readItems(items, before?.readings ?? [], findProtections)
+  const isPlain = !options.isPreview && problems.length === 0
+  const replaced = isPlain && before?.isPlain ? replacedObjects(before, readings) : undefined
+  if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
+
   const latest = new Map<string, Reading>()
   const invalid: Problem[] = []
   const skipped: Reading[] = []
@@ -75,22 +83,43 @@ export function readObjects(
     unread,
     problems: [...problems, ...complete.problems],
     invalid,
+    isPlain: isPlain && latest.size === readings.length,
+    hasSameNames: false,
     readings,
     texts,
   }
 }
 
+/** The objects after the usual change, in which faultless ones take the places of their earlier versions. */
+function replacedObjects(before: ReadObjects, readings: readonly Reading[]): readonly KubeObject[] | undefined {
+  if (readings.length !== before.readings.length) return undefined
+  const objects = [...before.objects]
+  let place = 0
+  for (let at = 0; at < readings.length; at++) {
+    const old = before.readings[at]
+    const now = readings[at]
+    if (old === now) continue
+    if (!old?.object || !now?.object || old.identity !== now.identity) return undefined
+    place = objects.indexOf(old.object, place)
+    if (place < 0 || [old, now].some(({ problems, invalid }) => problems.length + invalid.length > 0)) return undefined
+    objects[place] = now.object
+  }
+  return objects
+}
+
 function readItems(items: readonly Item[], known: readonly Reading[], findProtections?: FindProtections): Reading[] {
   const moved = new Map<unknown, Reading>()
-  known.forEach((reading, at) => {
+  const inPlace = known.map((reading, at) => {
+    if (isSameItem(reading.item, items[at])) return reading
     // An object without a kind is named by its place.
-    if (reading.item.given !== items[at]?.given && reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT')
-      moved.set(reading.item.given, reading)
+    if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
+    return undefined
   })
-  return items.map((item, at) => {
-    const earlier = known[at]?.item.given === item.given ? known[at] : moved.get(item.given)
+  const readMoved = (item: Item, at: number): Reading => {
+    const earlier = moved.get(item.given)
     return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, findProtections)
-  })
+  }
+  return items.map((item, at) => inPlace[at] ?? readMoved(item, at))
 }
 
 /** The problems of a call, then the invalid values that none of them names. Those of objects in a text get their line. */

@@ -52,6 +52,21 @@ export interface Translator {
  * @see ingress-nginx 1.15 internal/ingress/controller
  */
 export function translateCluster(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
+  return translateWith(snapshot, options, { readGateways, withGateways })
+}
+
+/** The steps for Gateway API. They are passed in, so that a bundle of `generateNginx` lacks them. */
+interface GatewaySteps {
+  readonly readGateways: typeof readGateways
+  readonly withGateways: typeof withGateways
+}
+
+/** As `translateCluster`; without `steps`, only Ingresses are translated. */
+export function translateWith(
+  snapshot: ClusterSnapshot,
+  options: Partial<ExtendedOptions>,
+  steps?: GatewaySteps,
+): Translation {
   const base = baseOf(snapshot, options)
   const { context, reader } = base
   const { hostOwnership, annotationsPrefix } = context.options
@@ -64,7 +79,7 @@ export function translateCluster(snapshot: ClusterSnapshot, options: Partial<Ext
   const readings = [...read, ...denials]
     .filter((one) => !one.isRefused)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
-  const gateways = readGateways(context, reader)
+  const gateways = steps?.readGateways(context, reader)
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
   const ownership = hostOwnership
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
@@ -95,7 +110,7 @@ export function translateCluster(snapshot: ClusterSnapshot, options: Partial<Ext
       ...read.filter((one) => one.isRefused || overBudget.has(one)).map((one) => one.ref),
     ],
   }
-  return gateways === undefined ? translation : withGateways(translation, gateways, ownership, base, slicesOf)
+  return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, slicesOf) : translation
 }
 
 /** The Ingresses of the controller, valid or not, and the routes on their address. */

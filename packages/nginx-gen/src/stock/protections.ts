@@ -56,8 +56,10 @@ export function protectionsUnder(
 const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingressClassName']
 
 /** The fields that say where an Ingress applies, which it lacks although it has them misspelt or elsewhere. */
-function lostFields({ unknown }: Decoded, { spec }: Ingress): readonly (Fault & { readonly field: string })[] {
+function lostFields(decoded: Decoded, ingress: Ingress): readonly (Fault & { readonly field: string })[] {
+  const unknown = [...decoded.unknown, ...straysInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
+  const { spec } = ingress
   const rules = spec?.rules ?? []
   const paths = rules.flatMap(({ http }) => http?.paths ?? [])
   const isMissing: { readonly [field: string]: boolean } = {
@@ -78,6 +80,22 @@ function lostFields({ unknown }: Decoded, { spec }: Ingress): readonly (Fault & 
     const message = field === stray.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
     return { field, steps: [...stray.steps, stray.name], message }
   })
+}
+
+/** The labels and annotations that may be fields. None of them is in an Ingress that an API server accepts. */
+function straysInMetadata({ misfits }: Decoded, { metadata, spec }: Ingress): Decoded['unknown'] {
+  const known = new Map()
+  const strays = misfits.flatMap(({ steps, key, value }) =>
+    key === undefined ? [] : { steps, name: key, value, known },
+  )
+  const needsPath = spec?.rules?.some(({ http }) =>
+    http?.paths?.some(({ path, pathType }) => !path && pathType !== 'ImplementationSpecific'),
+  )
+  for (const map of needsPath ? (['labels', 'annotations'] as const) : (['labels'] as const)) {
+    const value = String(metadata?.[map]?.['path'])
+    if (value.startsWith('/')) strays.push({ steps: ['metadata', map], name: 'path', value, known })
+  }
+  return strays
 }
 
 /** An API server rejects these, and here their requests would go to another Ingress. */

@@ -75,6 +75,14 @@ describe('an Ingress that cannot be used', () => {
       admin(office, { ingressClassName: undefined, ingressClassname: 'nginx' }),
       pathDenied,
     ],
+    ...[
+      ['http', { paths: [] }, { host: 'a.test' }],
+      ['path', '/admin', rule('a.test', undefined)],
+    ].map(([name, value, rest]) => [
+      `${name} among its annotations`,
+      { ...withMetadata({ annotations: { ...misplaced, [name]: value } }), spec: withRule(rest).spec },
+      hostClosed,
+    ]),
     ['annotations at the top', { ...admin({}), annotations: misplaced }, hostClosed],
     [
       'annotations in a rule',

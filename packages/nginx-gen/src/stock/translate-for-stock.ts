@@ -11,7 +11,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { predictSnippetFaults } from '../control/admission/snippet-faults.ts'
-import { type Translation, translateCluster } from '../generate/translate-cluster.ts'
+import { type Translation, translateWith } from '../generate/translate-cluster.ts'
 import { snippetNode } from '../language/syntax/set-misc.ts'
 import { nestedDirectives, snippetDirectives } from '../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
@@ -25,7 +25,7 @@ const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|glob
 
 /** `problems` names each object that was taken out. */
 export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<ControllerOptions>): Translation {
-  const translation = translateCluster(snapshot, { ...flags, balancing: 'static', metrics: false })
+  const translation = translateWith(snapshot, { ...flags, balancing: 'static', metrics: false })
   const faults = [...moduleFaults(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
   if (faults.length === 0) return translation
 
