@@ -48,7 +48,14 @@ export function protectionsUnder(
       ({ field }) => isProtected || misplaced.length > 0 || narrowingFields.includes(field),
     )
     const mistakes = [...unset, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
-    return { isProtected, misplaced, mistakes, lostFields: lost.map(({ field }) => field) }
+    // These say which requests its protections apply to.
+    const scope = [
+      `${prefix}use-regex`,
+      `${prefix}rewrite-target`,
+      ...(object.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
+    ]
+    const all = isProtected && misplaced.length === 0 ? lostProtections(decoded, home, scope) : misplaced
+    return { isProtected, misplaced: all, mistakes, lostFields: lost.map(({ field }) => field) }
   }
 }
 

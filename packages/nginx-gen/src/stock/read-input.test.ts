@@ -83,6 +83,7 @@ describe('an Ingress that cannot be used', () => {
       { ...withMetadata({ annotations: { ...misplaced, [name]: value } }), spec: withRule(rest).spec },
       hostClosed,
     ]),
+    ['use-regex under spec', admin(office, { [`${prefix}/use-regex`]: 'true' }), hostClosed],
     ['annotations at the top', { ...admin({}), annotations: misplaced }, hostClosed],
     [
       'annotations in a rule',
