@@ -141,6 +141,8 @@ describe.skipIf(reason !== undefined)('what kube-apiserver', () => {
       // What is erased admits no more than the cluster does, which lacks the object.
       const mayBeOpen = isErased === true && (await library.isOpen(resultWith([]), cluster))
       if (!mayBeOpen) expect.soft(await library.isOpen(result, cluster), what).toBe(false)
+      // `createResolver` does not ask for ports.
+      if (library === dns && !object.spec?.ports?.length) return
       const own = ({ problems }) => problems.filter(({ object }) => object.kind === target.kind)
       expect.soft(own(result), what).not.toEqual(own(resultWith(target)))
     }),

@@ -49,9 +49,7 @@ it('names what gets no records', async () => {
   const kindless = { metadata: tea.metadata }
   expect(createResolver(tea).problems).toEqual([])
   expect(createResolver(headless).problems).toMatchObject([{ code: 'DNS_SERVICE_NO_RECORDS' }])
-  expect(createResolver({ ...tea, spec: { ports: [{ port: 80 }] } }).problems).toMatchObject([
-    { path: 'spec.clusterIP' },
-  ])
+  expect(createResolver({ ...tea, spec: {} }).problems).toMatchObject([{ path: 'spec.clusterIP' }])
   expect(plainPorts({ snapshot: snapshotOf([tea, kindless]) }).problems).toMatchObject([
     { path: 'kind' },
     { path: 'metadata.namespace' },
@@ -236,8 +234,8 @@ it('loadbalance shuffles only with the option random', async () => {
 })
 
 it.each([
-  ['a redacted cluster IP', [{ ...tea, spec: { ports: [{ port: 80 }], clusterIP: '***HIDDEN***' } }], 'spec.clusterIP'],
-  ['no cluster IP', [{ ...tea, spec: { ports: [{ port: 80 }] } }], 'spec.clusterIP'],
+  ['a redacted cluster IP', [{ ...tea, spec: { clusterIP: '***HIDDEN***' } }], 'spec.clusterIP'],
+  ['no cluster IP', [{ ...tea, spec: {} }], 'spec.clusterIP'],
   ['a redacted endpoint', [headless, endpointSlice('shop/tea', ['***HIDDEN***'])], 'endpoints'],
 ])('has no record for %s, and says so', async (_, objects, path) => {
   const resolver = createResolver(objects)

@@ -124,7 +124,9 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   }
   const server = startOfflineServer(corefile, ports, options)
   const suspects = suspectsIn(snapshot, before?.suspects)
-  const problems = completeProblems(input, [
+  // A name needs no port, and programs that only resolve leave them out.
+  const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
+  const problems = completeProblems({ ...input, invalid }, [
     ...input.problems,
     ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
     ...unansweredServices(snapshot, suspects),
