@@ -17,7 +17,9 @@ export function printExportsPage(root: string): string {
         .sort((a, b) => (a.entry < b.entry ? -1 : 1))
         .flatMap(({ file, entry }) => {
           const report = readFileSync(join(root, 'docs/api', file), 'utf8')
-          const names = [...new Set(report.match(/(?<=^export (?:function|const|class) )\w+|(?<=^export \{ )[a-z]\w+/gm))]
+          const names = [
+            ...new Set(report.match(/(?<=^export (?:function|const|class) )\w+|(?<=^export \{ )[a-z]\w+/gm)),
+          ]
           const advanced = names.filter((name) => !main.has(name)).length
           const listed = names.filter((name) => main.has(name)).map((name) => `\`${name}\``)
           const link = advanced === 0 ? '' : `[signatures](../api/${file})`
