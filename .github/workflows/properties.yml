@@ -39,15 +39,16 @@ jobs:
 
   sessions:
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 30
+    container:
+      image: node:24-bookworm
+      options: --privileged # network namespaces
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
-      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
-      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
-      - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/system-packages.mjs
       # Fails if random edits end a session whose client nginx still admits, or spare one that it bars.
-      - run: sudo env "PATH=$PATH" KUBEWIRE_SEED="$GITHUB_RUN_NUMBER" KUBEWIRE_FUZZ_SECONDS=300 npm test -- test/ingress/session-referee.kernel.ts
+      - run: KUBEWIRE_SEED="$GITHUB_RUN_NUMBER" KUBEWIRE_FUZZ_SECONDS=300 npm test -- test/ingress/session-referee.kernel.ts
 
   heap:
     runs-on: ubuntu-latest

@@ -19,11 +19,12 @@ const echo = (socket) => socket.on('error', () => {}).pipe(socket)
 /** They echo. `/token` wants one, `/accel` redirects to `/slow`, and `/events` sends an event ten times a second. */
 export function startSessionBackends() {
   const address = addresses.victim
-  createServer(({ url, headers }, response) => {
+  createServer({ requestTimeout: 0 }, (received, response) => {
+    const { url, headers } = received
     if (url === '/token') return response.writeHead(headers['x-token'] === 'good' ? 200 : 401).end()
     if (url.startsWith('/accel')) return response.writeHead(200, { 'x-accel-redirect': '/slow' }).end()
     if (url.startsWith('/slow')) return setTimeout(() => response.end('ok'), 300)
-    if (!url.endsWith('/events')) return response.end('ok')
+    if (!url.endsWith('/events')) return received.resume().on('end', () => response.end('ok'))
     const timer = setInterval(() => response.write('data: tick\n\n'), 100)
     response.on('close', () => clearInterval(timer))
   })
@@ -90,7 +91,7 @@ export async function eventStream(host, from, path = '/events') {
   return answers(response, true)
 }
 
-/** A body that nginx buffers and that is never complete. A short one first shows that it is for these backends. */
+/** A body that is never complete. An Ingress buffers it. A short one first shows that it is for these backends. */
 export async function upload({ host, from = '127.0.0.1', path = '/' }) {
   const answer = await ask({ port: 80, method: 'PUT', path, localAddress: from, headers: { host } }, 'x')
   if (answer !== '200 ok') return answer
@@ -105,7 +106,7 @@ export function grpcConnection(servername, from = '127.0.0.1') {
   const options = { host: '127.0.0.1', port: 443, servername, ALPNProtocols: ['h2'], rejectUnauthorized: false }
   const createConnection = () => connectTls({ ...options, localAddress: from })
   const client = http2.connect(`https://${servername}`, { createConnection }).on('error', () => {})
-  return (host = servername, path = '/') => {
+  return (host = servername, path = '/', body = undefined) => {
     const call = client.request({
       ':method': 'POST',
       ':authority': host,
@@ -113,11 +114,17 @@ export function grpcConnection(servername, from = '127.0.0.1') {
       'content-type': 'application/grpc',
     })
     call.on('response', (headers) => headers[':status'] === 200 || call.destroy())
-    return Object.assign(answers(call), { close: () => client.destroy() })
+    if (body) call.end(body)
+    return Object.assign(answers(call, Boolean(body)), { close: () => client.destroy() })
   }
 }
 
-export const grpcCall = ({ host, from, path }) => grpcConnection(host, from)(host, path)
+/** A complete call comes first, because the default backend would wait for the end of the body. */
+export async function grpcCall({ host, from, path }) {
+  const call = grpcConnection(host, from)
+  const complete = call(host, path, 'hello')
+  return (await complete()) ? call(host, path) : complete.close()
+}
 
 export const tcpSession = (port, from = '127.0.0.1') =>
   answers(connect({ port, host: '127.0.0.1', localAddress: from }))

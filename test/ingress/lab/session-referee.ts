@@ -184,8 +184,6 @@ async function startRelease(lab: Lab, file: string) {
 export async function sessionReferee(lab: Lab, { seed, rounds, seconds, file }) {
   if (file) await startRelease(lab, file)
   const random = createRandom(seed)
-  const graceSeconds = 2
-  relay.changes = { graceSeconds }
   const apps = Object.entries(applications).map(([name, own]) => {
     const app = { ...usual, ...own, name, host: `${name}.referee.test`, generation: 0, edits: [] }
     return { ...app, kind: app.kinds[random(app.kinds.length)], isSplit: random(2) === 0 }
@@ -223,8 +221,11 @@ export async function sessionReferee(lab: Lab, { seed, rounds, seconds, file }) 
     for (const app of apps) edit(app, random)
     const before = objects
     objects = apps.flatMap(objectsOf)
+    // The edits arrive one by one, which is what the grace period is for.
+    relay.changes = {}
     await replaceObjects(lab, before, objects, `round-${counts.rounds}.test`)
-    const wrongEndsAreOver = sleep(1000 * (graceSeconds + 3))
+    relay.changes = { graceSeconds: 1 }
+    const wrongEndsAreOver = sleep(5000)
     await Promise.all(seats.map(async (seat) => Object.assign(seat, { again: await connect(seat.app, seat.client) })))
     const entitled = seats.filter(({ session, again }) => session && again)
     const barred = seats.filter(({ session, again }) => session && !again)

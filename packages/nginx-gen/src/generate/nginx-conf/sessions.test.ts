@@ -50,6 +50,17 @@ describe('the protections that a request is recorded with', () => {
   })
 })
 
+const setsHeader = { 'configuration-snippet': 'more_set_input_headers "X-Forwarded-For: $http_x_client";' }
+
+it.each([
+  [setsHeader, {}, false],
+  [setsHeader, { 'use-forwarded-headers': 'true' }, true],
+  [{ 'configuration-snippet': 'real_ip_header X-Client;' }, {}, true],
+  [{}, { 'use-proxy-protocol': 'true', 'use-forwarded-headers': 'true' }, true],
+])("with %j and %j, the client's address is read only after the access checks: %s", (annotations, data, isLate) => {
+  expect(textOf(annotations, data).includes('set $kubewire_login none;')).toBe(isLate)
+})
+
 it('the variables of a session exist although no server has a location', () => {
   const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
   const text = new Cluster([...tea, denying], { host }).updated().frame.textWith([])

@@ -48,9 +48,7 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const { location, server, settings, options } = context
   if (!watchesSessions(options)) return []
   const admission = readAdmission(location.features, location.route.path, settings, server.snippet)
-  // `$remote_addr` keeps the value of its first reading, so it must not be read before it is final.
-  const isAddressLate =
-    (settings['use-proxy-protocol'] && settings['use-forwarded-headers']) || isInSnippets(context, /real_ip/)
+  const isAddressLate = mayChangeAddress(context)
   const fields = [
     `@${listApplied(admission, context).join(' ')}`,
     isAddressLate ? '' : '$remote_addr',
@@ -60,6 +58,17 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const record = at('variables', directive('set', '$kubewire_session', interpolated(fields.join('\t'))))
   if (admission.satisfiesAny && admission.logins.length > 0) return [record, ...renderUsedLogin(admission)]
   return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
+}
+
+/** Whether the client's address is final only at the access checks. `$remote_addr` keeps the value of its first reading. */
+function mayChangeAddress(context: RenderContext): boolean {
+  const { settings, options } = context
+  const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
+  return (
+    (settings['use-proxy-protocol'] && settings['use-forwarded-headers']) ||
+    ('hasExtension' in options && options.hasExtension === true) ||
+    isInSnippets(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
+  )
 }
 
 /**
