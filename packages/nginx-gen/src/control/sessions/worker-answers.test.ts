@@ -62,7 +62,7 @@ it('lets a renamed Ingress get another Service later', () => {
   expect(ask([{ ...web, heir }, web]).notes.map(({ cause }) => cause)).toEqual([undefined, 'gone'])
 })
 
-it('names a site only when its own rules change, and none after a missed answer', () => {
+it('names a site only when its own rules change, and again after a missed answer', () => {
   const { cluster, ask } = start(site('web'))
   const [note] = ask([web]).notes
   const rules = cluster.pipeline.sessionRules()
@@ -70,7 +70,9 @@ it('names a site only when its own rules change, and none after a missed answer'
   cluster.put(site('web'), site('other', others), httpRoute('other'))
   expect(ask().changed).toEqual([])
   cluster.put(site('web', others))
-  expect([ask().changed, ask().changed, ask([], { sequence: 9 }).changed]).toEqual([[note.site], [], undefined])
+  const changed = [3, 5, 6, 4, 6, 7].map((sequence) => ask([], { sequence }).changed)
+  // A question that comes late voids all verdicts.
+  expect(changed).toEqual([[note.site], [note.site], [], undefined, undefined, []])
 })
 
 it('forgets a site when every worker has left it or has ended', () => {

@@ -44,6 +44,8 @@ interface Worker {
   sequence: number | undefined
   readonly sites: Map<string, Site>
   readonly changed: string[]
+  /** The `changed` of its last answer. */
+  told?: WorkerAnswer['changed']
 }
 
 interface Site {
@@ -68,7 +70,7 @@ export class WorkerAnswers {
     rules: SessionRules,
     hasTime: () => boolean,
   ): AnsweredQuestion {
-    const { worker, changed } = this.#catchUp(question, rules)
+    const worker = this.#catchUp(question, rules)
     // A worker of 0.3.0 asks about every session again and again, and needs all verdicts at once.
     const isReleased = question.sequence === undefined
     const refusals: (string | false)[] = []
@@ -82,11 +84,12 @@ export class WorkerAnswers {
       if (refusal !== undefined && !asked.wasRefused) begun.push(refusal)
       if (!hasTime()) break
     }
-    worker.sequence = question.sequence
     const settings = rules.settings()
     const timeoutMs = msOf(settings['worker-shutdown-timeout'])
     const answer = {
-      ...{ refusals, notes, changed },
+      refusals,
+      notes,
+      changed: worker.told,
       graceSeconds: graceMs(settings) / 1000,
       stop: orders.stop,
       endsShared: orders.endsShared || timeoutMs > 0,
@@ -101,23 +104,25 @@ export class WorkerAnswers {
     this.#workers.delete(pid)
   }
 
-  #catchUp(
-    { pid, sequence, left }: WorkerQuestion,
-    rules: SessionRules,
-  ): Pick<WorkerAnswer, 'changed'> & { worker: Worker } {
+  #catchUp({ pid, sequence, left }: WorkerQuestion, rules: SessionRules): Worker {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
-    const isInStep = sequence !== undefined && this.#workers.get(pid)?.sequence === sequence - 1
-    if (!isInStep) this.forget(pid)
+    const step = (sequence ?? 0) - (this.#workers.get(pid)?.sequence ?? Number.POSITIVE_INFINITY)
+    if (step < 1) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
     this.#workers.set(pid, worker)
     for (const site of left.flatMap((name) => worker.sites.get(name) ?? [])) {
       this.#reads.forget(site)
       worker.sites.delete(site.name)
     }
-    return { worker, changed: isInStep ? worker.changed.splice(0) : undefined }
+    // Repeating what a worker has missed spares a busy controller from judging all its sessions again.
+    const missed = step === 1 ? [] : worker.told
+    const fresh = worker.changed.splice(0)
+    worker.told = missed && [...new Set([...missed, ...fresh])]
+    worker.sequence = sequence
+    return worker
   }
 
   #judge({ session, redirected }: AskedSession, worker: Worker): Judged {

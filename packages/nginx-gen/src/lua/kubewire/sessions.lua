@@ -106,7 +106,7 @@ function _M:question(asked)
       wasRefused = self.refused[session] and true,
     }
   end
-  self.left = {}
+  self.left, self.told_left = {}, left
   return { sessions = described, left = left, refusedCount = self.refused_count }
 end
 
@@ -124,6 +124,9 @@ end
 
 -- Takes the controller's answer. Without one, nginx cannot have got a change either, so what was refused still is.
 function _M:take(asked, answer, now)
+  for _, name in ipairs(not answer and self.told_left or {}) do
+    self.left[name] = not self.by_site[name] or nil
+  end
   answer = answer or { changed = {}, refusals = {} }
   self.grace_seconds = answer.graceSeconds or self.grace_seconds
   for _, name in ipairs(answer.changed or keys_of(self.by_site)) do
