@@ -2,8 +2,8 @@
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
+import { checkAddress } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
-import { checkAddress } from '../../packages/nginx-gen/src/read/annotations/admission.ts'
 import { gateway, gatewayApi, ingress, route, service, times } from './lab/objects.ts'
 import { luaRequests, luaValue, routeInLua } from './lua-router.ts'
 import { createRandom } from './random-world.ts'

@@ -94,6 +94,10 @@ async function measureAll() {
   }
 }
 
-await measureAll().finally(() => Promise.all([backend.stop(), lab.close()]))
+try {
+  await measureAll()
+} finally {
+  await Promise.all([backend.stop(), lab.close()])
+}
 console.log(JSON.stringify(rows))
 process.exit()
