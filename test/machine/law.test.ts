@@ -1,5 +1,6 @@
 // The law of all three daemons. While the machine fails, a daemon keeps serving what it last confirmed, and says so. A minute
 // after the failure it has the state of an undisturbed run. Here ports fail at random moments, in virtual time.
+// That of the ingress is in packages/nginx-gen/src/control/sync/law.test.ts.
 
 import { Resolver } from 'node:dns/promises'
 import fs from 'node:fs'
@@ -19,9 +20,6 @@ import { initialHealth, isHealthy } from '../../apps/kube-proxy-ts/src/health/pr
 import { IptablesError } from '../../apps/kube-proxy-ts/src/kernel/iptables.ts'
 import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics.ts'
 import { startProxying } from '../../apps/kube-proxy-ts/src/start-proxying.ts'
-import { FailingMachine, outages } from '../../packages/nginx-gen/src/testing/failing-machine.ts'
-import { secret } from '../../packages/nginx-gen/src/testing/objects.ts'
-import { backend, settings, site, tea, withSnippets } from '../../packages/nginx-gen/src/testing/sync-objects.ts'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
 import { createMemoryIptables } from '../conformance/proxy/words/memory-iptables.ts'
 
@@ -52,65 +50,6 @@ function histories(outage, change, maxPauseSeconds) {
 // No program of this machine can run, also not for a case that is still under way when its time is up.
 vi.stubEnv('PATH', '/does/not/exist')
 afterEach(() => void vi.useRealTimers())
-
-it('holds for ingress-ts', async () => {
-  const kept = { ...withSnippets, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
-  const syslog = { 'enable-syslog': 'true', 'syslog-host': 'logs.example.test' }
-  const named = (name, path) =>
-    site(name, { 'server-snippet': `location /${path} { proxy_pass http://${name}.example.test; }` })
-  const changes = {
-    endpoints: (n) => backend('shop/tea', `10.9.9.${n}`)[1],
-    route: (n) => site('routed', {}, { path: `/${n}` }),
-    reload: (n) => site('slow', { 'proxy-next-upstream-timeout': `6${n}` }),
-    name: (n) => named('edited', n),
-    invalid: (n) => site(`bad${n % 3}`, { 'proxy-next-upstream-timeout': '13' }),
-    password: (n) => secret('shop/users', { auth: `user${n}:hash` }),
-    setting: (n, data) => settings({ ...data, 'keep-alive': `7${n}` }),
-  }
-  // Less than two minutes in all, after which a tenant may be taken out.
-  const history = histories(
-    fc.constantFrom('names', ...outages),
-    fc.tuple(fc.constantFrom(...Object.keys(changes)), version),
-    6,
-  )
-  const property = fc.asyncProperty(history, fc.constantFrom(kept, { ...kept, ...syslog }), async (steps, data) => {
-    const locked = site('locked', { 'auth-type': 'basic', 'auth-secret': 'users' })
-    const world = await new FailingMachine([
-      ...tea,
-      settings(data),
-      named('tenant', 0),
-      named('edited', 0),
-      locked,
-      changes.password(0),
-    ]).pass(2)
-    const served = () => new Set(world.nginx.text.match(/\w+\.example\.test|deny 198\S+|listen 80 .*proxy_protocol/g))
-    const confirmed = served()
-    for (const {
-      change: [kind, n],
-      seconds,
-      failing,
-    } of steps) {
-      const [wasIdle, reports] = [world.synchronizer.state.phase === 'idle', world.reports.length]
-      world.failing.clear()
-      if (failing) world.failing.add(failing)
-      await world.put(changes[kind](n, data)).pass(seconds)
-      expect(served()).toEqual(confirmed)
-      if (kind === 'endpoints' && failing !== 'socket' && seconds >= 0.5)
-        expect(world.nginx.data.backends['shop-tea-80']).toContain(`10.9.9.${n}`)
-      if (kind === 'reload' && wasIdle && seconds >= 4 && !world.nginx.text.includes(`upstream_timeout 6${n}`))
-        expect(
-          world.reports
-            .slice(reports)
-            .map((one) => one.kind)
-            .join(),
-        ).toMatch(/failed|rejected/)
-    }
-    world.failing.clear()
-    const stateOf = (one) => [one.nginx.data, one.synchronizer.state.loaded.frame, one.quarantined(), one.violations]
-    expect(stateOf(await world.pass(60))).toEqual(stateOf(await new FailingMachine(world.objects()).pass(15)))
-  })
-  await fc.assert(property, runs)
-})
 
 /** An IPv4 cluster on a node with both families. `failing` is `FAMILY CALL`, or a family for all of its calls. */
 async function startProxy(slices) {

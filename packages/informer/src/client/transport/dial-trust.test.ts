@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { expect, it, onTestFinished } from 'vitest'
-import { createDial } from '../../../packages/informer/src/client/transport/dial.ts'
+import { createDial } from './dial.ts'
 
 const any = 'extendedKeyUsage=anyExtendedKeyUsage'
 const damaged = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'

@@ -1,0 +1,71 @@
+// The law of test/machine/law.test.ts for the ingress: its ports fail at random moments while objects change.
+
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { FailingMachine, outages } from '../../testing/failing-machine.ts'
+import { secret } from '../../testing/objects.ts'
+import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+
+it('keeps what nginx serves through three outages, says so, and catches up within a minute', async () => {
+  const kept = { ...withSnippets, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
+  const syslog = { 'enable-syslog': 'true', 'syslog-host': 'logs.example.test' }
+  const named = (name, path) =>
+    site(name, { 'server-snippet': `location /${path} { proxy_pass http://${name}.example.test; }` })
+  const changes = {
+    endpoints: (n) => backend('shop/tea', `10.9.9.${n}`)[1],
+    route: (n) => site('routed', {}, { path: `/${n}` }),
+    reload: (n) => site('slow', { 'proxy-next-upstream-timeout': `6${n}` }),
+    name: (n) => named('edited', n),
+    invalid: (n) => site(`bad${n % 3}`, { 'proxy-next-upstream-timeout': '13' }),
+    password: (n) => secret('shop/users', { auth: `user${n}:hash` }),
+    setting: (n, data) => settings({ ...data, 'keep-alive': `7${n}` }),
+  }
+  // Less than two minutes in all, after which a tenant may be taken out.
+  const change = fc.tuple(fc.constantFrom(...Object.keys(changes)), fc.integer({ min: 1, max: 9 }))
+  const step = fc.record({ change, seconds: fc.oneof(fc.nat(8), fc.nat(24)).map((quarters) => quarters / 4) })
+  const round = fc
+    .tuple(
+      fc.array(step, { maxLength: 3 }),
+      fc.constantFrom('names', ...outages),
+      fc.array(step, { minLength: 1, maxLength: 3 }),
+    )
+    .map(([before, failing, during]) => [...before, ...during.map((one) => ({ ...one, failing }))])
+  const history = fc.tuple(round, round, round).map((rounds) => rounds.flat())
+  const property = fc.asyncProperty(history, fc.constantFrom(kept, { ...kept, ...syslog }), async (steps, data) => {
+    const locked = site('locked', { 'auth-type': 'basic', 'auth-secret': 'users' })
+    const world = await new FailingMachine([
+      ...tea,
+      settings(data),
+      named('tenant', 0),
+      named('edited', 0),
+      locked,
+      changes.password(0),
+    ]).pass(2)
+    const served = () => new Set(world.nginx.text.match(/\w+\.example\.test|deny 198\S+|listen 80 .*proxy_protocol/g))
+    const confirmed = served()
+    for (const {
+      change: [kind, n],
+      seconds,
+      failing,
+    } of steps) {
+      const [wasIdle, reports] = [world.synchronizer.state.phase === 'idle', world.reports.length]
+      world.failing.clear()
+      if (failing) world.failing.add(failing)
+      await world.put(changes[kind](n, data)).pass(seconds)
+      expect(served()).toEqual(confirmed)
+      if (kind === 'endpoints' && failing !== 'socket' && seconds >= 0.5)
+        expect(world.nginx.data.backends['shop-tea-80']).toContain(`10.9.9.${n}`)
+      if (kind === 'reload' && wasIdle && seconds >= 4 && !world.nginx.text.includes(`upstream_timeout 6${n}`))
+        expect(
+          world.reports
+            .slice(reports)
+            .map((one) => one.kind)
+            .join(),
+        ).toMatch(/failed|rejected/)
+    }
+    world.failing.clear()
+    const stateOf = (one) => [one.nginx.data, one.synchronizer.state.loaded.frame, one.quarantined(), one.violations]
+    expect(stateOf(await world.pass(60))).toEqual(stateOf(await new FailingMachine(world.objects()).pass(15)))
+  })
+  await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 2, endOnFailure: true })
+})
