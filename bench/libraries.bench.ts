@@ -65,7 +65,7 @@ function chainGrowthMiB(call: Call): number {
     for (let at = 0; at < count; at++) previous = call(objects.with(1, slice(1, at % 90)), { previous })
     return heapMiB()
   }
-  heapAfter(500)
+  heapAfter(10_000)
   const start = heapAfter(2)
   return heapAfter(10_000) - start
 }

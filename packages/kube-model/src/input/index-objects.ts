@@ -17,16 +17,16 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
   return Object.fromEntries(entries)
 }
 
+/** It is an array, which is copied many times faster than another iterable. */
 function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
   let byKey: ReadonlyMap<string, KubeObject> | undefined
-  return {
+  return Object.assign([...list], {
     size: list.length,
-    get(name, namespace) {
+    get(name: string, namespace?: string) {
       byKey ??= new Map(list.map((object) => [keyOf(object), object]))
       return byKey.get(objectKey(namespace, name))
     },
-    [Symbol.iterator]: () => list.values(),
-  }
+  })
 }
 
 /** The objects that only one of two collections has, by identity. A changed object is in both lists. */
@@ -36,7 +36,12 @@ export function changedObjects<T>(
 ): { readonly gone: T[]; readonly added: T[] } {
   if (before === after) return { gone: [], added: [] }
   const [old, now] = [[...before], [...after]]
-  const gone = new Set(old.filter((object, at) => object !== now[at]))
-  const added = now.filter((object, at) => object !== old[at] && !gone.delete(object))
+  const [gone, arrived] = [new Set<T>(), [] as T[]]
+  for (let at = 0; at < old.length || at < now.length; at++) {
+    if (old[at] === now[at]) continue
+    if (at < old.length) gone.add(old[at] as T)
+    if (at < now.length) arrived.push(now[at] as T)
+  }
+  const added = arrived.filter((object) => !gone.delete(object))
   return { gone: [...gone], added }
 }
