@@ -7,20 +7,21 @@ import { type Check, isExpected } from './checks/check.ts'
 import { tourChecks } from './checks/registry.ts'
 import type { Demo } from './demo.ts'
 import { hasProgram } from './why-no-demo.ts'
-import { type DemoWorld, quoteWord } from './world.ts'
+import { type DemoWorld, quoteWord, sudoPrefix } from './world.ts'
 
 const kubewire = process.argv[1] ?? ''
 const traceLineCount = 4
 
 /** @param remedy - how to get the daemons that cannot run here */
 export async function printTour({ world, api }: Demo, output: Output, remedy: string | undefined): Promise<void> {
+  const terminal = world.hasNode && sudoPrefix() === '' ? 'another terminal as root' : 'another terminal'
   const daemons = [
     'coredns-ts',
     ...(world.hasNode ? ['kube-proxy-ts'] : []),
     ...(world.hasIngress ? ['ingress-ts'] : []),
   ]
   output.data(
-    `\nRunning: ${daemons.join(', ')}. Paste a command into another terminal, or edit the files in ${world.manifests}.\n\n`,
+    `\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit the files in ${world.manifests}.\n\n`,
   )
   for (const check of await tourChecks(world)) output.data(await printCheck(check, world))
   output.data(await printTrace(world))
