@@ -33,7 +33,7 @@ const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 export const correctedKinds: readonly CorrectedKind[] = [
   {
     name: 'a blank Helm value',
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutNulls,
     directions: [
       noLongerAnError,
@@ -43,14 +43,14 @@ export const correctedKinds: readonly CorrectedKind[] = [
   },
   {
     name: "another controller's Ingress",
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutProtectionsOfOtherClass,
     directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '503'], right: byItsRules }],
     reason: 'ingress-nginx ignores the Ingresses of other classes, as the IngressClass API requires.',
   },
   {
     name: 'a label such as `enable-modsecurity`',
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutProtectionLikeLabels,
     directions: [
       noLongerAnError,
@@ -60,14 +60,14 @@ export const correctedKinds: readonly CorrectedKind[] = [
   },
   {
     name: 'an Ingress or Secret of another API group',
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutNamesakeKinds,
     directions: [noLongerAnError],
     reason: 'kube-apiserver keeps the objects of each group apart, whatever their kind and name.',
   },
   {
     name: 'a Pod without `ports`',
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withPortsOfSameImage,
     directions: [
       { subjects: ['loadCluster'], asked: 'toReach', wrong: ['throws'], right: ['passes'] },

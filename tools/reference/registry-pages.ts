@@ -4,7 +4,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { pluginExamples, printExample } from '../../packages/dns-core/src/plugins/examples.ts'
 
 /** What the pages show of an annotation. */
 interface ShownAnnotation {
@@ -31,6 +30,11 @@ interface ShownPlugin {
   readonly summary: string
   readonly syntax: string
   readonly properties?: Readonly<Record<string, { readonly syntax: string; readonly summary: string }>>
+}
+
+interface ShownExample {
+  readonly syntax?: string
+  readonly answers?: readonly [query: string, result: string]
 }
 
 /** What the page shows of a lint rule. */
@@ -103,7 +107,10 @@ export async function printPluginsPage(root: string): Promise<string | undefined
     'packages/dns-core/src/plugins/registry.ts',
     'pluginRegistry',
   )
-  if (plugins === undefined) return undefined
+  const examplesPath = 'packages/dns-core/src/plugins/examples.ts'
+  const examples = await load<Readonly<Record<string, ShownExample>>>(root, examplesPath, 'pluginExamples')
+  const printExample = await load<(example: ShownExample) => string>(root, examplesPath, 'printExample')
+  if (plugins === undefined || examples === undefined || printExample === undefined) return undefined
   return page(
     'DNS plugins',
     [
@@ -117,7 +124,7 @@ export async function printPluginsPage(root: string): Promise<string | undefined
       summary,
       '',
       '```',
-      `${name} ${syntax}\n${pluginExamples[name]?.syntax ?? ''}`.trimEnd(),
+      `${name} ${syntax}\n${examples[name]?.syntax ?? ''}`.trimEnd(),
       '```',
       '',
       ...(properties === undefined || Object.keys(properties).length === 0
@@ -129,14 +136,12 @@ export async function printPluginsPage(root: string): Promise<string | undefined
               spec.summary,
             ]),
           )),
-      ...exampleLines(name),
+      ...exampleLines(examples[name] ?? {}, printExample),
     ]),
   )
 }
 
-function exampleLines(plugin: string): readonly string[] {
-  const example = pluginExamples[plugin]
-  if (example === undefined) throw new Error(`the plugin ${plugin} has no entry in plugins/examples.ts`)
+function exampleLines(example: ShownExample, printExample: (example: ShownExample) => string): readonly string[] {
   const [query, result] = example.answers ?? []
   const lead = query === undefined ? 'Example:' : `In this example, \`${query}\` gets \`${result}\`:`
   return [lead, '', '```', printExample(example), '```', '']
