@@ -27,6 +27,12 @@ interface Direction {
 
 const generators: readonly Subject[] = ['createResolver', 'generateRules', 'generateNginx']
 const noLongerAnError: Direction = { subjects: generators, asked: 'call', wrong: ['error'], right: ['ok'] }
+const deletionFailsTheGate: Direction = {
+  subjects: ['diff'],
+  asked: 'an Ingress is deleted',
+  wrong: ['exit 0'],
+  right: ['exit 1'],
+}
 /** What the rules of a valid Ingress may do with a request. */
 const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 
@@ -79,8 +85,23 @@ export const correctedKinds: readonly CorrectedKind[] = [
     name: 'weakened protections',
     wrongIn: ['a60a79a9'],
     withoutTrigger: triggers.withoutBroaderRules,
-    directions: [{ subjects: ['diff'], asked: 'an Ingress is deleted', wrong: ['exit 0'], right: ['exit 1'] }],
+    directions: [deletionFailsTheGate],
     reason: 'nginx serves the path of a deleted Ingress by the next broader rule, without its login or source ranges.',
+  },
+  {
+    name: 'a lost redirect',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutRedirect,
+    directions: [deletionFailsTheGate],
+    reason: 'nginx answers 404 where it redirected, which 0.2.0 counted as cut.',
+  },
+  {
+    name: 'a deleted rule on a host that has others',
+    wrongIn: ['5ae877ea', 'today'],
+    withoutTrigger: triggers.withoutBroaderRules,
+    directions: [deletionFailsTheGate],
+    reason:
+      'The rule of another class is served at another address, so it cannot take over. 0.2.0 counted that as cut.',
   },
 ]
 

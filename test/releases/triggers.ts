@@ -53,3 +53,7 @@ export function withoutBroaderRules(object: Fields, all: readonly Fields[]): Fie
   const hostsOf = (one: unknown): string[] => valuesAt(one, 'spec.rules').map((rule) => textAt(rule, 'host'))
   return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
 }
+
+export function withoutRedirect(object: Fields): Fields {
+  return withoutEntries(object, 'metadata.annotations', (key) => /\/(?:permanent|temporal)-redirect$/.test(key))
+}
