@@ -135,12 +135,14 @@ describe.skipIf(reason !== undefined)('what kube-apiserver', () => {
     }),
   )
 
-  it('rejects never widens access, and is named', { timeout }, () =>
+  it('rejects never widens access, and is named for DNS and nginx', { timeout }, () =>
     forObjects(false, async ({ what, object, isErased, library, cluster, target, resultWith }) => {
       const result = resultWith(object)
       // What is erased admits no more than the cluster does, which lacks the object.
       const mayBeOpen = isErased === true && (await library.isOpen(resultWith([]), cluster))
       if (!mayBeOpen) expect.soft(await library.isOpen(result, cluster), what).toBe(false)
+      // `generateRules` lacks the API server's checks of values, for which its bundle has no room.
+      if (library === rules) return
       // `createResolver` does not ask for ports.
       if (library === dns && !object.spec?.ports?.length) return
       const own = ({ problems }) => problems.filter(({ object }) => object.kind === target.kind)

@@ -98,7 +98,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...keptOptions(rest, optionNames),
   })
   const before = previous && memories.get(previous)
-  const input = readObjects(objects, options, sourceRanges, before?.input)
+  const input = readObjects(objects, options, { findProtections: sourceRanges }, before?.input)
   const snapshot = indexObjects(input.objects)
   const serviceCidrs = [...snapshot.serviceCidrs]
     .flatMap(({ spec }) => spec?.cidrs ?? [])

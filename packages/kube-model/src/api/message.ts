@@ -14,8 +14,8 @@ import { coreTypes } from './tables/core.ts'
 import { coreNetworkTypes } from './tables/core-network.ts'
 import { discoveryTypes } from './tables/discovery.ts'
 import { eventsTypes } from './tables/events.ts'
-import { metaTypes } from './tables/meta.ts'
-import { networkingTypes } from './tables/networking.ts'
+import { metaTypes, requestTypes } from './tables/meta.ts'
+import { networkingTypes, networkPolicyTypes } from './tables/networking.ts'
 import { policyTypes } from './tables/policy.ts'
 import { rbacTypes } from './tables/rbac.ts'
 import { schedulingTypes } from './tables/scheduling.ts'
@@ -34,8 +34,8 @@ const tables: { readonly [group: string]: { readonly [type: string]: string } } 
   core: { ...coreTypes, ...coreNetworkTypes },
   discovery: discoveryTypes,
   events: eventsTypes,
-  meta: metaTypes,
-  networking: networkingTypes,
+  meta: { ...metaTypes, ...requestTypes },
+  networking: { ...networkingTypes, ...networkPolicyTypes },
   policy: policyTypes,
   rbac: rbacTypes,
   scheduling: schedulingTypes,

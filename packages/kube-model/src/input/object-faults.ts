@@ -1,19 +1,11 @@
 // Why an API server would reject an object. It is unusable if a generator could not tell what it means. Otherwise it is
 // only invalid, and is used as it stands: a program that has no cluster may well leave out a `pathType`.
 
-import type { ApiObject } from '../api/api-object.ts'
-import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
 import type { Decoded, StrayField, WrongValue } from '../api/decode-fields.ts'
-import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
-import { validateIngressClass } from '../api/validate-ingress.ts'
-import { builtInVersions } from '../api-groups.ts'
 import type { FieldPath } from '../decode/document.ts'
-import { parseFieldPath, printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { EndpointSlice } from '../objects/endpoint-slice.ts'
 import type { Ingress, IngressBackend } from '../objects/ingress.ts'
 import type { KubeObject } from '../objects/meta.ts'
-import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
@@ -61,12 +53,13 @@ const typeWords: { readonly [kind: string]: string } = {
 }
 
 /** It does not quote the value, which may be part of a Secret. */
-function typeFault({ steps, key, type, value }: WrongValue): Fault {
+export function typeFault({ steps, key, type, value }: WrongValue): Fault {
   const message = `expected ${typeWords[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
   return { steps: key === undefined ? steps : [...steps, key], message }
 }
 
-function noneOf(steps: FieldPath, value: string | undefined, ...words: string[]): Fault | undefined {
+/** A fault unless the value is absent or one of the words. */
+export function noneOf(steps: FieldPath, value: string | undefined, ...words: string[]): Fault | undefined {
   if (!value || words.includes(value)) return undefined
   return { steps, message: `expected one of ${words.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
@@ -109,50 +102,4 @@ export function meantField({ name, known }: StrayField): string | undefined {
   return (
     names.find((one) => one.toLowerCase() === name.toLowerCase()) ?? nearestWord(name, names, name.length > 8 ? 2 : 1)
   )
-}
-
-/** Every other reason, for an object that is usable and has its defaults. */
-export function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): readonly ObjectFault[] {
-  const faults = [
-    ...misfits.map(typeFault),
-    noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),
-  ]
-  const { spec }: Service = given
-  if (spec?.clusterIPs && !spec.clusterIP)
-    faults.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
-  const ofTypes = faults.flatMap((fault) =>
-    fault ? { field: printFieldPath(fault.steps), message: fault.message } : [],
-  )
-  // The checks of values rely on the types. They fill in their own defaults, except for `stringData`.
-  return misfits.length > 0
-    ? ofTypes
-    : [...ofTypes, ...checkMetadata(object), ...valueFaults(object.kind === 'Secret' ? object : given)]
-}
-
-function valueFaults(object: KubeObject): readonly ObjectFault[] {
-  const stored = object as unknown as ApiObject
-  switch (object.kind) {
-    case 'ConfigMap':
-      return validateConfigMap(stored, undefined)
-    case 'Secret':
-      return [...validateSecret(stored, undefined), ...base64Faults(object)]
-    case 'IngressClass':
-      return validateIngressClass(stored, undefined)
-    default:
-      // A program without a cluster has its endpoints on its own machine.
-      return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
-  }
-}
-
-function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
-  const [, i, list, j] = parseFieldPath(field)
-  return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
-}
-
-function base64Faults({ data = {} }: Secret): readonly ObjectFault[] {
-  return Object.entries(data).flatMap(([key, value]) => {
-    const text = value.replaceAll(/[\r\n]/g, '')
-    const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
-    return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }
-  })
 }

@@ -1,7 +1,6 @@
 // One object as an API server would store it, or why it is skipped. The result depends on nothing but the object.
 
 import { type Decoded, decodeNetworkObject, networkTypes, type StrayField } from '../api/decode-fields.ts'
-import { shortened } from '../api/field-error.ts'
 import type { JsonObject } from '../api/json.ts'
 import { builtInVersions, identityOf, isOtherGroup } from '../api-groups.ts'
 import { withApiDefaults } from '../infer/api-defaults.ts'
@@ -12,7 +11,7 @@ import { withDefaultNamespace } from '../objects/scope.ts'
 import { type Problem, quoteFound } from '../problem.ts'
 import { kindOf, receivedObjects, whyTooLarge } from '../received.ts'
 import { isNamesake } from '../snapshot.ts'
-import { type Fault, meantField, whyInvalid, whyUnusable } from './object-faults.ts'
+import { type Fault, meantField, whyUnusable } from './object-faults.ts'
 import { type Item, typedObject } from './source-items.ts'
 
 /** What a generator finds of the protections of one object. */
@@ -29,6 +28,12 @@ export interface Protections {
 
 /** `undefined` for a kind that protects nothing. */
 export type FindProtections = (decoded: Decoded, given: KubeObject) => Protections | undefined
+
+/** What a generator looks for in each object. */
+export interface Checks {
+  readonly findProtections?: FindProtections
+  readonly findInvalid?: (stored: KubeObject, decoded: Decoded) => readonly Problem[]
+}
 
 /** An object, or the text of a document, that could not be read. It may have been a protection. */
 export interface Unread {
@@ -53,7 +58,7 @@ export interface Reading {
 }
 
 /** @param at - its place in the source, which names it if nothing else does */
-export function readItem(item: Item, at: number, findProtections?: FindProtections): Reading {
+export function readItem(item: Item, at: number, { findProtections, findInvalid }: Checks): Reading {
   const given = typedObject(item)
   const kind = kindOf(given)
   const meant = meantKind(kind, given.apiVersion)
@@ -93,16 +98,7 @@ export function readItem(item: Item, at: number, findProtections?: FindProtectio
     }
   }
   const stored = withApiDefaults(withDefaultNamespace(object))
-  const invalid = whyInvalid(stored, decoded).map(
-    ({ field, message }): Problem => ({
-      code: 'MODEL_FIELD_VALUE',
-      severity: 'warning',
-      object: refOf(stored),
-      path: field,
-      message: shortened(message),
-      fallback: 'an API server would reject this object; it is used as it stands',
-    }),
-  )
+  const invalid = findInvalid?.(stored, decoded) ?? []
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 

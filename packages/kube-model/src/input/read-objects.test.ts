@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest'
 import { parseManifests } from '../manifest.ts'
 import { snapshotOf } from '../snapshot.ts'
-import { readObjects } from './read-objects.ts'
+import { findInvalid, readObjects as readWithChecks } from './read-objects.ts'
+
+const readObjects = (source, options) => readWithChecks(source, options, { findInvalid })
 
 const item = { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
 const web = { apiVersion: 'v1', kind: 'Service', ...item }

@@ -8,13 +8,14 @@ import { assumeObjects } from '../infer/assume-objects.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import type { ObjectSource } from './object-source.ts'
-import { type FindProtections, type Reading, readItem, type Unread } from './read-item.ts'
+import { type Checks, type Reading, readItem, type Unread } from './read-item.ts'
 import { type Item, isSameItem, type ParsedText, sourceItems } from './source-items.ts'
 
 export type { Decoded } from '../api/decode-fields.ts'
 export { withDefaultClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
+export { findInvalid } from './invalid-values.ts'
 export { lostProtections } from './lost-protections.ts'
 export { type Fault, meantField } from './object-faults.ts'
 export type { FindProtections, Protections, Unread } from './read-item.ts'
@@ -41,16 +42,16 @@ export interface ReadObjects {
  * The objects as an API server would store them, and an error for each one that is unusable. The last version of an object
  * counts, also if it cannot be read: an earlier one may lack its protection.
  *
- * @param before - a result for the same `findProtections`; the objects that it has by identity are not read again
+ * @param before - a result for the same `checks`; the objects that it has by identity are not read again
  */
 export function readObjects(
   source: ObjectSource,
   options: ClassOptions & { readonly isPreview?: boolean } = {},
-  findProtections?: FindProtections,
+  checks: Checks = {},
   before?: ReadObjects,
 ): ReadObjects {
   const { items, texts, problems } = sourceItems(source, before?.texts)
-  const readings = readItems(items, before?.readings ?? [], findProtections)
+  const readings = readItems(items, before?.readings ?? [], checks)
   const isPlain = !options.isPreview && problems.length === 0
   const replaced = isPlain && before?.isPlain ? replacedObjects(before, readings) : undefined
   if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
@@ -107,7 +108,7 @@ function replacedObjects(before: ReadObjects, readings: readonly Reading[]): rea
   return objects
 }
 
-function readItems(items: readonly Item[], known: readonly Reading[], findProtections?: FindProtections): Reading[] {
+function readItems(items: readonly Item[], known: readonly Reading[], checks: Checks): Reading[] {
   const moved = new Map<unknown, Reading>()
   const inPlace = known.map((reading, at) => {
     if (isSameItem(reading.item, items[at])) return reading
@@ -117,7 +118,7 @@ function readItems(items: readonly Item[], known: readonly Reading[], findProtec
   })
   const readMoved = (item: Item, at: number): Reading => {
     const earlier = moved.get(item.given)
-    return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, findProtections)
+    return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, checks)
   }
   return items.map((item, at) => inPlace[at] ?? readMoved(item, at))
 }

@@ -4,19 +4,23 @@
 export const metaTypes: { readonly [type: string]: string } = {
   Condition:
     'type:1 string!; status:2 string!; observedGeneration:3 long; lastTransitionTime:4 Time!; reason:5 string!; message:6 string!',
-  DeleteOptions:
-    'gracePeriodSeconds:1 *long; preconditions:2 *Preconditions; orphanDependents:3 *bool; propagationPolicy:4 *string; dryRun:5 []string; ignoreStoreReadErrorWithClusterBreakingPotential:6 *bool',
-  FieldSelectorRequirement: 'key:1 string!; operator:2 string!; values:3 []string',
   LabelSelector: 'matchLabels:1 {}string; matchExpressions:2 []LabelSelectorRequirement',
   LabelSelectorRequirement: 'key:1 string!; operator:2 string!; values:3 []string',
-  ListMeta:
-    'selfLink:1 string; resourceVersion:2 string; continue:3 string; remainingItemCount:4 *long; shardInfo:5 *ShardInfo',
   ManagedFieldsEntry:
     'manager:1 string; operation:2 string; apiVersion:3 string; time:4 *Time; fieldsType:6 string; fieldsV1:7 *Fields; subresource:8 string',
   ObjectMeta:
     'name:1 string; generateName:2 string; namespace:3 string; selfLink:4 string; uid:5 string; resourceVersion:6 string; generation:7 long; creationTimestamp:8 Time; deletionTimestamp:9 *Time; deletionGracePeriodSeconds:10 *long; labels:11 {}string; annotations:12 {}string; ownerReferences:13 []OwnerReference~uid@uid; finalizers:14 []string~@; managedFields:17 []ManagedFieldsEntry',
   OwnerReference:
     'apiVersion:5 string!; kind:1 string!; name:3 string!; uid:4 string!; controller:6 *bool; blockOwnerDeletion:7 *bool',
+}
+
+/** The types of requests and responses, which the generators do not need. */
+export const requestTypes: { readonly [type: string]: string } = {
+  DeleteOptions:
+    'gracePeriodSeconds:1 *long; preconditions:2 *Preconditions; orphanDependents:3 *bool; propagationPolicy:4 *string; dryRun:5 []string; ignoreStoreReadErrorWithClusterBreakingPotential:6 *bool',
+  FieldSelectorRequirement: 'key:1 string!; operator:2 string!; values:3 []string',
+  ListMeta:
+    'selfLink:1 string; resourceVersion:2 string; continue:3 string; remainingItemCount:4 *long; shardInfo:5 *ShardInfo',
   Preconditions: 'uid:1 *string; resourceVersion:2 *string',
   ShardInfo: 'selector:1 string!',
   Status:

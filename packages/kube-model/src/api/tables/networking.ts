@@ -6,7 +6,6 @@ export const networkingTypes: { readonly [type: string]: string } = {
   HTTPIngressRuleValue: 'paths:1 []HTTPIngressPath!',
   IPAddress: 'metadata:1 meta.ObjectMeta!; spec:2 IPAddressSpec!',
   IPAddressSpec: 'parentRef:1 *ParentReference',
-  IPBlock: 'cidr:1 string!; except:2 []string',
   Ingress: 'metadata:1 meta.ObjectMeta!; spec:2 IngressSpec!; status:3 IngressStatus!',
   IngressBackend: 'service:4 *IngressServiceBackend; resource:3 *core.TypedLocalObjectReference',
   IngressClass: 'metadata:1 meta.ObjectMeta!; spec:2 IngressClassSpec!',
@@ -23,6 +22,16 @@ export const networkingTypes: { readonly [type: string]: string } = {
     'ingressClassName:4 *string; defaultBackend:1 *IngressBackend; tls:2 []IngressTLS; rules:3 []IngressRule',
   IngressStatus: 'loadBalancer:1 IngressLoadBalancerStatus!',
   IngressTLS: 'hosts:1 []string; secretName:2 string',
+  ParentReference: 'group:1 string; resource:2 string; namespace:3 string; name:4 string',
+  ServiceBackendPort: 'name:1 string; number:2 int',
+  ServiceCIDR: 'metadata:1 meta.ObjectMeta!; spec:2 ServiceCIDRSpec!; status:3 ServiceCIDRStatus!',
+  ServiceCIDRSpec: 'cidrs:1 []string',
+  ServiceCIDRStatus: 'conditions:1 []meta.Condition~type@type',
+}
+
+/** The types of NetworkPolicy, which the generators do not need. */
+export const networkPolicyTypes: { readonly [type: string]: string } = {
+  IPBlock: 'cidr:1 string!; except:2 []string',
   NetworkPolicy: 'metadata:1 meta.ObjectMeta!; spec:2 NetworkPolicySpec!',
   NetworkPolicyEgressRule: 'ports:1 []NetworkPolicyPort; to:2 []NetworkPolicyPeer',
   NetworkPolicyIngressRule: 'ports:1 []NetworkPolicyPort; from:2 []NetworkPolicyPeer',
@@ -30,9 +39,4 @@ export const networkingTypes: { readonly [type: string]: string } = {
   NetworkPolicyPort: 'protocol:1 *string; port:2 *IntOrString; endPort:3 *int',
   NetworkPolicySpec:
     'podSelector:1 meta.LabelSelector!; ingress:2 []NetworkPolicyIngressRule; egress:3 []NetworkPolicyEgressRule; policyTypes:4 []string',
-  ParentReference: 'group:1 string; resource:2 string; namespace:3 string; name:4 string',
-  ServiceBackendPort: 'name:1 string; number:2 int',
-  ServiceCIDR: 'metadata:1 meta.ObjectMeta!; spec:2 ServiceCIDRSpec!; status:3 ServiceCIDRStatus!',
-  ServiceCIDRSpec: 'cidrs:1 []string',
-  ServiceCIDRStatus: 'conditions:1 []meta.Condition~type@type',
 }

@@ -1,0 +1,75 @@
+// The API server's checks of values. They add about 22 kB to a bundle, so each generator passes them in or does without.
+
+import type { ApiObject } from '../api/api-object.ts'
+import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
+import type { Decoded } from '../api/decode-fields.ts'
+import { shortened } from '../api/field-error.ts'
+import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
+import { validateIngressClass } from '../api/validate-ingress.ts'
+import { builtInVersions } from '../api-groups.ts'
+import { parseFieldPath, printFieldPath } from '../decode/field-path.ts'
+import type { EndpointSlice } from '../objects/endpoint-slice.ts'
+import { type KubeObject, refOf } from '../objects/meta.ts'
+import type { Secret } from '../objects/secret.ts'
+import type { Service } from '../objects/service.ts'
+import type { Problem } from '../problem.ts'
+import { noneOf, typeFault } from './object-faults.ts'
+
+/** Why an API server would reject an object that is usable and has its defaults. */
+export function findInvalid(stored: KubeObject, decoded: Decoded): readonly Problem[] {
+  return whyInvalid(stored, decoded).map(
+    ({ field, message }): Problem => ({
+      code: 'MODEL_FIELD_VALUE',
+      severity: 'warning',
+      object: refOf(stored),
+      path: field,
+      message: shortened(message),
+      fallback: 'an API server would reject this object; it is used as it stands',
+    }),
+  )
+}
+
+function whyInvalid(object: KubeObject, { object: given, misfits }: Decoded): readonly ObjectFault[] {
+  const faults = [
+    ...misfits.map(typeFault),
+    noneOf(['apiVersion'], object.apiVersion, builtInVersions.get(object.kind ?? '') ?? ''),
+  ]
+  const { spec }: Service = given
+  if (spec?.clusterIPs && !spec.clusterIP)
+    faults.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
+  const ofTypes = faults.flatMap((fault) =>
+    fault ? { field: printFieldPath(fault.steps), message: fault.message } : [],
+  )
+  // The checks of values rely on the types. They fill in their own defaults, except for `stringData`.
+  return misfits.length > 0
+    ? ofTypes
+    : [...ofTypes, ...checkMetadata(object), ...valueFaults(object.kind === 'Secret' ? object : given)]
+}
+
+function valueFaults(object: KubeObject): readonly ObjectFault[] {
+  const stored = object as unknown as ApiObject
+  switch (object.kind) {
+    case 'ConfigMap':
+      return validateConfigMap(stored, undefined)
+    case 'Secret':
+      return [...validateSecret(stored, undefined), ...base64Faults(object)]
+    case 'IngressClass':
+      return validateIngressClass(stored, undefined)
+    default:
+      // A program without a cluster has its endpoints on its own machine.
+      return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
+  }
+}
+
+function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
+  const [, i, list, j] = parseFieldPath(field)
+  return list === 'addresses' && /^127(?:\.\d+){3}$|^::1$/.test(endpoints?.[Number(i)]?.addresses?.[Number(j)] ?? '')
+}
+
+function base64Faults({ data = {} }: Secret): readonly ObjectFault[] {
+  return Object.entries(data).flatMap(([key, value]) => {
+    const text = value.replaceAll(/[\r\n]/g, '')
+    const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
+    return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }
+  })
+}
