@@ -14,7 +14,7 @@ import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
 import { type Answer, notServed, type Way } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
-import type { Demand } from '../diff/questions/clients.ts'
+import type { Demand } from '../engine/client.ts'
 import { isKnownScript, serversOf } from './read-nginx-conf.ts'
 
 /** The way of one request, and why it may not be the true one. */

@@ -1,6 +1,7 @@
 // Connections from outside that pass no Ingress: to load balancers, node ports, host ports and stream listeners.
 
 import { groupBy } from '@kubewire/kube-model'
+import { printClient } from '../../engine/client.ts'
 import { type Answer, answerFor } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import { type PortWay, portWays } from '../answers/port-ways.ts'
@@ -8,7 +9,7 @@ import type { Side } from '../answers/sides.ts'
 import { judge } from '../judgement/judge.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
 import { witnessOf } from '../judgement/witness.ts'
-import { firstOfEach, printClient } from '../questions/clients.ts'
+import { firstOfEach } from '../questions/clients.ts'
 import type { Entry } from './entry.ts'
 
 const closed: Answer = { outcome: 'out', text: 'is not open' }

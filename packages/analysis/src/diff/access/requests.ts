@@ -3,6 +3,7 @@
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
+import { outsideAddress, printClient } from '../../engine/client.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import { closerClaimHop, vendorHop } from '../../engine/web-hops.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
@@ -23,7 +24,7 @@ import { isConversion, type Side } from '../answers/sides.ts'
 import { type JudgedRequest, judgeHost } from '../judgement/judge-requests.ts'
 import { printRequest, witnessOf } from '../judgement/witness.ts'
 import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
-import { firstOfEach, outsideAddress, printClient } from '../questions/clients.ts'
+import { firstOfEach } from '../questions/clients.ts'
 import {
   hostnameOf,
   routeSamples,

@@ -2,7 +2,7 @@
 // and for manifests as for the configuration of a running program.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import { type Client, type Demand, isListed, meets } from '../questions/clients.ts'
+import { type Client, type Demand, isListed, meets } from '../../engine/client.ts'
 
 /** Whether one client gets in, and to what. */
 export interface Answer {

@@ -2,7 +2,7 @@
 
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import type { Protections } from '@kubewire/nginx-gen/gateway'
-import type { Demand } from '../questions/clients.ts'
+import type { Demand } from '../../engine/client.ts'
 import type { Guard, Way } from './answer.ts'
 
 /** What a host or listener asks of client certificates. */

@@ -1,10 +1,11 @@
 // Puts the same requests and clients to both sides, and hands each pair of answers to the classifier.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
+import { type Client, outsideAddress } from '../../engine/client.ts'
 import { type Answer, answerFor, filtersOf, mayGetIn, type Way } from '../answers/answer.ts'
 import { printBackend } from '../answers/backends.ts'
 import type { AskRequest, Entrances } from '../answers/entrances.ts'
-import { addressesAround, type Client, credentialSets, outsideAddress } from '../questions/clients.ts'
+import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostQuestions } from '../questions/sample-requests.ts'
 import { type Circumstances, type Finding, judge } from './judge.ts'
 

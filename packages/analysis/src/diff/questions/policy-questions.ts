@@ -2,10 +2,11 @@
 // on each port that they tell apart. It also covers workloads that no Service leads to.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
+import { isListed } from '../../engine/client.ts'
 import { peerOf } from '../../engine/scene.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
 import { type Direction, type Peer, type PolicyPeer, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
-import { addressesAround, firstOfEach, isListed } from './clients.ts'
+import { addressesAround, firstOfEach } from './clients.ts'
 import { labelSets, madeUpParty, type Party, podClasses, type Sides, workloadParty } from './pod-classes.ts'
 import { policyProfile } from './service-pairs.ts'
 
