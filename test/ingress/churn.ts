@@ -196,7 +196,9 @@ async function mustServe(host: string, status: number): Promise<void> {
 async function differences(): Promise<readonly string[]> {
   const kinds = ['Ingress', 'Service', 'EndpointSlice', 'Secret', 'ConfigMap']
   const objects = kinds.flatMap((kind) => api.list(kind))
-  const options = { routeData: true, watchWithoutClass: true, ipv6: existsSync('/proc/net/if_inet6') }
+  // The daemon records sessions, and that is part of every class.
+  const host = { sessionsDirectory: join(runDir, 'sessions') }
+  const options = { host, routeData: true, watchWithoutClass: true, ipv6: existsSync('/proc/net/if_inet6') }
   const { value: model } = translateIngresses(snapshotOf(objects), options)
   const wanted = renderRouted(model, { filesDir: join(runDir, 'files'), tempDir: join(runDir, 'temp') }).table
   const text = await mustRun({
