@@ -197,7 +197,7 @@ async function differences(): Promise<readonly string[]> {
   const kinds = ['Ingress', 'Service', 'EndpointSlice', 'Secret', 'ConfigMap']
   const objects = kinds.flatMap((kind) => api.list(kind))
   // The daemon records sessions, and that is part of every class.
-  const host = { sessionsDirectory: join(runDir, 'sessions') }
+  const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: join(runDir, 'sessions') }
   const options = { host, routeData: true, watchWithoutClass: true, ipv6: existsSync('/proc/net/if_inet6') }
   const { value: model } = translateIngresses(snapshotOf(objects), options)
   const wanted = renderRouted(model, { filesDir: join(runDir, 'files'), tempDir: join(runDir, 'temp') }).table

@@ -42,25 +42,28 @@ it.skipIf(!hasLua).each(
     ['legacy affinity', { 'affinity-canary-behavior': 'legacy' }, { cookie: sticky('next') }, 30],
     ['affinity to neither', {}, { cookie: sticky('old') }, 30],
     ['no endpoints', header, { 'x-new': 'always' }, 0, 'idle'],
-  ].map(([title, annotations, headers, percent, canary = 'next']) => ({
+    ['an idle main backend', {}, { cookie: sticky('idle') }, 30, 'next', 'idle'],
+  ].map(([title, annotations, headers, percent, canary = 'next', main = 'main']) => ({
     title,
     annotations,
     headers,
     percent,
     canary,
+    main,
   })),
-)('the share of a canary with $title', async ({ annotations, headers, percent, canary }) => {
+)('the share of a canary with $title', async ({ annotations, headers, percent, canary, main }) => {
   const { model } = ingressOf([
     ...app('main'),
     ...app('next'),
     service('default/idle'),
-    ingress('main', { affinity: 'cookie' }),
+    ingress(main, { affinity: 'cookie' }),
     ingress(canary, { canary: 'true', 'canary-weight': '30', ...annotations }),
   ])
-  const simulated = servingBackends(model, 'default-main-80', { host: 'shop.test', headers }).find(
+  const simulated = servingBackends(model, `default-${main}-80`, { host: 'shop.test', headers }).find(
     ({ backend }) => backend.canary,
   )
   const variables = Object.fromEntries([
+    ['proxy_upstream_name', `default-${main}-80`],
     ['http_x_new', headers['x-new']],
     ...(headers.cookie?.split('; ') ?? []).map((pair) => `cookie_${pair}`.split('=')),
   ])
@@ -69,11 +72,11 @@ it.skipIf(!hasLua).each(
         ngx.shared.configuration_data = ngx.shared.route_table
         rawset(ngx, "var", ${table(variables)})
         local backends, texts = require("kubewire.backends"), ${table(dynamicData(model).backends)}
-        backends.get = function(name) return backends.build(texts[name]) end
-        local main, count = backends.get("default-main-80"), 0
+        for name, text in pairs(texts) do ngx.shared.route_table:set(backends.prefix .. name, text) end
+        local main, count = backends.of_request(), 0
         for draw = 1, 200 do
           math.random = function(total) return draw % total + 1 end
-          if require("kubewire.canary").choose(main) ~= main then count = count + 1 end
+          if require("kubewire.canary").choose() ~= main then count = count + 1 end
         end
         io.write(count / 2)`)
   expect([output, Math.round(100 * (simulated?.probability ?? 0))]).toEqual([String(percent), percent])

@@ -35,6 +35,7 @@ export { type Claimant, claimsOf, type NameClaim } from './read/claims/claims.ts
 export { matchesHost } from './read/claims/name-pattern.ts'
 export { recordedOwners } from './read/claims/owner-record.ts'
 export { decideOwnership } from './read/claims/ownership.ts'
+export type { RestrictedRoute } from './read/claims/without-claims.ts'
 export { whyForbidden } from './read/destinations/policy.ts'
 export { type DestinationQuery, parseDestinationName } from './read/destinations/query-name.ts'
 export { parseSearchList, type SearchList, searchNames } from './read/destinations/search-list.ts'

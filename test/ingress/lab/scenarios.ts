@@ -7,6 +7,7 @@ import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
 import { manyRouteScenarios } from './many-routes.ts'
+import { moveScenarios } from './move-to-gateway.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
@@ -32,6 +33,7 @@ export const scenarios = {
   ...manyRouteScenarios,
   ...routeDataScenarios,
   ...withoutReloadScenarios,
+  ...moveScenarios,
   ...oldWorkerScenarios,
   ...sessionScenarios,
   ...tlsNameScenarios,

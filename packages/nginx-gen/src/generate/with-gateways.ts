@@ -10,21 +10,23 @@ import { oncePerObject } from '../read/model/once-per-object.ts'
 import { withEndpoints } from '../read/translate/backends.ts'
 import type { SlicesOf } from '../read/translate/endpoints.ts'
 import { type ReadGateways, Resources, resolveOptions, withGatewayParts } from '../read/translate/gateway.ts'
-import { gatewayPorts } from '../read/translate/gateway-ports.ts'
+import { gatewayPorts, listenersBySocket } from '../read/translate/gateway-ports.ts'
 import { gatewayPassthrough, gatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { Base } from '../read/translate/model-parts.ts'
 import {
   gatewayFaults,
   gatewayProblem,
   hasIngressHost,
+  ingressHosts,
   withAllConflicts,
   withShadowedHosts,
 } from './routing/gateway-problems.ts'
+import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
 
 /** The translation with the Gateways of the snapshot. */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
-  { resolution: written, extensions }: ReadGateways,
+  { resolution: written, extensions, claimants }: ReadGateways,
   { rejected, foreignHosts }: Ownership,
   { context, reader }: Pick<Base, 'context' | 'reader'>,
   slicesOf: SlicesOf,
@@ -35,11 +37,24 @@ export function withGateways<T extends WithProblems<Model>>(
   const lost = rejectedListeners(rejected)
   const wanted =
     lost.length === 0 ? written : createResolverWithout(lost)(snapshot, resolveOptions(context, reader, extensions))
-  const allowed = oncePerObject((route: ResolvedRoute) =>
-    withForeignHosts(routeWithout(route, rejected.get(printRef(route.ref)) ?? []), (namespace) =>
+  const attachments = new Set(claimants.flatMap(attachmentKeys))
+  const sharedHttp = wanted.gateways
+    .flatMap((one) => listenersBySocket(one).get('http') ?? [])
+    .filter(({ fault }) => fault === undefined)
+  const allowed = oncePerObject((route: ResolvedRoute) => {
+    const key = printRef(route.ref)
+    const own = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
       foreignHosts.get(namespace),
-    ),
-  )
+    )
+    return withChallenges(own, {
+      hosts: ingressHosts(model),
+      isAttached: (attachment) => attachments.has(attachment),
+      listeners: () =>
+        sharedHttp
+          .filter(({ routes }) => routes.some(({ ref }) => printRef(ref) === key))
+          .map(({ hostname }) => hostname),
+    })
+  })
   const resolved = {
     ...wanted,
     routes: wanted.routes.map(allowed),

@@ -60,7 +60,7 @@ function _M.init_worker(max_batch_size)
   end
 end
 
--- rewrite: 508 for a loop, TLS redirect, then 503 for a backend without endpoints, then the choice between main and canary.
+-- rewrite: 508 for a loop, TLS redirect, the choice between main and canary, then 503 if that has no endpoints.
 function _M.rewrite()
   if ngx.worker.exiting() then
     late_http2.send_away()
@@ -68,13 +68,13 @@ function _M.rewrite()
   hops.count()
   local version = backends.version()
   redirect.to_https(version)
-  local main = backends.of_request(version) or substitute.take_over(version)
-  if not main then
+  local backend = canary.choose(version) or substitute.take_over(version)
+  if not backend then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   drain.announce()
   -- Made with all its fields: a table that grows is made anew.
-  local ctx = { kubewire_backend = canary.choose(main), kubewire_last_peer = false, kubewire_tries = 0 }
+  local ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
   route_data.apply(ctx)
   requests.begin(ctx.kubewire_backend)
@@ -117,6 +117,7 @@ _M.route = draining(route.route)
 -- The same with Gateway API: on the address of the Ingresses, and on the ports of Gateways that have a Service.
 _M.route_shared = draining(route.route_shared)
 _M.route_gateway = draining(route.route_gateway)
+_M.route_challenge = route.route_challenge
 
 -- server_rewrite of an Ingress host with a server block, on an address that Gateways share.
 _M.restore_defaults = request_headers.restore_defaults

@@ -53,7 +53,8 @@ type Share = Omit<ServingBackend, 'backend'>
 /** An affinity cookie, `ENDPOINT|BACKEND`, keeps a client on the backend that it names. */
 function affinityShare(main: Backend, alternative: Backend, request: SimulatedRequest): Share | undefined {
   const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
-  const named = [main, alternative].find(({ name, affinity }) => {
+  const named = [main, alternative].find(({ name, affinity, endpoints }) => {
+    if (endpoints.length === 0) return false
     const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
     const label = backendLabel(name)
     return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)

@@ -54,12 +54,11 @@ export function decideRequest(
   const main = backendsByName(model).get(
     (isPassthrough ? location?.route.backend : variables['proxy_upstream_name']) ?? '',
   )
-  // Without an endpoint of the main backend, nginx answers 503 before it considers a canary.
   const targets =
-    main && (isPassthrough || main.endpoints.length === 0)
-      ? [{ backend: main, probability: 1 }]
-      : servingBackends(model, main?.name, request)
-  const backends = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
+    main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
+  const chosen = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
+  // Beside a canary, the share of a backend without endpoints gets 503.
+  const backends = chosen.length > 1 ? chosen.filter(({ backend }) => backend.endpoints.length > 0) : chosen
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const status = outcome.kind === 'answer' ? outcome.status : isBuiltIn ? 404 : undefined
   const found = { status, targets, backends, server, location }

@@ -10,7 +10,7 @@ import type { Trace } from './trace.ts'
 import type { RequestState } from './variables.ts'
 import { variable } from './variables.ts'
 
-/** Answers the request, or changes it for the backend. `prefix` is what the match covered, `port` the listener's. */
+/** Answers the request, or changes it for the backend. `prefix` is what the match covered, `port` the client's. */
 export function beginAction(
   action: ActionEntry,
   prefix: string,
@@ -32,7 +32,8 @@ export function beginAction(
     return { kind: 'answer', status: 204, what: 'the CORS filter answers the preflight' }
   const target = changedTarget(path, prefix, state)
   if (redirect !== undefined) {
-    const { scheme = request.scheme, hostname = hostName(request.host), statusCode = 302 } = redirect
+    const scheme = redirect.scheme ?? values.get('gateway_forwarded_scheme') ?? request.scheme
+    const { hostname = hostName(request.host), statusCode = 302 } = redirect
     const usual = scheme === 'https' ? 443 : 80
     const to = redirect.port ?? (redirect.scheme === undefined ? port : usual)
     return {

@@ -8,7 +8,7 @@ import {
   type ResolvedRule,
   type RuleTarget,
 } from '@kubewire/kube-model/gateway'
-import type { MatchEntry, TargetEntry } from '../generate/routing/gateway-entry.ts'
+import { challengeSocket, type MatchEntry, type TargetEntry } from '../generate/routing/gateway-entry.ts'
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
 import { hasIngressHost } from '../generate/routing/gateway-problems.ts'
 import { matchRoute, variablesOf } from '../generate/routing/match.ts'
@@ -16,6 +16,7 @@ import { earlyAnswers } from '../generate/routing/settings-class.ts'
 import { solverPaths } from '../generate/routing/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { serveTarget } from '../generate/routing/target-features.ts'
+import { challengePath } from '../read/claims/claims.ts'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import { type GatewayModel, type GatewayPort, socketName } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
@@ -71,11 +72,13 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   const target = normalizeTarget(full.target)
   const host = hostName(full.host)
   const meetsIngresses = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
-  if (target === undefined || (meetsIngresses && isForIngress(model, host, target.uri))) return undefined
+  if (target === undefined) return undefined
+  const isOfIngress = meetsIngresses && isForIngress(model, host, target.uri)
+  if (isOfIngress && !challengePath.test(target.uri)) return undefined
   const { table } = runningConfig(model)
   const routes = routesByName(model.gateway)
   const asked = { ...full, ...target, host }
-  const [best, ...rest] = candidates(model.gateway, table, asked, gateway).filter(
+  const [best, ...rest] = candidates(model.gateway, table, asked, gateway, isOfIngress).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
   if (best === undefined) return undefined
@@ -132,12 +135,13 @@ function isForIngress(model: Model, host: string, uri: string): boolean {
   return hasIngressHost(model, host) || (solversOf(model).get(host)?.includes(uri) ?? false)
 }
 
-/** The listeners that could get the request, best first. */
+/** The listeners that could get the request, best first. On the host of an Ingress, only a solver route can. */
 function candidates(
   { ports }: GatewayModel,
   table: RouteTable,
   request: GatewayRequest & FullRequest,
   gateway: string | undefined,
+  isOfIngress: boolean,
 ): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly found: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
   // DNS sends a host to one Gateway, whatever the path.
@@ -151,7 +155,8 @@ function candidates(
         (gateway === undefined || gateway === objectKey(one.gateway.namespace, one.gateway.name)),
     )
     .flatMap((port) => {
-      const found = matchGateway(table, socketName(port), request)
+      const found = matchGateway(table, isOfIngress ? challengeSocket : socketName(port), request)
+      if (isOfIngress && (socketName(port) !== 'http' || found?.matches.length === 0)) return []
       const listener = port.listeners.find(({ hostname }) => hostname === found?.listener)
       return found && listener ? { port, listener, found } : []
     })
@@ -167,9 +172,10 @@ function traceTarget(
 ): Trace {
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
+    const clientPort = Number(state.values.get('gateway_forwarded_port') || port.port)
     if (!code.includes('kubewire.route_'))
       return (
-        (target.action && beginAction(target.action, prefix, port.port, state)) ??
+        (target.action && beginAction(target.action, prefix, clientPort, state)) ??
         modelLua(model)('kubewire.rewrite()', state)
       )
     const set = variablesOf(
@@ -177,7 +183,7 @@ function traceTarget(
       { route: target, lacksSlash: false },
       routedRequest(state),
     )
-    const variables = { [earlyAnswers.slash]: '', [earlyAnswers.tooLarge]: '', ...set, pass_port: String(port.port) }
+    const variables = { [earlyAnswers.slash]: '', [earlyAnswers.tooLarge]: '', ...set, pass_port: String(clientPort) }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }

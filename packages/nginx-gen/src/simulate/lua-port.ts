@@ -36,6 +36,8 @@ export interface DataPlaneFacts {
   readonly endpointCount: (backend: string) => number | undefined
   /** Whether a backend has this qualified name, because several Services share its usual one. */
   readonly isQualified?: (backend: string) => boolean
+  /** The probability that the canary of a backend gets a request with these headers. */
+  readonly canaryShare?: (backend: string, headers: ReadonlyMap<string, string>) => number
   /** The table of routes, where hosts are data. */
   readonly routes?: RouteLookup
 }
@@ -61,10 +63,13 @@ export function kubewireLua(facts: DataPlaneFacts): LuaPort {
     const backend = variable('proxy_upstream_name', state)
     if (backend === '' || hasEndpoints(backend)) return undefined
     const substitute = values.get('substitute_backend') ?? ''
-    if (values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
+    const canaryShare = facts.canaryShare?.(backend, state.request.headers) ?? 0
+    if (canaryShare < 1 && values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)) {
       values.set('proxy_upstream_name', substitute)
       return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
     }
+    if (canaryShare > 0)
+      return { kind: 'note', what: `backend ${backend} has no endpoints, so only its canary answers` }
     return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints`, fact: 'no-endpoints' }
   }
 }

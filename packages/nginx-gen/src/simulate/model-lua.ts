@@ -3,6 +3,7 @@
 import { namesUnderAliases } from '../generate/routing/listed-names.ts'
 import type { RouteLookup } from '../generate/routing/match.ts'
 import type { Model } from '../read/model/model.ts'
+import { servingBackends } from './canary.ts'
 import { kubewireLua, type LuaPort } from './lua-port.ts'
 
 const known = new WeakMap<Model, LuaPort>()
@@ -27,6 +28,10 @@ function readModel(model: Model, routes?: RouteLookup): LuaPort {
     hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
     isQualified: (backend) => counts.has(backend),
     endpointCount: (backend) => counts.get(backend),
+    canaryShare: (name, headers) => {
+      const serving = servingBackends(model, name, { host: '', headers: Object.fromEntries(headers) })
+      return serving.find(({ backend }) => backend.name !== name)?.probability ?? 0
+    },
     ...(routes === undefined ? {} : { routes }),
   })
 }

@@ -1,6 +1,7 @@
 // A host that both an Ingress and a route name.
 
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
+import type { RestrictedRoute } from '@kubewire/nginx-gen/internal'
 import { exampleIngress } from '../example-objects.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
@@ -15,16 +16,18 @@ export const routeShadowedByIngress: LintRule = {
   example: `${exampleRoute()}---\n${exampleIngress({ rules: [['shop.example.org', '/', 'tea']] })}`,
   check: (snapshot) => {
     const { value: model } = translationOf(snapshot)
-    return (model.gateway?.resolution.routes ?? []).flatMap(({ object, hostnames, parents }) =>
-      hostnames
-        .filter((host) => parents.length > 0 && hasIngressHost(model, host))
-        .map((host) =>
-          finding(
-            object,
-            'spec.hostnames',
-            `an Ingress serves ${host}; on a shared address the route gets no requests for it`,
+    return (model.gateway?.resolution.routes ?? []).flatMap(
+      ({ object, hostnames, parents, challenges }: RestrictedRoute) =>
+        hostnames
+          .filter((host) => parents.length > 0 && hasIngressHost(model, host))
+          .filter((host) => !challenges?.some((one) => one.host === host))
+          .map((host) =>
+            finding(
+              object,
+              'spec.hostnames',
+              `an Ingress serves ${host}; on a shared address the route gets no requests for it`,
+            ),
           ),
-        ),
     )
   },
 }

@@ -94,6 +94,13 @@ describe('a mistake in the parameters of the class', () => {
       { 'use-proxy-protocol': 'true' },
       { usesProxyProtocol: undefined },
     ],
+    ['so does the scheme', {}, { 'use-forwarded-proto': 'true' }, { usesForwardedProto: undefined }],
+    [
+      'the scheme of trusted proxies counts',
+      {},
+      { 'use-forwarded-proto': 'true', 'trusted-proxies': '10.0.0.0/8', typo: '' },
+      { usesForwardedProto: true },
+    ],
     ['invalid first source ranges deny', {}, { [ranges]: '10.0.0.0/88' }, undefined],
     ['so do misspelled ones', {}, { loadBalancerSourceRanges: '10.0.0.0/8' }, undefined],
   ])('%s', (_, before, after, parameters) => {

@@ -112,7 +112,8 @@ export function addFrameStages(
   }
   const frameStage = graph.stage('frame', () => {
     const { form, extension, model: base } = settings()
-    const gateways = gateway.gateways.get('')
+    const ports = gateway.gateways.get('')
+    const gateways = ports && { ...ports, challenges: gateway.challenges.values() }
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
     const joined = join(
       ingress.hosts('frame'),

@@ -46,10 +46,12 @@ import {
   splitEntry,
 } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
+import { attachmentKeys, challengeKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
 import { listenerClaimants, routeClaimant, servesOthers } from '../../read/claims/gateway-claims.ts'
-import { routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
+import { type RestrictedRoute, routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import {
+  type Challenge,
   type GatewayModel,
   type GatewayPassthrough,
   type GatewayPolicy,
@@ -88,6 +90,7 @@ export interface GatewayStages {
   readonly routes: Table<ResolvedRoute>
   /** The hostnames of listeners and routes. */
   readonly hostnames: Table<true>
+  readonly challenges: Table<Challenge>
   /** The values of the ExtensionRef filters with an `extensionKey`, if a served route has them. */
   featuresOf(key: string): FeatureValues | undefined
   /** Whether a route may refer to a Service. */
@@ -126,6 +129,8 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const attached = graph.table<ResolvedRoute>()
   const features = graph.table<FeatureValues>()
   const hostnames = graph.table<true>()
+  const attachments = graph.table<true>()
+  const challenges = graph.table<Challenge>({ isEqual: deepEqual })
   const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
   const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
   const members = graph.table<Member>({ onChange: (key) => entries.dirty.add(key) })
@@ -163,7 +168,11 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
       const gateway = shared.get(printRef(listener.gateway))
       return gateway === undefined ? [] : { ...listener, ...gateway }
     })
-    if (onShared.length > 0) outputs.gatewayClaimants.put(key, routeClaimant(result.route, onShared))
+    if (onShared.length > 0) {
+      const claimant = routeClaimant(result.route, onShared)
+      outputs.gatewayClaimants.put(key, claimant)
+      for (const one of attachmentKeys(claimant)) attachments.put(one, true)
+    }
     for (const one of takenListeners(result)) taken.put(one.id, one)
     for (const pattern of regexesOf(result.route.rules)) outputs.patterns.put(pattern, {})
     for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
@@ -208,10 +217,17 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     if (found === undefined) return
     const { listeners, extensions } = found
     const rejected = outputs.rejectedClaims.get(printRef(found.route.ref)) ?? []
-    const allowed = (one: ResolvedRoute): ResolvedRoute =>
-      withForeignHosts(routeWithout(one, rejected), (namespace) => outputs.foreignHosts.get(namespace))
-    const route = allowed(found.route)
     const places = listeners.flatMap(({ id }) => serving.get(id) ?? [])
+    const allowed = (one: ResolvedRoute): RestrictedRoute => {
+      const own = withForeignHosts(routeWithout(one, rejected), (namespace) => outputs.foreignHosts.get(namespace))
+      return withChallenges(own, {
+        hosts: outputs.hosts,
+        isAttached: (attachment) => attachments.get(attachment) !== undefined,
+        listeners: () => places.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
+      })
+    }
+    const route = allowed(found.route)
+    for (const one of route.challenges ?? []) challenges.put(`${one.host}${one.path}`, one)
     const { context, model, reader } = settings()
     const resources = new Resources(context, reader, model)
     if (places.length > 0) resources.addRoute(route, extensions)
@@ -262,6 +278,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
           .map((name) => rulesKey(socket, hostname, name)),
       )
       if (keys.length === 0) continue
+      keys.push(...alike.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
       const member = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
       outputs.putRoutes(rendered.shared, rendered.classes)
       for (const key of keys) members.put(key, member)
@@ -314,6 +331,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     policies,
     routes,
     hostnames,
+    challenges,
     featuresOf: (key) => (key === '' ? gateways.peek('')[0]?.features[''] : features.peek(key)[0]),
     permits: (route, service) => scopes.peek('').some((scope) => grantFault(scope, route, service) === undefined),
     complete,

@@ -2,6 +2,7 @@
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
+import type { IngressHost } from '../../generate/routing/gateway-problems.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
 import { type DynamicData, dynamicData } from '../../generate/shared-memory/backends.ts'
@@ -74,8 +75,8 @@ export class Outputs {
   readonly rejectedClaims: Table<readonly RejectedClaim[]>
   /** The names outside the frame that one of its server blocks could take. */
   readonly tableNames: Table<TableName>
-  /** Host name → the Ingress that has it, as messages call it. */
-  readonly hosts: Table<string>
+  /** Host name → the Ingress that has it. */
+  readonly hosts: Table<IngressHost>
   readonly problems: Table<Problem>
 
   constructor(graph: Graph) {
@@ -108,7 +109,7 @@ export class Outputs {
     this.ownerRecord = graph.table()
     this.rejectedClaims = graph.table<readonly RejectedClaim[]>({ isEqual: deepEqual })
     this.tableNames = graph.table<TableName>({ isEqual: deepEqual })
-    this.hosts = graph.table()
+    this.hosts = graph.table<IngressHost>({ isEqual: deepEqual })
     this.problems = journaled()
   }
 

@@ -39,7 +39,7 @@ import { type RequestHeader, renderHeaders, withHeaders } from './request-header
 import { type RouteVariable, withRoute } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
 import { overridesHsts, renderReadVariables, withSnippetContext } from './snippet-context.ts'
-import { renderStaticRewrite, upstreamArgument } from './static-balancing.ts'
+import { renderStaticRedirect, renderStaticUnavailable, upstreamArgument } from './static-balancing.ts'
 import { withTlsPool } from './tls-pools.ts'
 
 /** A location with what it needs around it. */
@@ -246,6 +246,8 @@ function renderDecisions(context: RenderContext, { model, backends }: RenderMode
   const { location, server } = context
   const redirect = featureOf(location.features, sslRedirect)
   const mode = redirectMode(redirect, location.route.path, model.settings)
-  const backend = backends.get(location.route.backend)
-  return renderStaticRewrite(redirect, mode, server.certificate !== undefined, backend, model)
+  return [
+    ...renderStaticRedirect(redirect, mode, server.certificate !== undefined, model),
+    ...renderStaticUnavailable(location.route.backend, backends),
+  ]
 }

@@ -55,7 +55,13 @@ export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: Client
   return isBehindHop && header !== undefined && !usesProxyProtocol
 }
 
-/** Whether that holds for some port. */
+/** The address that has sent the HTTP headers. A load balancer with the PROXY protocol only passes them on. */
+export function senderVariable(source: ClientSource): string {
+  if (source.usesProxyProtocol) return '$remote_addr'
+  return isHiddenByHop(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
+}
+
+/** Whether `isHiddenByHop` holds for some port. */
 export function hasHidingHop(model: Model): boolean {
   const own = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
   return [sharedSource(model), ...own].some(isHiddenByHop)

@@ -31,12 +31,11 @@ export function upstreamArgument(backend: string, backends: Backends): TextArgum
   return canaryOf(backend, backends) === undefined ? literal(backend) : word(`$upstream_${idOf(backend)}`)
 }
 
-/** Directives of a location that Lua would do: redirect to https, then 503 where nothing can answer. */
-export function renderStaticRewrite(
+/** Directives of a location that Lua would do: the redirect to https. */
+export function renderStaticRedirect(
   redirect: SslRedirect,
   mode: 'always' | 'tls' | 'off',
   hasCertificate: boolean,
-  backend: Backend | undefined,
   model: Model,
 ): readonly ConfigNode[] {
   const redirects = mode === 'always' || (mode === 'tls' && hasCertificate)
@@ -44,11 +43,16 @@ export function renderStaticRewrite(
   const uri = redirect.keepsSlash ? '$request_uri' : '$slashless_uri'
   const target = interpolated(`https://$redirect_host${port}${uri}`)
   const code = model.settings['http-redirect-code']
-  const isEmpty = backend === undefined || staticEndpoints(backend).length === 0
-  return [
-    ...(redirects ? [block('if', ['$pass_access_scheme', '=', 'http'], [directive('return', code, target)])] : []),
-    ...(isEmpty ? [directive('return', 503)] : []),
-  ]
+  return redirects ? [block('if', ['$pass_access_scheme', '=', 'http'], [directive('return', code, target)])] : []
+}
+
+/** 503 where a backend has no endpoints, except for the requests of its canary. */
+export function renderStaticUnavailable(name: string, backends: Backends): readonly ConfigNode[] {
+  const backend = backends.get(name)
+  if (backend !== undefined && staticEndpoints(backend).length > 0) return []
+  const answer = [directive('return', 503)]
+  if (canaryOf(name, backends) === undefined) return answer
+  return [block('if', [upstreamArgument(name, backends), '=', literal(name)], answer)]
 }
 
 /** Maps of `http`: the host without its port, and for each backend with a canary the choice between the two. */

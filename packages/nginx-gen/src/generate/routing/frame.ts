@@ -31,6 +31,7 @@ import { type Routing, routesOf } from './routing.ts'
 import { servingName, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { solverPaths } from './solver-paths.ts'
+import { challengesOf, withChallengeLocations } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
 /** A frame, with the table of the hosts in its model. */
@@ -86,12 +87,23 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefi
       : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
     const tree = renderTree(render, { ...last, listing: listing && { server: listing.server, names } }, rest)
     const more = gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewayClass), render)
-    return withRouterHttp(gateway ? withDefaultsRestored(tree, model) : tree, more)
+    return withRouterHttp(withSharedAddress(tree, model, classes), more)
   }
   const { table, used } = routesOf(routed, asRoutes, routing)
   // A frame with a router always has a class.
   const builtIn = routerParts(render).own.map(({ settingsClass }) => [settingsClass.name, settingsClass] as const)
   return { table, used: new Map([...used, ...builtIn]), treeWith }
+}
+
+/** Adds what the server blocks of Ingresses need where Gateways share their address. */
+function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly SettingsClass[]): ConfigTree {
+  if (model.gateway === undefined) return tree
+  return withChallengeLocations(
+    withDefaultsRestored(tree, model),
+    challengesOf(model.gateway),
+    classes.filter(isGatewayClass),
+    sharedSource(model),
+  )
 }
 
 function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
@@ -119,7 +131,7 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | 
     const listing =
       names.length > 0 ? { server: renderListingServer(renderNames(names), all, render), names } : undefined
     const router = { server: comment('only Gateways are routed'), http: all.flatMap(({ http }) => http), listing }
-    return withRouterHttp(withDefaultsRestored(renderTree(render, router, rest), render.model), [
+    return withRouterHttp(withSharedAddress(renderTree(render, router, rest), render.model, all), [
       ...withSecondTry(renderSharedServers(gateway, all, render), sharedSource(render.model)),
       ...renderGatewayHttp(gateway, all.filter(isGatewayClass), render),
     ])

@@ -15,7 +15,7 @@ import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx
 import { renderFilterLogin } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
-import { snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
+import { setsBuffers, snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
@@ -195,7 +195,7 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
     model.settings['location-snippet'],
     model.settings['global-auth-snippet'],
   ]
-  return isDefault && !/(?:proxy|grpc)_(?:bu|temp_file|max_temp)/.test(snippets.join())
+  return isDefault && !snippets.some(setsBuffers)
 }
 
 /** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */

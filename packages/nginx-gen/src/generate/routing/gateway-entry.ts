@@ -9,6 +9,9 @@ import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from 
 import type { RouteEntry } from './route.ts'
 import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
 
+/** Under this socket, the shared HTTP listeners have only the solver routes that may answer for a host of an Ingress. */
+export const challengeSocket = 'acme'
+
 /** The key of a listener's entry. */
 export function listenerKey(socket: string, hostname: string): string {
   return `L${socket} ${hostname}`
@@ -74,6 +77,8 @@ export interface ValueEntry {
 export interface TargetEntry extends RouteEntry {
   readonly weight: number
   readonly backend?: string | undefined
+  /** Whether an affinity cookie keeps a client on this target. */
+  readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
   /** The `sharedKey` of the request headers that nginx sets. */
   readonly reserved?: string

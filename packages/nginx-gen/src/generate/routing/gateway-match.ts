@@ -4,6 +4,7 @@ import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import {
+  challengeSocket,
   closedKey,
   foreignKey,
   listenerKey,
@@ -69,7 +70,8 @@ export function matchEntries(
   isUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
   const names = coveringHostnames(request.host)
-  const listener = names.find((name) => hasEntry(listenerKey(socket, name)))
+  const listening = socket === challengeSocket ? 'http' : socket
+  const listener = names.find((name) => hasEntry(listenerKey(listening, name)))
   if (listener === undefined) return undefined
   const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
   const isNamed = entries.some(({ name }) => name !== anyHostname || listener !== anyHostname)

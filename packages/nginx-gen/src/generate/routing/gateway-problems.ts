@@ -16,6 +16,7 @@ import {
   shadowedCondition,
 } from '@kubewire/kube-model/gateway'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
+import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
@@ -23,7 +24,7 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { whyNoGateways } from './gateway-snippets.ts'
+import { setsBuffers, whyNoGateways } from './gateway-snippets.ts'
 import { type Routing, routingOf } from './routing.ts'
 import { solverPaths } from './solver-paths.ts'
 import { conflictOf } from './target-features.ts'
@@ -83,8 +84,17 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
-/** Each name that Ingresses keep from routes, with the Ingress as messages call it. */
-export const ingressHosts: (model: Model) => ReadonlyMap<string, string> = oncePerObject((model: Model) => {
+/** A name that Ingresses keep from routes. */
+export interface IngressHost {
+  readonly name: string
+  /** As messages call it. */
+  readonly ingress: string
+  /** The namespaces whose routes may answer its ACME challenges. */
+  readonly solverNamespaces: readonly string[]
+}
+
+/** All of those, by name. */
+export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
   let routing: Routing | undefined
   const keepsHost = (server: Server): boolean => {
@@ -93,21 +103,28 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, string> = onceP
     // A server block has all paths of its host.
     return routing.lookAt(server).reason !== undefined
   }
-  const named = new Map(
-    servers.filter(keepsHost).flatMap(({ host, aliases, locations }) => {
-      const ingress = locations.find(({ route }) => route.ingress)?.route.ingress
-      // A pattern among the aliases only gets the hosts that no route names.
-      const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
-      return [host, ...exact].map((name) => [name, ingress ? printRef(ingress) : 'an Ingress'] as const)
-    }),
-  )
-  return new Map([...wwwRedirects.map(({ from, to }) => [from, named.get(to) ?? ''] as const), ...named])
+  const named = new Map<string, IngressHost>()
+  for (const { host, aliases, locations, snippet = '' } of servers.filter(keepsHost)) {
+    const refs = locations.flatMap(({ route }) => route.ingress ?? [])
+    const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
+    // nginx could reject the buffers of routes inside such a server block.
+    const solverNamespaces = setsBuffers(snippet)
+      ? []
+      : [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
+    // A pattern among the aliases only gets the hosts that no route names.
+    const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
+    for (const name of [host, ...exact]) named.set(name, { name, ingress, solverNamespaces })
+  }
+  for (const { from: name, to } of wwwRedirects)
+    if (!named.has(name)) named.set(name, { ingress: '', solverNamespaces: [], ...named.get(to), name })
+  return named
 })
 
-type IngressHosts = Pick<ReadonlyMap<string, string>, 'get'>
+/** Looks those up. */
+export type IngressHosts = Pick<ReadonlyMap<string, IngressHost>, 'get'>
 
 /** The Ingress that names a host or has a wildcard for it. */
-export function ownerOf(hosts: IngressHosts, host: string): string | undefined {
+export function ownerOf(hosts: IngressHosts, host: string): IngressHost | undefined {
   return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
@@ -123,7 +140,7 @@ export function hasIngressHost(model: Model, host: string): boolean {
  * @param isCaught - the default server also keeps the requests of routes without a hostname
  */
 export function withShadowedHost(
-  route: ResolvedRoute,
+  route: RestrictedRoute,
   listeners: readonly Pick<ResolvedListener, 'ref' | 'hostname'>[],
   hosts: IngressHosts,
   isCaught = false,
@@ -132,8 +149,8 @@ export function withShadowedHost(
   for (const { ref, hostname } of listeners)
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
       const owner = ownerOf(hosts, isCaught && host === anyHostname ? catchAllHost : host)
-      if (owner === undefined) continue
-      const message = `${owner} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
+      if (owner === undefined || route.challenges?.some((one) => one.host === host)) continue
+      const message = `${owner.ingress} serves ${host === anyHostname ? 'all other hosts' : host} on the same address`
       notices.set(printRef(ref), {
         type: shadowedCondition,
         status: 'True',

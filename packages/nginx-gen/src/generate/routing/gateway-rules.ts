@@ -3,18 +3,14 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
+import { affinity } from '../../read/annotations/affinity.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import {
-  caBundleFile,
-  type GatewayModel,
-  type GatewayPolicy,
-  gatewayBackendName,
-  wholeMatch,
-} from '../../read/model/gateway.ts'
+import { caBundleFile, type GatewayModel, type GatewayPolicy, wholeMatch } from '../../read/model/gateway.ts'
 import type { FeatureValues, Route } from '../../read/model/location.ts'
+import { targetBackendName } from '../../read/translate/gateway-backends.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { actionOf, unlessEmpty } from './gateway-action.ts'
 import { commonTransports, mirrorSlots, type SplitTarget, type Transport } from './gateway-class.ts'
@@ -59,8 +55,8 @@ export function commonClasses(
   split: SplitTarget,
   settings: Settings,
 ): readonly SettingsClass[] {
-  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, undefined)
   const plain = gateway.features[''] as FeatureValues
+  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, plain)
   return commonTransports
     .filter(({ auth }) => auth === undefined || !snippetExcludesAuth(settings))
     .map((transport) => split(anyRoute, transport.auth ? withoutGlobalAuth(plain) : plain, transport).settingsClass)
@@ -106,7 +102,8 @@ export function renderRoute({ ref, rules, foreignHosts = [] }: RestrictedRoute, 
         const { backend, weight } = target.target
         return {
           ...entryFor({}),
-          ...{ weight, backend: backend && gatewayBackendName(backend), action: key },
+          ...{ weight, backend: backend && targetBackendName(backend, target.features), action: key },
+          ...(featureOf(target.features, affinity).isOn && { isSticky: true }),
           ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
           ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
         }
@@ -192,7 +189,7 @@ function splitTarget(
     return { hostname: tls.hostname, caFile, pairFile: clientPairFile }
   }
   const auth = action?.auth && filters.externalAuth
-  return split(routeOf(ref, match, backend, featureOf(features, rewrite).target), features, {
+  return split(routeOf(ref, match, backend, features), features, {
     isHttp2: backend?.isHttp2 ?? false,
     hasAction: action !== undefined,
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
@@ -212,8 +209,9 @@ function routeOf(
   source: ObjectRef,
   { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
   backend: ServiceBackend | undefined,
-  rewriteTarget: string | undefined,
+  features: FeatureValues,
 ): Route {
+  const rewriteTarget = featureOf(features, rewrite).target
   const isRegex = pathType === 'RegularExpression'
   // As on an Ingress, a target that equals the path rewrites nothing.
   const isRewritten = rewriteTarget !== undefined && rewriteTarget !== (path || '/')
@@ -222,7 +220,7 @@ function routeOf(
     path: isRegex ? wholeMatch(path) : isRewritten ? `^${quoteRegex(path)}` : path,
     rulePath: path || '/',
     pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
-    backend: backend === undefined ? '' : gatewayBackendName(backend),
+    backend: backend === undefined ? '' : targetBackendName(backend, features),
     ingress: source,
     serviceName: backend?.service.metadata?.name ?? '',
     servicePort: String(backend?.port.port ?? ''),

@@ -17,6 +17,7 @@ import { type ClientSource, gatewaySource, renderFirstTry, sharedSource } from '
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { defaultServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
+import { renderForwardedOrigin } from './forwarded-origin.ts'
 import { admittedHeaders, renderAdmitted, renderSharedRouter } from './gateway-headers.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import { sharedListeners } from './listed-names.ts'
@@ -35,10 +36,18 @@ export function renderGatewayHttp(
   )
   const servers = [
     ...groupBy(own, ({ clientValidation, parameters = {}, isBehindPassthrough }) =>
-      JSON.stringify([clientValidation, parameters.trustedProxies, parameters.usesProxyProtocol, isBehindPassthrough]),
+      JSON.stringify([
+        clientValidation,
+        parameters.trustedProxies,
+        parameters.usesProxyProtocol,
+        parameters.usesForwardedProto,
+        isBehindPassthrough,
+      ]),
     ).values(),
   ].flatMap((group) => {
     const source = gatewaySource(group[0] as GatewayPort, render.model)
+    const origin = renderForwardedOrigin(group[0] as GatewayPort, source)
+    const router = [...origin.router, luaRoute('route_gateway')]
     const head = [
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
@@ -49,14 +58,20 @@ export function renderGatewayHttp(
         'ssl_certificate_by_lua_block',
         `kubewire.gateway_certificate(${render.model.settings['ssl-reject-handshake']})`,
       ),
-      ...renderValidation(group[0]?.clientValidation, shared, render),
+      ...renderValidation(group[0]?.clientValidation, shared, router, render),
     ]
-    return withSecondTry([gatewayServer(head, classes, luaRoute('route_gateway'), render)], source)
+    return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
   })
   const state = ['action', 'prefix', 'port', 'auth_answer']
-  const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host'].map((name) =>
-    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
-  )
+  const variables = [
+    ...state,
+    'target',
+    'mirror_target',
+    'auth_target',
+    'auth_host',
+    'forwarded_scheme',
+    'forwarded_port',
+  ].map((name) => block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]))
   // Lua can set only variables that some directive reads.
   const reader = block('map', [interpolated(state.map((name) => `$gateway_${name}`).join('')), '$gateway_state'], [])
   const addresses = render.headers
@@ -91,7 +106,7 @@ export function renderSharedServers(
     return gatewayServer(
       [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...admitted],
       classes,
-      router,
+      [router],
       render,
     )
   })
@@ -104,7 +119,7 @@ export function renderListingServer(
   render: RenderModel,
 ): ConfigNode {
   const { head, router } = renderSharedRouter(render.model)
-  return gatewayServer([...routerParts(render, listingName).head, ...names, ...head], classes, router, render)
+  return gatewayServer([...routerParts(render, listingName).head, ...names, ...head], classes, [router], render)
 }
 
 /** Every name, so that a new hostname needs no reload, unless the default server must keep the unknown ones. */
@@ -123,7 +138,7 @@ function serverNames(ports: readonly GatewayPort[], model: Model): readonly stri
 function gatewayServer(
   head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
-  router: ConfigNode,
+  router: readonly ConfigNode[],
   { model: { settings, options } }: RenderModel,
 ): ConfigNode {
   // The snippet runs before the router, and reads this variable in place of $server_name.
@@ -134,7 +149,7 @@ function gatewayServer(
     classes,
     false,
     ...withoutModsecurity(settings, options),
-    router,
+    ...router,
   ).server
 }
 
@@ -166,13 +181,14 @@ function renderListen(
 function renderValidation(
   validation: GatewayPort['clientValidation'],
   head: readonly ConfigNode[],
+  router: readonly ConfigNode[],
   { filePath, model }: RenderModel,
 ): readonly ConfigNode[] {
   if (validation === undefined) return []
   // The named location skips the rewrite phase of the server, so it repeats those checks.
   const fallback = [
     ...head.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
-    luaRoute('route_gateway'),
+    ...router,
   ]
   return [
     directive('ssl_client_certificate', literal(filePath(validation.caFile))),

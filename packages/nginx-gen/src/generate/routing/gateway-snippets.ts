@@ -54,3 +54,8 @@ export function snippetSettings(settings: Settings): readonly string[] {
     /^(?:grpc_(?:\w+_timeout|next_upstream_tries)|(?:gzip|brotli)\w*)$/.test(name),
   )
 }
+
+/** Whether a snippet sets one of the buffer sizes that nginx checks against each other. */
+export function setsBuffers(snippet: string): boolean {
+  return /(?:proxy|grpc)_(?:bu(?!ffering)|temp_file|max_temp)/.test(snippet)
+}

@@ -16,6 +16,7 @@ import type { SplitTarget } from './gateway-class.ts'
 import { closedKey, listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SettingsClass } from './settings-class.ts'
+import { challengeKeys } from './solver-routes.ts'
 
 /** The Gateway API part of a table. */
 export interface GatewayTable {
@@ -45,9 +46,8 @@ export function renderGatewayTable(
         listenerKey(socket, listener.hostname),
         JSON.stringify({ name: listener.hostname, port: listener.object.port }),
       )
-      for (const [hostname, routes] of routesByHostname(listener))
-        for (const one of splitEntry(rulesKey(socket, listener.hostname, hostname), routes.map(rendered)))
-          entries.set(one.key, entryOf(one))
+      for (const [key, routes] of routesByKey(listener, socket))
+        for (const one of splitEntry(key, routes.map(rendered))) entries.set(one.key, entryOf(one))
     }
   }
   for (const { own, hosts, port } of gateway.passthrough ?? [])
@@ -135,13 +135,19 @@ export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches
 }
 
 // Precedence goes by the hostname as the route writes it, not by its intersection with the listener's.
-function routesByHostname({ hostname, routes }: ResolvedListener): ReadonlyMap<string, readonly ResolvedRoute[]> {
-  const byName = new Map<string, ResolvedRoute[]>()
+function routesByKey(
+  { hostname, routes }: ResolvedListener,
+  socket: string,
+): ReadonlyMap<string, readonly ResolvedRoute[]> {
+  const byKey = new Map<string, ResolvedRoute[]>()
   for (const route of routes) {
-    for (const name of route.hostnames.filter((one) => hostnamesIntersect(one, hostname))) {
-      if (!byName.has(name)) byName.set(name, [])
-      byName.get(name)?.push(route)
+    const keys = route.hostnames
+      .filter((name) => hostnamesIntersect(name, hostname))
+      .map((name) => rulesKey(socket, hostname, name))
+    for (const key of [...keys, ...challengeKeys(route, socket, hostname)]) {
+      if (!byKey.has(key)) byKey.set(key, [])
+      byKey.get(key)?.push(route)
     }
   }
-  return byName
+  return byKey
 }

@@ -18,7 +18,10 @@ import type { RouteTable } from '../routing/table.ts'
 export interface DynamicData {
   /** Backend name → JSON. */
   readonly backends: { readonly [name: string]: string }
-  /** Host or mask → certificate id. `C NAME` marks a name that must not get the certificate of its mask. */
+  /**
+   * Host or mask → certificate id. `C NAME` marks a name that must not get the certificate of its mask. `M1 KEY`, `M2 KEY`
+   * and so on have more certificates of a listener.
+   */
   readonly servers: { readonly [host: string]: string }
   /** Certificate id → chain and key as PEM. Never log. */
   readonly certificates: { readonly [id: string]: string }
@@ -39,9 +42,12 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
   const certificates = model.tls.certificates.map((one) => [one.id, pemOf(one)] as const)
   const servers = Object.entries(model.tls.hosts).map(([host, id]) => [host.toLowerCase(), id] as const)
   for (const name of namesUnderAliases(model)) servers.push([`C ${name}`, 'claimed'])
-  for (const port of model.gateway?.ports ?? [])
+  for (const port of model.gateway?.ports ?? []) {
     for (const [hostname, id] of Object.entries(port.certificates))
       servers.push([listenerKey(socketName(port), hostname), id])
+    for (const [hostname, ids] of Object.entries(port.moreCertificates ?? {}))
+      for (const [at, id] of ids.entries()) servers.push([`M${at + 1} ${listenerKey(socketName(port), hostname)}`, id])
+  }
   return {
     backends: backendTexts(model.backends, resolve, model.options),
     servers: Object.fromEntries(servers.sort(([a], [b]) => (a < b ? -1 : 1))),
@@ -81,12 +87,12 @@ export function externalNames(model: Model): readonly string[] {
 
 function backendData(backend: Backend): { readonly [key: string]: unknown } {
   const { balancing, affinity, canary } = backend
+  const algorithm = algorithmOf(balancing, affinity)
   return {
     name: backendLabel(backend.name),
-    algorithm: algorithmOf(balancing, affinity),
+    algorithm,
     // Only the backends of Gateway routes have an underscore in their name.
-    failover:
-      (balancing.kind === 'round-robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
+    failover: (algorithm === 'round_robin' && backend.name.includes('_') && backend.service !== undefined) || undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
     endpoints: backend.endpoints.map(({ address, port }) => ({ address, port: String(port) })),
@@ -116,6 +122,7 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
     maxAge: affinity.maxAgeSeconds,
     changeOnFailure: affinity.changeOnFailure,
     locations: affinity.locations,
+    ingressBackends: affinity.ingressBackends,
   }
 }
 

@@ -19,11 +19,20 @@ end
 -- Whether the request's cookie names this backend.
 function _M.names(backend)
   local _, backend_key = _M.read(backend)
-  return backend_key ~= nil and backend_key == backend.key
+  for i = 1, backend_key and #backend.keys or 0 do
+    if backend.keys[i] == backend_key then
+      return true
+    end
+  end
+  return false
 end
 
 -- The cookie is set only on hosts and paths of Ingresses that asked for affinity.
 local function is_wanted(settings)
+  -- Only the rules that ask for affinity have this backend of a route.
+  if settings.ingressBackends then
+    return true
+  end
   local locations = settings.locations
   if not locations then
     return false
@@ -59,7 +68,7 @@ function _M.write(backend, endpoint_key)
   if not is_wanted(settings) then
     return
   end
-  local parts = { settings.name .. "=" .. endpoint_key .. "|" .. backend.key }
+  local parts = { settings.name .. "=" .. endpoint_key .. "|" .. backend.keys[1] }
   local function add(text)
     parts[#parts + 1] = text
   end

@@ -51,8 +51,9 @@ function _M.get(name, version)
     entry.version = version
     return entry.backend
   end
-  local backend = json and _M.build(json, entry and entry.backend)
-  known[name] = json and { version = version, json = json, backend = backend } or nil
+  local data = json and cjson.decode(json)
+  local backend = data and _M.build(data, entry and entry.backend)
+  known[name] = data and { version = version, json = json, backend = backend, alternative = data.alternative } or nil
   return backend
 end
 
@@ -65,15 +66,18 @@ function _M.forget_deleted()
   end
 end
 
--- The backend of the current request. Where several Services share a name, the route's own Service decides.
+-- The backend of the current request, and the name of its canary, which a backend without endpoints has too.
+-- Where several Services share a name, the route's own Service decides.
 function _M.of_request(version)
   local var = ngx.var
   local name = var.proxy_upstream_name
   local backend = _M.get(name, version)
   if backend and backend.ambiguous then
-    return _M.get(name .. "~" .. (var.namespace or "") .. "~" .. (var.service_name or ""), version)
+    name = name .. "~" .. (var.namespace or "") .. "~" .. (var.service_name or "")
+    backend = _M.get(name, version)
   end
-  return backend
+  local entry = known[name]
+  return backend, entry and entry.alternative
 end
 
 -- Answers with all backends as a JSON array.
@@ -92,13 +96,12 @@ function _M.list()
   ngx.print("[", table.concat(texts, ","), "]")
 end
 
--- A backend with its picker out of its JSON; `old` is what it replaces, for pickers that keep state.
-function _M.build(json, old)
-  local data = cjson.decode(json)
-  if data and data.ambiguous then
+-- A backend with its picker out of its data; `old` is what it replaces, for pickers that keep state.
+function _M.build(data, old)
+  if data.ambiguous then
     return data
   end
-  if not data or not data.endpoints or #data.endpoints == 0 then
+  if not data.endpoints or #data.endpoints == 0 then
     return nil
   end
   local peers = {}
@@ -110,6 +113,12 @@ function _M.build(json, old)
     local dialled = host:find(":", 1, true) and "[" .. host .. "]" or host
     peers[i] = { host = host, dialled = dialled, port = port, key = key }
   end
+  -- The names by which affinity cookies know this backend.
+  data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
+  local keys = {}
+  for i, name in ipairs(data.cookie_names) do
+    keys[i] = ngx.md5(ngx.md5(name) .. name)
+  end
   local kind = data.failover and "failover" or data.algorithm or "round_robin"
   local picker_kind = endpoint_pickers[kind] or endpoint_pickers.round_robin
   return {
@@ -117,10 +126,9 @@ function _M.build(json, old)
     peers = peers,
     kind = kind,
     picker = picker_kind.new(peers, data, old and old.kind == kind and old.picker or nil),
-    key = ngx.md5(ngx.md5(data.name) .. data.name),
+    keys = keys,
     affinity = data.affinity,
     canary = data.canary,
-    alternative = data.alternative,
   }
 end
 

@@ -54,7 +54,7 @@ local function cookie_decides(policy)
 end
 
 local function goes_to_canary(main, alternative)
-  if affinity.names(main) then
+  if main and affinity.names(main) then
     return false
   end
   if affinity.names(alternative) then
@@ -74,12 +74,13 @@ local function goes_to_canary(main, alternative)
   return math.random(policy.weightTotal or 100) <= (policy.weight or 0)
 end
 
--- The backend that serves this request.
-function _M.choose(main)
-  if not main.alternative then
+-- The backend that serves this request; nil if it belongs to the main one, and that has no endpoints.
+function _M.choose(version)
+  local main, alternative_name = backends.of_request(version)
+  if not alternative_name then
     return main
   end
-  local alternative = backends.get(main.alternative)
+  local alternative = backends.get(alternative_name, version)
   if not alternative or alternative.ambiguous or not goes_to_canary(main, alternative) then
     return main
   end

@@ -27,12 +27,13 @@ local function id_of(host)
   end
 end
 
--- The id of the certificate that a Gateway's listener has for a host.
+-- The id of the certificate that a Gateway's listener has for a host, and the key of that entry.
 function _M.of_listener(socket, host)
   for _, name in ipairs(hostnames.covering(hostnames.normalize(host or ""))) do
-    local id = hosts:get("L" .. socket .. " " .. name)
+    local key = "L" .. socket .. " " .. name
+    local id = hosts:get(key)
     if id then
-      return id
+      return id, key
     end
   end
 end
@@ -88,11 +89,39 @@ local function load(id)
   return pair
 end
 
+local function set_pair(id, pair)
+  local ok, err = ssl.set_cert(pair.chain)
+  if ok then
+    ok, err = ssl.set_priv_key(pair.key)
+  end
+  if not ok then
+    ngx.log(ngx.ERR, "certificate ", id, " cannot be set: ", err)
+  end
+  return ok
+end
+
+-- Adds a listener's certificates with other types of keys, of which OpenSSL picks one. Returns their number.
+local function set_more(key)
+  local count = 0
+  while true do
+    local id = hosts:get("M" .. (count + 1) .. " " .. key)
+    local pair = id and load(id)
+    if not (pair and set_pair(id, pair)) then
+      return count
+    end
+    count = count + 1
+  end
+end
+
 -- Sets the certificate of this handshake for the name that the client asks for; leaves the one on disk where none is
 -- registered. With `staples` the answer of its OCSP responder goes along, which the hello is too early for.
 -- `gateway_port` is given on a port that serves no Ingress.
 function _M.choose(name, staples, gateway_port)
-  local id = not gateway_port and name and id_of(name) or _M.of_listener(gateway_port or "https", name)
+  local id = not gateway_port and name and id_of(name)
+  local listener_key
+  if not id then
+    id, listener_key = _M.of_listener(gateway_port or "https", name)
+  end
   if not id or id == "default" then
     return
   end
@@ -101,15 +130,12 @@ function _M.choose(name, staples, gateway_port)
     return
   end
   ssl.clear_certs()
-  local ok, err = ssl.set_cert(pair.chain)
-  if ok then
-    ok, err = ssl.set_priv_key(pair.key)
-  end
-  if not ok then
-    ngx.log(ngx.ERR, "certificate ", id, " cannot be set: ", err)
+  if not set_pair(id, pair) then
     return ngx.exit(ngx.ERROR)
   end
-  if staples then
+  local has_more = listener_key and set_more(listener_key) > 0
+  -- The answer is for one certificate, and OpenSSL has not picked one yet.
+  if staples and not has_more then
     ocsp.staple(id, pems:get(id))
   end
 end

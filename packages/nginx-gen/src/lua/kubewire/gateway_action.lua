@@ -59,7 +59,8 @@ local default_ports = { http = 80, https = 443 }
 
 local function redirect(action)
   local var, to = ngx.var, action.redirect
-  local scheme = to.scheme or var.scheme
+  local forwarded = var.gateway_forwarded_scheme
+  local scheme = to.scheme or forwarded ~= "" and forwarded or var.scheme
   local port = to.port or default_ports[to.scheme] or tonumber(var.gateway_port)
   local authority = (to.hostname or var.host) .. (port == default_ports[scheme] and "" or ":" .. port)
   local path, query = changed_target(action.path)

@@ -1,5 +1,7 @@
 -- Which listener, route hostname and target of a Gateway take a request. Its twin is generate/routing/gateway-match.ts.
 
+local affinity = require("kubewire.affinity")
+local backends = require("kubewire.backends")
 local find_route = require("kubewire.match").find
 local hostnames = require("kubewire.hostnames")
 local routes = require("kubewire.routes")
@@ -43,8 +45,9 @@ end
 local function read_site(socket, host, version)
   local names = hostnames.covering(host)
   local site = ingress_part(host, version)
+  local listening = socket == "acme" and "http" or socket
   for _, name in ipairs(names) do
-    local listener = routes.get("L" .. socket .. " " .. name, version)
+    local listener = routes.get("L" .. listening .. " " .. name, version)
     if listener then
       site.listener, site.port, site.is_passthrough = name, tostring(listener.port), listener.isPassthrough
       break
@@ -62,6 +65,9 @@ local function read_site(socket, host, version)
       site[#site + 1] = entry
       site.is_named = site.is_named or name ~= "*" or site.listener ~= "*"
     end
+  end
+  if socket == "http" and site.is_ingress and site.listener then
+    site.has_solver = has_entry("Racme " .. site.listener, { host }, version)
   end
   site.host, site.is_shared = host, not tonumber(socket)
   site.is_closed = not site.is_named and has_entry("X" .. socket, names, version)
@@ -112,7 +118,8 @@ end
 
 local golden_ratio = 0.6180339887498949
 
--- A target by weight. Steps of the golden ratio spread even a few requests in proportion.
+-- The target that an affinity cookie names, or one by weight.
+-- Steps of the golden ratio spread even a few requests in proportion.
 function _M.draw(rule)
   local targets = rule.targets
   if not targets[2] then
@@ -120,6 +127,10 @@ function _M.draw(rule)
   end
   local total = 0
   for i = 1, #targets do
+    local backend = targets[i].isSticky and backends.get(targets[i].backend)
+    if backend and affinity.names(backend) then
+      return targets[i]
+    end
     total = total + targets[i].weight
   end
   rule.position = ((rule.position or math.random()) + golden_ratio) % 1

@@ -149,7 +149,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   -- The key of the authentication cache has this name, so it must tell hosts apart.
   var.route_host = byte(hostname) == 42 and var.host or hostname
   if action then
-    gateway_action.hand_over(action, match.prefix, site.port)
+    gateway_action.hand_over(action, match.prefix, site.is_shared and site.port or var.pass_port)
   end
   return enter(var, route, uri)
 end
@@ -179,13 +179,29 @@ local function route_ingress(drops_underscores, limits_size)
   return _M.route()
 end
 
--- rewrite of the same server with Gateway API. Ingresses keep their hosts; those without a host come before routes
+-- Gives a request for the host of an Ingress to the solver route that may answer it, and any other to `unmatched`.
+local function route_solver(restart, unmatched, ...)
+  local version, var = routes.version(), ngx.var
+  if not version or var.scheme ~= "http" then
+    return unmatched(...)
+  end
+  return route_site(var, "http", gateway_match.site("acme", var.host, version), version, restart, unmatched, ...)
+end
+
+-- rewrite of the location of a challenge in the server block of an Ingress.
+function _M.route_challenge()
+  return route_solver(_M.route_challenge, not_found)
+end
+
+-- rewrite of the router's server with Gateway API. Ingresses keep their hosts; those without a host come before routes
 -- without one. The arguments are those of `restore_defaults`.
 function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
   local site = version and gateway_match.site(socket, var.host, version)
-  if not site or site.is_ingress or site.challenges and site.challenges[var.uri] then
+  if site and site.has_solver then
+    return route_solver(_M.route_shared, route_ingress, ...)
+  elseif not site or site.is_ingress or site.challenges and site.challenges[var.uri] then
     return route_ingress(...)
   elseif site.is_passthrough then
     return ngx.exit(421)
@@ -205,7 +221,9 @@ function _M.route_gateway()
   end
   local socket = var.server_port
   local site = gateway_match.site(socket, var.host, version)
-  var.pass_port = site.port
+  -- Only Gateways with use-forwarded-proto set this variable.
+  local port = var.gateway_forwarded_port
+  var.pass_port = port ~= "" and port or site.port
   return route_site(var, socket, site, version, _M.route_gateway, not_found)
 end
 

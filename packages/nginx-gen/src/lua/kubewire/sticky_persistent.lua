@@ -7,9 +7,11 @@ function _M.new(peers, data)
   local by_key = {}
   local keys = {}
   for i, peer in ipairs(peers) do
-    local key = ngx.md5(data.name .. peer.key)
-    by_key[key] = peer
-    keys[i] = key
+    for _, name in ipairs(data.cookie_names) do
+      local key = ngx.md5(name .. peer.key)
+      by_key[key] = peer
+      keys[i] = keys[i] or key
+    end
   end
   return setmetatable({ peers = peers, by_key = by_key, keys = keys }, _M)
 end

@@ -179,7 +179,7 @@ export const affinity: BuiltInFamily<AffinityWish> = {
     conditionalSameSiteNone,
     changeOnFailure,
   ],
-  gatewayApi: 'HTTPRoute: sessionPersistence (experimental; not in ingress-ts)',
+  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
   changesBackends: ({ isOn, mode }) => isOn || mode !== undefined,
   protections: () => ({}),
   resolve: (read) => ({

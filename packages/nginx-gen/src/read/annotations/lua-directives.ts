@@ -119,7 +119,7 @@ export function luaEndLoop(place: 'count_hop' | 'mirror', options: ControllerOpt
 }
 
 /** For the server of all hosts that are data: finds the route and enters its class. */
-export function luaRoute(entry: 'route' | 'route_gateway' = 'route'): ConfigNode {
+export function luaRoute(entry: 'route' | 'route_gateway' | 'route_challenge' = 'route'): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.${entry}()`)
 }
 

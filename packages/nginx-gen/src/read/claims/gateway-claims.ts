@@ -25,17 +25,20 @@ export function servesOthers({ spec }: Gateway): boolean {
   return rules.some((rule) => ['All', 'Selector'].includes(rule?.namespaces?.from ?? ''))
 }
 
+/** Whether a route matches only ACME challenges, as those of cert-manager do. */
+export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean {
+  const isSolver = ({ matches }: ResolvedRule): boolean =>
+    matches.length > 0 && matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
+  return rules.length > 0 && rules.every(isSolver)
+}
+
 /** A route as a claimant. A platform's redirect to HTTPS on its own Gateway claims nothing. */
 export function routeClaimant(
   { ref, object, hostnames, rules }: ResolvedRoute,
   listeners: readonly ClaimedListener[],
 ): Claimant {
-  const hasOnly = (holds: (rule: ResolvedRule) => boolean): boolean => rules.length > 0 && rules.every(holds)
-  const isRedirect = hasOnly(redirectsToHttps)
-  const isSolver = hasOnly(
-    ({ matches }) =>
-      matches.length > 0 && matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path)),
-  )
+  const isRedirect = rules.length > 0 && rules.every(redirectsToHttps)
+  const isSolver = isSolverRoute({ rules })
   const names = listeners
     .filter((listener) => !(isRedirect && listener.servesOthers && listener.gateway.namespace === ref.namespace))
     .flatMap(({ hostname }) => servedHostnames(hostnames, hostname))

@@ -173,6 +173,9 @@ function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
   if (owner.claim.source === 'listener')
     return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
   if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
+  // The owner of a wildcard may have a route for this one host.
+  const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
+  if (source === 'route' && isChallenge && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
   return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
 }
 

@@ -3,6 +3,7 @@
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
+import type { Challenge } from '../model/gateway.ts'
 import { claimsOf } from './claims.ts'
 import { hostnamePattern, hostPattern } from './name-pattern.ts'
 import type { Ownership, RejectedClaim } from './ownership.ts'
@@ -56,10 +57,15 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
   return { ...route, hostnames, parents }
 }
 
-/** A route, and for one without hostnames the hosts of other namespaces that it must not get. */
-export type RestrictedRoute = ResolvedRoute & { readonly foreignHosts?: readonly string[] }
+/** A route, with what the owners of hosts allow it. */
+export interface RestrictedRoute extends ResolvedRoute {
+  /** For one without hostnames: the hosts of other namespaces that it must not get. */
+  readonly foreignHosts?: readonly string[]
+  /** What it answers on hosts that Ingresses have. */
+  readonly challenges?: readonly Challenge[]
+}
 
-/** The route with those. `foreignHostsOf` is asked only for a route without hostnames. */
+/** The route with its `foreignHosts`. `foreignHostsOf` is asked only for a route without hostnames. */
 export function withForeignHosts(
   route: ResolvedRoute,
   foreignHostsOf: (namespace: string) => readonly string[] | undefined,

@@ -33,6 +33,8 @@ export interface CookieAffinity {
   readonly maxAgeSeconds: number | undefined
   readonly changeOnFailure: boolean
   readonly locations: { readonly [host: string]: readonly string[] }
+  /** For a route, which sets the cookie on every path: the backends of Ingresses whose cookies it takes. It writes the first one's. */
+  readonly ingressBackends?: readonly string[]
 }
 
 /** When a request goes to this (alternative) backend instead of the main one. */

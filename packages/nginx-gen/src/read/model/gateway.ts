@@ -29,6 +29,16 @@ export interface GatewayModel {
   readonly denied: string | undefined
   /** The Secrets and ConfigMaps whose content nginx reads with its configuration, and may reject. */
   readonly loaded: readonly KubeObject[]
+  /** Those of all routes, where `resolution` does not list the routes. */
+  readonly challenges?: readonly Challenge[]
+}
+
+/** An ACME challenge that a route answers on a host of an Ingress. */
+export interface Challenge {
+  readonly host: string
+  readonly path: string
+  /** The host, or the wildcard by which the Ingress has it. */
+  readonly serverName: string
 }
 
 /** One port of one Gateway. */
@@ -45,6 +55,8 @@ export interface GatewayPort {
   readonly listeners: readonly ResolvedListener[]
   /** Hostname → id of a certificate in `Model.tls`. */
   readonly certificates: { readonly [hostname: string]: string }
+  /** Hostname → ids of its certificates with other types of keys. The client's algorithms decide. */
+  readonly moreCertificates?: { readonly [hostname: string]: readonly string[] }
   readonly clientValidation: { readonly caFile: string; readonly isOptional: boolean } | undefined
   /** Name of the file with the certificate that is presented to backends. */
   readonly clientPairFile: string | undefined
@@ -72,6 +84,7 @@ export interface GatewayParameters {
   readonly sourceRanges?: readonly string[] | undefined
   readonly trustedProxies?: readonly string[] | undefined
   readonly usesProxyProtocol?: boolean | undefined
+  readonly usesForwardedProto?: boolean | undefined
 }
 
 /** One TLS, TCP or UDP port of one Gateway. */

@@ -2,6 +2,7 @@
 
 import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
+import { affinity } from '../annotations/affinity.ts'
 import { basicAuth } from '../annotations/basic-auth.ts'
 import { externalAuth } from '../annotations/external-auth.ts'
 import { proxy } from '../annotations/proxy.ts'
@@ -31,6 +32,7 @@ const unverifiedKeys = ['backend-protocol', 'proxy-ssl-verify']
 export const extensionAnnotations: readonly string[] = [
   ...accessAnnotations,
   ...namesOf(rateLimit),
+  ...namesOf(affinity).filter((name) => name !== 'affinity-canary-behavior'),
   ...unverifiedKeys,
   ...[
     'proxy-body-size',

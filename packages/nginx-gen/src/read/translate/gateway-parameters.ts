@@ -31,12 +31,22 @@ const keys: Readonly<Record<string, readonly [expected: string, holds: (items: r
   'load-balancer-source-ranges': ['CIDRs', areCidrs],
   'trusted-proxies': ['CIDRs', areCidrs],
   'use-proxy-protocol': oneOf('true', 'false'),
+  'use-forwarded-proto': oneOf('true', 'false'),
 }
 
 /** A Gateway may set these unless its class does. The others change who reaches it, or which address its clients have. */
 const openKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
-const untrusted = 'use-proxy-protocol needs trusted-proxies'
+/** The keys that are on, and lack the proxies that they would believe. */
+function untrustedKeys(values: Entries['values']): readonly string[] {
+  if (values.has('trusted-proxies')) return []
+  return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
+}
+
+function untrustedFault(values: Entries['values'], path: string): Fault | undefined {
+  const [key] = untrustedKeys(values)
+  return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
+}
 
 /** The valid entries of a ConfigMap, and its first mistake. */
 interface Entries {
@@ -65,7 +75,8 @@ export function readParameters(
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const get = (key: string): readonly string[] | undefined => own.get(key) ?? ofClass.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  if (usesProxyProtocol === 'true' && get('trusted-proxies') === undefined) return invalid(path, untrusted)
+  const untrusted = untrustedFault(new Map([...ofClass, ...own]), path)
+  if (untrusted !== undefined) return untrusted
   const type = get('service-type')?.[0]
   if (type !== undefined && type !== 'LoadBalancer' && own.has('load-balancer-source-ranges'))
     return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
@@ -77,6 +88,7 @@ export function readParameters(
     sourceRanges: get('load-balancer-source-ranges'),
     trustedProxies: get('trusted-proxies'),
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
+    usesForwardedProto: get('use-forwarded-proto')?.[0] === 'true' || undefined,
   }
 }
 
@@ -110,14 +122,12 @@ function classEntries(
 ): Entries & { readonly isUsable: boolean } {
   const [reference, path] = [gatewayClass.spec?.parametersRef, 'spec.parametersRef']
   const read = readConfigMap(snapshot, reference, reference?.namespace, path)
-  const isUntrusted = ({ values }: Pick<Entries, 'values'>): boolean =>
-    values.get('use-proxy-protocol')?.[0] === 'true' && !values.has('trusted-proxies')
-  const fault = read.fault ?? (isUntrusted(read) ? invalid(path, untrusted) : undefined)
+  const fault = read.fault ?? untrustedFault(read.values, path)
   const text = fault && portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
   if (text === undefined) return { ...read, fault, isUsable: fault === undefined }
   const lastGood = [...text.matchAll(/^(\S+) (.*)/gm)].map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
   const values = new Map([...lastGood, ...read.values])
-  if (isUntrusted({ values })) values.delete('use-proxy-protocol')
+  for (const key of untrustedKeys(values)) values.delete(key)
   return { values, fault, isUsable: !read.lacksRanges || values.has('load-balancer-source-ranges') }
 }
 

@@ -1,6 +1,6 @@
 // Places the listeners of Gateways on ports of nginx.
 
-import { type ClusterSnapshot, type ConfigMap, groupBy, type Secret } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ConfigMap, deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
 import {
   coveringHostnames,
   type Fault,
@@ -152,7 +152,7 @@ export function gatewayPorts(
         localPort,
         socket,
         listeners,
-        certificates: certificatesByName(listeners, resources),
+        ...certificatesByName(listeners, resources),
         clientValidation: clientValidation && {
           caFile: resources.caFile(clientValidation.caBundles),
           isOptional: clientValidation.isOptional,
@@ -169,16 +169,33 @@ export function gatewayPorts(
 function certificatesByName(
   listeners: readonly ResolvedListener[],
   resources: PortResources,
-): GatewayPort['certificates'] {
+): Pick<GatewayPort, 'certificates' | 'moreCertificates'> {
   const hostnames = new Set(listeners.map(({ hostname }) => hostname))
-  return Object.fromEntries(
-    listeners.flatMap(({ hostname, certificates }) => {
-      const all = certificates.map(resources.certificate)
-      const isOwn = (name: string): boolean => coveringHostnames(name).find((one) => hostnames.has(one)) === hostname
-      const listed =
-        all.length < 2 ? [] : all.flatMap(({ id, facts }) => facts.dnsNames.filter(isOwn).map((name) => [name, id]))
-      const main = all.find(({ facts }) => coversHost(facts, hostname)) ?? all[0]
-      return main === undefined ? [] : [[hostname, main.id], ...listed.reverse()]
-    }),
-  )
+  const first = new Map<string, string>()
+  const more = new Map<string, readonly string[]>()
+  for (const { hostname, certificates } of listeners) {
+    const all = certificates.map(resources.certificate)
+    const isOwn = (name: string): boolean => coveringHostnames(name).find((one) => hostnames.has(one)) === hostname
+    const listed = all.length < 2 ? [] : all.flatMap(({ facts }) => facts.dnsNames.filter(isOwn))
+    for (const name of new Set([hostname, ...listed])) {
+      const [id, ...others] = certificatesFor(name, all)
+      if (id !== undefined) first.set(name, id)
+      if (others.length > 0) more.set(name, others)
+    }
+  }
+  return {
+    certificates: Object.fromEntries(first),
+    ...(more.size > 0 && { moreCertificates: Object.fromEntries(more) }),
+  }
+}
+
+/** The id of the best certificate for each type of key. Without one for the name, those with the names of the first count. */
+function certificatesFor(name: string, all: readonly Certificate[]): readonly string[] {
+  const valid = [
+    ...all.filter(({ facts }) => facts.dnsNames.includes(name)),
+    ...all.filter(({ facts }) => coversHost(facts, name)),
+  ]
+  const likeFirst = all.filter(({ facts }) => deepEqual(facts.dnsNames, all[0]?.facts.dnsNames))
+  const byType = groupBy(valid.length > 0 ? valid : likeFirst, ({ facts }) => facts.publicKeyAlgorithm)
+  return [...byType.values()].flatMap(([best]) => best?.id ?? [])
 }

@@ -1,14 +1,6 @@
 // Adds Gateway API to a translation: resolves the objects with what nginx can do, and collects what their routes need.
 
-import {
-  type ConfigMap,
-  compareText,
-  groupBy,
-  type KubeObject,
-  quoteFound,
-  refOf,
-  type Secret,
-} from '@kubewire/kube-model'
+import { type ConfigMap, compareText, groupBy, type KubeObject, quoteFound, type Secret } from '@kubewire/kube-model'
 import {
   type Fault,
   type Gateway,
@@ -24,7 +16,6 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { isWholeBundle, readCertificate } from '../../language/encoding/certificate.ts'
 import { compiles } from '../../language/values/compiles.ts'
-import { balancing } from '../annotations/balancing.ts'
 import { rewrite } from '../annotations/rewrite.ts'
 import type { Claimant } from '../claims/claims.ts'
 import { listenerClaimants, routeClaimant, servesOthers } from '../claims/gateway-claims.ts'
@@ -36,7 +27,6 @@ import {
   extensionKey,
   type GatewayModel,
   type GatewayPolicy,
-  gatewayBackendName,
   retryCodes,
   wholeMatch,
 } from '../model/gateway.ts'
@@ -46,6 +36,7 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import type { Certificate, ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
+import { targetBackend } from './gateway-backends.ts'
 import { type RouteExtension, readExtension, rejectionOf, withRouteDefaults } from './gateway-extensions.ts'
 import { readParameters } from './gateway-parameters.ts'
 import { acceptedPolicy, readPolicy } from './gateway-policy.ts'
@@ -203,17 +194,21 @@ export class Resources implements PortResources {
 
   addRoute({ ref, rules }: ResolvedRoute, extensions: Extensions): void {
     for (const { backend, filters } of rules.flatMap(({ targets }) => targets)) {
-      const ofFilters = [...filters.mirrors, filters.externalAuth ?? []].flat().map((one) => one.backend)
-      for (const one of [backend ?? [], ofFilters].flat()) {
-        if (one.tls?.caBundles.length) this.caFile(one.tls.caBundles)
-        this.backends.set(gatewayBackendName(one), serviceBackend(one, this.#model))
-      }
       const key = extensionKey(ref.namespace, filters.extensions)
       const extension = extensions.get(key)
-      if (extension === undefined || isFault(extension) || key in this.features) continue
-      this.#load(extension.configMaps, extension.files)
-      this.features[key] = extension.features
+      if (extension !== undefined && !isFault(extension) && !(key in this.features)) {
+        this.#load(extension.configMaps, extension.files)
+        this.features[key] = extension.features
+      }
+      if (backend !== undefined) this.#addBackend(backend, this.features[key])
+      for (const filter of [...filters.mirrors, filters.externalAuth ?? []].flat()) this.#addBackend(filter.backend)
     }
+  }
+
+  #addBackend(service: ServiceBackend, features: FeatureValues = this.#model.plain): void {
+    if (service.tls?.caBundles.length) this.caFile(service.tls.caBundles)
+    const backend = targetBackend(service, features)
+    this.backends.set(backend.name, backend)
   }
 
   // The resolver passes on only Secrets that `checkCertificate` accepted.
@@ -244,21 +239,6 @@ export class Resources implements PortResources {
   #load(objects: readonly KubeObject[], files: readonly ConfigFile[]): void {
     for (const object of objects) this.loaded.add(object)
     this.files.push(...files)
-  }
-}
-
-function serviceBackend(backend: ServiceBackend, { plain }: Model): Backend {
-  const { service, port } = backend
-  return {
-    name: gatewayBackendName(backend),
-    service: refOf(service, 'Service'),
-    port: String(port.port),
-    servicePort: port,
-    endpoints: [],
-    balancing: featureOf(plain, balancing).balancing,
-    affinity: undefined,
-    canary: undefined,
-    alternatives: [],
   }
 }
 

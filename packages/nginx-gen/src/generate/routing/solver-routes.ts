@@ -1,0 +1,128 @@
+// HTTPRoutes that answer ACME challenges for a host that an Ingress still has. They get those paths and no other.
+
+import { compareText } from '@kubewire/kube-model'
+import { coveringHostnames, coversHostname } from '@kubewire/kube-model/gateway'
+import { block, type ConfigNode, type ConfigTree, directive, literal } from '../../language/syntax/node.ts'
+import { luaRoute } from '../../read/annotations/lua-directives.ts'
+import type { Claimant } from '../../read/claims/claims.ts'
+import { isSolverRoute } from '../../read/claims/gateway-claims.ts'
+import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
+import type { Challenge, GatewayModel } from '../../read/model/gateway.ts'
+import type { ClientSource } from '../nginx-conf/real-ip.ts'
+import { withSecondTry } from '../nginx-conf/second-try.ts'
+import { unique } from '../nginx-conf/server.ts'
+import { wildcardPattern } from '../nginx-conf/variables.ts'
+import { challengeSocket, rulesKey } from './gateway-entry.ts'
+import { type IngressHosts, ownerOf } from './gateway-problems.ts'
+import type { SettingsClass } from './settings-class.ts'
+
+/** What decides whether a solver may answer. */
+export interface SolverContext {
+  readonly hosts: IngressHosts
+  /** Whether some route has this key among its `attachmentKeys`. */
+  readonly isAttached: (key: string) => boolean
+  /** The hostnames of the route's HTTP listeners on the shared address. */
+  readonly listeners: () => readonly string[]
+}
+
+/** One key for each site of a route, and each other namespace to whose Gateway or ListenerSet it attaches. */
+export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
+  const others = parents.filter((parent) => parent !== namespace)
+  return claims
+    .filter(({ isChallenge }) => !isChallenge)
+    .flatMap(({ name }) => others.map((parent) => attachmentKey(namespace, name, parent)))
+}
+
+function attachmentKey(namespace: string, name: string, parent: string): string {
+  return `${namespace} ${name} ${parent}`
+}
+
+/** The route with its challenges. It must be in the Ingress's namespace, or in one that will get the host's requests anyway. */
+export function withChallenges(
+  route: RestrictedRoute,
+  { hosts, isAttached, listeners }: SolverContext,
+): RestrictedRoute {
+  if (!isSolverRoute(route)) return route
+  const { namespace = 'default' } = route.ref
+  const paths = route.rules.flatMap(({ matches }) => matches.map(({ path }) => path))
+  const challenges = route.hostnames.flatMap((host) => {
+    const owner = ownerOf(hosts, host)
+    if (owner === undefined || host.startsWith('*') || !listeners().some((one) => coversHostname(one, host))) return []
+    const trustsSolver = (own: string): boolean =>
+      own === namespace || coveringHostnames(host).some((name) => isAttached(attachmentKey(own, name, namespace)))
+    return owner.solverNamespaces.some(trustsSolver)
+      ? paths.map((path) => ({ host, path, serverName: owner.name }))
+      : []
+  })
+  return challenges.length === 0 ? route : { ...route, challenges }
+}
+
+/** The entries that have the route as a solver on a listener. They have no other routes, so none can take a token away. */
+export function challengeKeys(
+  { challenges = [] }: RestrictedRoute,
+  socket: string,
+  listener: string,
+): readonly string[] {
+  if (socket !== 'http') return []
+  const hosts = new Set(challenges.map(({ host }) => host).filter((host) => coversHostname(listener, host)))
+  return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
+}
+
+/** The challenges of all routes. */
+export function challengesOf({ challenges, resolution }: GatewayModel): readonly Challenge[] {
+  return challenges ?? resolution.routes.flatMap((route: RestrictedRoute) => route.challenges ?? [])
+}
+
+/** A host with a server block never reaches the router, so its block gets a location for each challenge. */
+export function withChallengeLocations(
+  tree: ConfigTree,
+  challenges: readonly Challenge[],
+  classes: readonly SettingsClass[],
+  source: ClientSource,
+): ConfigTree {
+  if (challenges.length === 0) return tree
+  return tree.map((node) => {
+    if (node.kind !== 'block') return node
+    if (node.name === 'http')
+      return { ...node, children: withChallengeLocations(node.children, challenges, classes, source) }
+    if (node.name !== 'server' || hasArgument(node.children, 'location', '@route-variables')) return node
+    const paths = challenges.filter((one) => needsLocation(node.children, one)).map(({ path }) => path)
+    if (paths.length === 0) return node
+    return { ...node, children: withLocations(node.children, [...new Set(paths)].sort(), classes, source) }
+  })
+}
+
+/** nginx rejects a second location for a path, so one that the Ingress has stays its own. */
+function needsLocation(server: readonly ConfigNode[], { serverName, path }: Challenge): boolean {
+  const name = serverName.startsWith('*.') ? wildcardPattern(serverName).text : serverName
+  if (!hasArgument(server, 'server_name', name)) return false
+  return (
+    !hasArgument(server, 'location', path) && !server.some((node) => node.kind === 'raw' && node.text.includes(path))
+  )
+}
+
+function hasArgument(nodes: readonly ConfigNode[], name: string, text: string): boolean {
+  return nodes.some(
+    (node) => 'args' in node && node.name === name && node.args.some((arg) => arg.kind !== 'list' && arg.text === text),
+  )
+}
+
+function withLocations(
+  server: readonly ConfigNode[],
+  paths: readonly string[],
+  classes: readonly SettingsClass[],
+  source: ClientSource,
+): readonly ConfigNode[] {
+  // The server of `from-to-www-redirect` answers before a location is chosen.
+  const isRedirect = (node: ConfigNode): boolean =>
+    node.kind === 'directive' && node.name === 'return' && node.args.length > 1
+  const exceptions = paths.map((path) => block('if', ['$uri', '=', literal(path)], [directive('break')]))
+  const locations = [
+    ...paths.map((path) => block('location', ['=', literal(path)], [luaRoute('route_challenge')])),
+    ...classes.toSorted((a, b) => compareText(a.name, b.name)).flatMap((one) => [...one.server, one.location]),
+  ]
+  return unique([
+    ...server.flatMap((node) => (isRedirect(node) ? [...exceptions, node] : node)),
+    ...withSecondTry(locations, source),
+  ])
+}

@@ -1,0 +1,46 @@
+// The backends of routes. Affinity belongs to a backend, so rules that ask for it get one of their own.
+
+import { refOf } from '@kubewire/kube-model'
+import type { ServiceBackend } from '@kubewire/kube-model/gateway'
+import { hashText } from '../../language/encoding/hash.ts'
+import { affinity } from '../annotations/affinity.ts'
+import { balancing } from '../annotations/balancing.ts'
+import { featureOf } from '../model/annotation.ts'
+import type { Backend, CookieAffinity } from '../model/backend.ts'
+import { gatewayBackendName } from '../model/gateway.ts'
+import type { FeatureValues } from '../model/location.ts'
+
+/** The name of the backend of a target with these settings. */
+export function targetBackendName(backend: ServiceBackend, features: FeatureValues): string {
+  const wish = featureOf(features, affinity)
+  const name = gatewayBackendName(backend)
+  return wish.isOn ? `${name}_${hashText(JSON.stringify(wish)).slice(0, 16)}` : name
+}
+
+/** That backend, without its endpoints. */
+export function targetBackend(backend: ServiceBackend, features: FeatureValues): Backend {
+  const { service, port } = backend
+  return {
+    name: targetBackendName(backend, features),
+    service: refOf(service, 'Service'),
+    port: String(port.port),
+    servicePort: port,
+    endpoints: [],
+    balancing: featureOf(features, balancing).balancing,
+    affinity: affinityOf(backend, features),
+    canary: undefined,
+    alternatives: [],
+  }
+}
+
+function affinityOf(
+  { service: { metadata }, port }: ServiceBackend,
+  features: FeatureValues,
+): CookieAffinity | undefined {
+  const { isOn, mode = 'balanced', cookie } = featureOf(features, affinity)
+  if (!isOn) return undefined
+  // An Ingress can name the port in each of these ways.
+  const spellings = new Set([port.port, port.name, port.targetPort].filter(Boolean))
+  const ingressBackends = Array.from(spellings, (one) => `${metadata?.namespace}-${metadata?.name}-${one}`)
+  return { ...cookie, mode, locations: {}, ingressBackends }
+}

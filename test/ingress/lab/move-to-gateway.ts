@@ -1,0 +1,253 @@
+// What a host needs on its way from an Ingress to a route, as docs/migrate-to-gateway-api.md describes it.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { connect as connectTls } from 'node:tls'
+import { makePair } from '../../deploy/canaries.ts'
+import { snippetsAllowed } from '../sites.ts'
+import { podPort } from './gateways.ts'
+import { settle } from './isolation.ts'
+import { ask, get, type Lab, until } from './lab.ts'
+import { addresses, configMap, gateway, gatewayApi, ingress, route, service, times } from './objects.ts'
+import { webSocket } from './session-clients.ts'
+import { afterMoreChecks } from './session-relay.ts'
+import { pairSecret, withTls } from './victim.ts'
+
+const token = '/.well-known/acme-challenge/t0ken'
+const reference = (name) => ({ group: '', kind: 'ConfigMap', name })
+const https = (...names) => ({
+  protocol: 'HTTPS',
+  port: 443,
+  tls: { certificateRefs: names.map((name) => ({ name })) },
+})
+
+function solver(namespace, hostnames, name) {
+  const rules = [{ matches: [{ path: { type: 'Exact', value: token } }], backendRefs: [{ name, port: 80 }] }]
+  return route(namespace, 'solver', { hostnames, rules })
+}
+
+async function send(options) {
+  const [response] = await once(request({ host: '127.0.0.1', agent: false, ...options }).end(), 'response')
+  return { ...response.headers, body: await text(response) }
+}
+
+/** A client that keeps its cookie. The result checks that it still has its Pod, and gets no new cookie. */
+async function stickyClient(host) {
+  const first = await send({ headers: { host } })
+  assert.match(first['set-cookie'][0], /^cart=[^;]+; Path=\/; HttpOnly$/)
+  const [cookie] = first['set-cookie'][0].split(';')
+  return async () => {
+    const next = await send({ headers: { host, cookie } })
+    assert.deepEqual([next.body, next['set-cookie']], [first.body, undefined], host)
+  }
+}
+
+export const moveScenarios = {
+  'an open WebSocket and sticky clients notice neither the move nor its rollback': async (lab: Lab) => {
+    const [pods, slice] = service('victim', 'pods', Object.values(addresses))
+    const sticky = (mode) => ({ affinity: 'cookie', 'affinity-mode': mode, 'session-cookie-name': 'cart' })
+    const old = [
+      ingress('victim', 'chat', sticky('balanced'), { service: 'long' }),
+      ingress('victim', 'balanced', sticky('balanced'), { service: 'pods' }),
+      // The cookie depends on how the Ingress names the port.
+      ingress('victim', 'persistent', sticky('persistent'), { service: 'pods', port: 8080 }),
+      ingress('victim', 'split', sticky('persistent'), { service: 'blue' }),
+      ingress(
+        'victim',
+        'canary',
+        { canary: 'true', 'canary-weight': '50' },
+        { host: 'split.victim.test', service: 'green' },
+      ),
+    ]
+    const moved = (name, mode, ...services) => {
+      const filters = [{ type: 'ExtensionRef', extensionRef: reference(mode) }]
+      return route('victim', name, {
+        rules: [{ filters, backendRefs: services.map((one) => ({ name: one, port: 80 })) }],
+      })
+    }
+    await settle(
+      lab,
+      pods,
+      slice,
+      ...service('victim', 'blue', [addresses.victim]),
+      ...service('victim', 'green', [addresses.tenant]),
+      ...old,
+    )
+    const clientsOf = (...names) =>
+      Promise.all(names.flatMap((name) => times(12, () => stickyClient(`${name}.victim.test`))))
+    const clients = await clientsOf('balanced', 'persistent', 'split')
+    const isOpen = await webSocket('chat.victim.test')
+    const check = async () => {
+      for (const client of clients) await client()
+      assert.ok(await isOpen())
+    }
+    await settle(
+      lab,
+      ...['balanced', 'persistent'].flatMap((mode) => [
+        configMap('victim', mode, sticky(mode)),
+        moved(mode, mode, 'pods'),
+      ]),
+      moved('chat', 'balanced', 'long'),
+      moved('split', 'persistent', 'blue', 'green'),
+      route('victim', 'plain', { rules: [{ backendRefs: [{ name: 'pods', port: 80 }] }] }),
+    )
+    await check()
+    lab.remove(...old)
+    await settle(lab)
+    await afterMoreChecks()
+    clients.push(...(await clientsOf('balanced', 'split')))
+    await check()
+    assert.equal((await send({ headers: { host: 'plain.victim.test' } }))['set-cookie'], undefined)
+    await settle(lab, ...old)
+    await check()
+    isOpen.close()
+  },
+
+  'a solver route answers on the host of an Ingress, and a third namespace cannot': async (lab: Lab) => {
+    const guarded = { 'allowlist-source-range': '192.0.2.0/24' }
+    const inBlock = { ...guarded, 'server-snippet': 'location /own { return 410; }', 'use-regex': 'true' }
+    const hosts = ['routed', 'block', 'www.block', 'a.wild'].map((name) => `${name}.victim.test`)
+    const answers = (path) => Promise.all(hosts.map(async (host) => (await get(host, path)).slice(0, 10)))
+    const refused = ['403', '403', '308', '403']
+    lab.configure(snippetsAllowed)
+    await settle(
+      lab,
+      withTls(ingress('victim', 'routed', { ...guarded, 'ssl-redirect': 'false' }), 'pair'),
+      ingress('victim', 'block', { ...inBlock, 'from-to-www-redirect': 'true' }),
+      ingress('victim', 'wild', inBlock, { host: '*.wild.victim.test' }),
+      ...service('ingress', 'solver', [addresses.victim]),
+      solver('tenant', hosts, 'web'),
+      solver('ingress', hosts, 'solver'),
+    )
+    assert.deepEqual(await answers(token), refused)
+    lab.apply(route('victim', 'moved', { hostnames: hosts }))
+    // With the second settings, every host has a server block, and those share locations with the classes of routes.
+    const global = { 'custom-http-errors': '502', 'global-auth-url': `http://${addresses.victim}:8080/` }
+    for (const settings of [{}, { ...global, 'ssl-reject-handshake': 'true' }]) {
+      lab.configure({ ...snippetsAllowed, ...settings })
+      await settle(lab)
+      assert.deepEqual(
+        await answers(token),
+        times(4, () => '200 victim'),
+      )
+      for (const path of ['/', `${token}/more`]) assert.deepEqual(await answers(path), refused)
+      assert.equal(await get('b.wild.victim.test', token), '404')
+    }
+    lab.configure(snippetsAllowed)
+    lab.remove(route('victim', 'moved'))
+    await settle(lab)
+    assert.deepEqual(await answers(token), refused)
+  },
+
+  'only a trusted proxy gives the scheme and the port': async (lab: Lab) => {
+    const trusting = { 'trusted-proxies': '127.0.0.2/32', 'use-forwarded-proto': 'true' }
+    const parametersRef = { ...reference('behind'), namespace: 'ingress' }
+    const passing = { protocol: 'TLS', port: 443, hostname: 'db.test', tls: { mode: 'Passthrough' } }
+    const own = gateway('victim', 'behind', [{}, https('pair'), passing])
+    const redirect = { type: 'RequestRedirect', requestRedirect: { hostname: 'new.test' } }
+    const rules = [
+      { backendRefs: [{ name: 'web', port: 80 }] },
+      { matches: [{ path: { value: '/old' } }], filters: [redirect] },
+    ]
+    lab.apply(
+      configMap('ingress', 'behind', trusting),
+      {
+        apiVersion: gatewayApi,
+        kind: 'GatewayClass',
+        metadata: { name: 'behind' },
+        spec: { controllerName: 'kubewire/ingress-ts', parametersRef },
+      },
+      { ...own, spec: { ...own.spec, gatewayClassName: 'behind' } },
+      route('victim', 'behind', { parentRefs: [{ name: 'behind' }], rules }),
+    )
+    const [port, tlsPort] = [await podPort(lab, 'behind', 'http-80'), await podPort(lab, 'behind', 'https-443')]
+    await settle(lab)
+    const host = 'behind.victim.test'
+    const told = { 'x-forwarded-proto': 'https', 'x-forwarded-port': '8443', 'x-forwarded-for': '127.0.0.2' }
+    const origin = async (socket, headers = told) => {
+      assert.equal(
+        await ask({ agent: undefined, createConnection: () => socket, headers: { host, ...headers } }),
+        '200 victim',
+      )
+      const seen = lab.seen.victim.at(-1).headers
+      return `${seen['x-forwarded-proto']} ${seen['x-forwarded-port']}`
+    }
+    const from = (localAddress) => connect({ host: '127.0.0.1', port, localAddress })
+    const tlsFrom = (localAddress) =>
+      connectTls({ host: '127.0.0.1', port: tlsPort, localAddress, servername: host, rejectUnauthorized: false })
+    assert.equal(await origin(from('127.0.0.2')), 'https 8443')
+    assert.equal(await origin(from('127.0.0.2'), { 'x-forwarded-proto': 'https' }), 'https 443')
+    assert.equal(await origin(from('127.0.0.2'), { 'x-forwarded-proto': 'ftp', 'x-forwarded-port': 'x' }), 'http 80')
+    assert.equal(await origin(from('127.0.0.1')), 'http 80')
+    assert.equal(await origin(tlsFrom('127.0.0.2')), 'https 8443')
+    assert.equal(await origin(tlsFrom('127.0.0.1')), 'https 443')
+    const target = async (localAddress) =>
+      (await send({ port, localAddress, path: '/old', headers: { host, ...told } })).location
+    assert.deepEqual(
+      [await target('127.0.0.2'), await target('127.0.0.1')],
+      ['https://new.test:8443/old', 'http://new.test/old'],
+    )
+
+    await settle(lab, configMap('ingress', 'behind', { ...trusting, 'use-proxy-protocol': 'true' }))
+    const through = (peer, client) => {
+      const socket = from(peer)
+      socket.write(`PROXY TCP4 ${client} 192.0.2.9 1000 80\r\n`)
+      return socket
+    }
+    assert.equal(await origin(through('127.0.0.2', '203.0.113.7')), 'http 80')
+    assert.equal(await origin(through('127.0.0.1', '127.0.0.2')), 'http 80')
+    assert.equal(await origin(through('127.0.0.2', '127.0.0.2')), 'https 8443')
+    await settle(lab, configMap('ingress', 'behind', { 'trusted-proxies': '127.0.0.2/32' }))
+    assert.equal(await origin(from('127.0.0.2')), 'http 80')
+  },
+
+  'a listener serves its RSA and its ECDSA certificate, each only for its names': async (lab: Lab) => {
+    const listener = { ...https('pair', 'rsa'), hostname: '*.victim.test' }
+    lab.apply(
+      pairSecret('victim', 'rsa', makePair('dual.victim.test', ['rsa:2048'])),
+      gateway('victim', 'shared', [listener]),
+      gateway('victim', 'dual', [listener]),
+    )
+    const ports = [443, await podPort(lab, 'dual', 'https-443')]
+    await settle(lab)
+    for (const port of ports) {
+      const shown = async (servername, sigalgs) => {
+        const socket = connectTls({ host: '127.0.0.1', port, servername, sigalgs, rejectUnauthorized: false })
+        const name = await once(socket, 'secureConnect').then(
+          () => socket.getPeerCertificate().subject.CN,
+          () => 'none',
+        )
+        socket.destroy()
+        return name
+      }
+      assert.equal(await shown('dual.victim.test', 'RSA-PSS+SHA256'), 'dual.victim.test')
+      assert.equal(await shown('dual.victim.test', 'ECDSA+SHA256'), '*.victim.test')
+      assert.equal(await shown('other.victim.test', 'RSA-PSS+SHA256:ECDSA+SHA256'), '*.victim.test')
+    }
+  },
+
+  'a canary gets its requests while the stable Service has no endpoints': async (lab: Lab) => {
+    const host = 'roll.victim.test'
+    const canary = (weight) =>
+      ingress(
+        'victim',
+        'next',
+        { canary: 'true', 'canary-weight': weight, 'canary-by-header': 'x-next' },
+        { host, service: 'new' },
+      )
+    await settle(
+      lab,
+      ...service('victim', 'stable', [addresses.victim]),
+      ...service('victim', 'new', [addresses.tenant]),
+      ingress('victim', 'roll', { affinity: 'cookie' }, { service: 'stable' }),
+      canary('0'),
+    )
+    const [cookie] = (await send({ headers: { host } }))['set-cookie'][0].split(';')
+    lab.apply(...service('victim', 'stable', []), canary('100'))
+    await until(() => get(host, '/', { cookie }), '200 tenant')
+    assert.equal(await get(host, '/', { 'x-next': 'never' }), '503')
+  },
+}

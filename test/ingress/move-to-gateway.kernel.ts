@@ -1,0 +1,17 @@
+// The move from an Ingress to a route. The scenarios are in lab/move-to-gateway.ts.
+
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import { whyNoNetns } from '../harness/netns.ts'
+import { moveScenarios } from './lab/move-to-gateway.ts'
+import { openLab } from './lab/open-lab.ts'
+
+describe.skipIf(whyNoNetns() !== undefined)('the move to Gateway API', () => {
+  let lab: Awaited<ReturnType<typeof openLab>>
+  beforeAll(async () => {
+    lab = await openLab('move', ['--enable-ssl-passthrough'])
+    await lab.run('prepareSessions')
+  })
+  afterAll(() => lab?.close())
+
+  it.each(Object.keys(moveScenarios))('%s', (name) => lab.run(name))
+})
