@@ -38,6 +38,7 @@ import {
 } from '../../generate/routing/gateway-problems.ts'
 import { renderRoute } from '../../generate/routing/gateway-rules.ts'
 import {
+  challengeKeys,
   closedEntries,
   closedListeners,
   type EntrySource,
@@ -46,7 +47,7 @@ import {
   splitEntry,
 } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
-import { attachmentKeys, challengeKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
+import { attachmentKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
 import { listenerClaimants, routeClaimant, servesOthers } from '../../read/claims/gateway-claims.ts'
 import { type RestrictedRoute, routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'

@@ -3,20 +3,29 @@
 import {
   anyHostname,
   compareMatches,
+  coversHostname,
   hostnamesIntersect,
   type ResolvedListener,
   type ResolvedRoute,
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
 import { withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
+import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import type { SplitTarget } from './gateway-class.ts'
-import { closedKey, listenerKey, partCount, partKey, printRulesEntry, rulesKey } from './gateway-entry.ts'
+import {
+  challengeSocket,
+  closedKey,
+  listenerKey,
+  partCount,
+  partKey,
+  printRulesEntry,
+  rulesKey,
+} from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { challengeKeys } from './solver-routes.ts'
 
 /** The Gateway API part of a table. */
 export interface GatewayTable {
@@ -98,6 +107,17 @@ export function closedEntries(
   return servedHostnames(hostnames, hostname)
     .filter((name) => name !== anyHostname)
     .map((name) => [closedKey(socket, name), '{}'])
+}
+
+/** The entries that have the route as a solver on a listener. They have no other routes, so none can take a token away. */
+export function challengeKeys(
+  { challenges = [] }: RestrictedRoute,
+  socket: string,
+  listener: string,
+): readonly string[] {
+  if (socket !== 'http') return []
+  const hosts = new Set(challenges.map(({ host }) => host).filter((host) => coversHostname(listener, host)))
+  return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
 }
 
 /** What entries need of a route. */

@@ -12,7 +12,6 @@ import type { ClientSource } from '../nginx-conf/real-ip.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { unique } from '../nginx-conf/server.ts'
 import { wildcardPattern } from '../nginx-conf/variables.ts'
-import { challengeSocket, rulesKey } from './gateway-entry.ts'
 import { type IngressHosts, ownerOf } from './gateway-problems.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -55,17 +54,6 @@ export function withChallenges(
       : []
   })
   return challenges.length === 0 ? route : { ...route, challenges }
-}
-
-/** The entries that have the route as a solver on a listener. They have no other routes, so none can take a token away. */
-export function challengeKeys(
-  { challenges = [] }: RestrictedRoute,
-  socket: string,
-  listener: string,
-): readonly string[] {
-  if (socket !== 'http') return []
-  const hosts = new Set(challenges.map(({ host }) => host).filter((host) => coversHostname(listener, host)))
-  return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
 }
 
 /** The challenges of all routes. */
