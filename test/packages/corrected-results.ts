@@ -72,6 +72,26 @@ export const correctedKinds: readonly CorrectedKind[] = [
     reason: 'kube-apiserver keeps the objects of each group apart, whatever their kind and name.',
   },
   {
+    name: 'a namesake from another API group',
+    wrongIn: ['a60a79a9', '5ae877ea'],
+    withoutTrigger: triggers.withoutNamesakes,
+    directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: byItsRules, right: byItsRules }],
+    reason: 'It replaced the Ingress or Secret of that name. kube-apiserver keeps both.',
+  },
+  {
+    name: 'a canary whose stable Service has no endpoints',
+    wrongIn: ['a60a79a9', '5ae877ea'],
+    withoutTrigger: triggers.withoutCanaries,
+    directions: [
+      { subjects: ['generateNginx', 'loadCluster'], asked: 'GET', wrong: ['503'], right: ['served'] },
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails'], right: ['passes'] },
+      { subjects: ['test'], asked: 'assertion', wrong: ['passed'], right: ['failed'] },
+      { subjects: ['test'], asked: 'call', wrong: ['exit 0'], right: ['exit 1'] },
+    ],
+    reason:
+      'Argo Rollouts scales the stable Service to zero at weight 100, and reports the 503 as an outage (its issue 1820).',
+  },
+  {
     name: 'a Pod without `ports`',
     wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withPortsOfSameImage,

@@ -31,6 +31,15 @@ export function withoutNamesakeKinds(object: Fields): Fields | undefined {
   return isNamesake ? undefined : object
 }
 
+export function withoutNamesakes(object: Fields, all: readonly Fields[]): Fields | undefined {
+  const nameOf = (one: Fields): string => `${one['kind']} ${namespaceOf(one)}/${textAt(one, 'metadata.name')}`
+  return all.some((one) => one !== object && nameOf(one) === nameOf(object)) ? withoutNamesakeKinds(object) : object
+}
+
+export function withoutCanaries(object: Fields): Fields | undefined {
+  return fieldsAt(object, 'metadata.annotations')['nginx.ingress.kubernetes.io/canary'] === 'true' ? undefined : object
+}
+
 /** Gives a container the ports that another one with its image lists, whatever the tag. */
 export function withPortsOfSameImage(object: Fields, all: readonly Fields[]): Fields {
   const paths = ['spec.containers', 'spec.template.spec.containers']
