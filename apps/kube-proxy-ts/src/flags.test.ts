@@ -26,6 +26,7 @@ describe('the command line', () => {
     [['-v', '4', '--vmodule=a=1'], { logging: { verbosity: 4, vmodule: [{ filePattern: 'a', verbosity: 1 }] } }],
     [['--hostname-override= Edge-1 '], { hostnameOverride: 'edge-1' }],
     [['--feature-gates=AllowServiceExternalIPs=false'], { featureGates: { AllowServiceExternalIPs: false } }],
+    [['--proxy-port-range=0-0', '--masquerade-all'], { iptables: { masqueradeAll: true } }],
     [['--conntrack_max_per_core=0'], { conntrack: { maxPerCore: 0 } }],
   ])('%j', async (argv, wanted) => {
     const { configuration, problems } = await load(argv)

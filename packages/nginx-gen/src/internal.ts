@@ -1,6 +1,6 @@
 // Wiring for ingress-ts and the offline tools. Nothing here is covered by the compatibility promise.
 
-export { admitAmong } from './control/admission/admit-ingress.ts'
+export { admitAmong, wrongPath } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'
 export { planClassFinalizers } from './control/gateway/finalizer.ts'
 export type { Change, ClusterView } from './control/graph/inputs.ts'

@@ -4,6 +4,7 @@ import { statSync } from 'node:fs'
 import { audit, printAudit } from '@kubewire/analysis'
 import {
   auditIpvs,
+  auditVersions,
   printIpvsAudit,
   printJson,
   proxyConfigurationsIn,
@@ -12,7 +13,7 @@ import {
 import { type Command, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, namesCluster } from '../input/cluster-flags.ts'
-import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
+import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { modeOverrideOf } from '../input/proxy-flags.ts'
 import { inputFlags, pathsOf, readInput } from '../input/read-input.ts'
 import { readText } from '../input/read-text.ts'
@@ -22,6 +23,8 @@ const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...ingressFlags,
+  ...ignoredControllerFlags,
+  'running-version': { kind: 'string', default: '', help: 'the version of ingress-nginx; default: that of its image' },
   'proxy-mode-override': {
     kind: 'string',
     default: '',
@@ -45,13 +48,17 @@ export const command: Command = defineCommand({
     }
     const hasManifests = files.length === 0 || pathsOf(rest).length > 0 || namesCluster(rest)
     const input = hasManifests ? await readInput(rest, output) : undefined
-    const { entries, notAudited, problems } = audit(input ?? [], ingressOptionsOf(values, given))
+    const options = ingressOptionsOf(values, given)
+    const { entries, notAudited, problems } = audit(input ?? [], options)
+    const versions = input ? auditVersions(input, options, values['running-version']) : []
     const ipvs = auditIpvs([...files, ...proxyConfigurationsOf(input?.objects ?? [])], mode)
     if (!hasManifests && ipvs.entries.length + ipvs.problems.length === 0)
       noteLines(output, ['the proxy mode is not ipvs'])
     const isAboutIngress = entries.length + notAudited.length > 0 || (hasManifests && ipvs.entries.length === 0)
     const parts = [isAboutIngress ? printAudit(entries, 'markdown', notAudited) : '', printIpvsAudit(ipvs.entries)]
-    output.data(format === 'json' ? printJson([...entries, ...ipvs.entries]) : parts.filter(Boolean).join('\n'))
+    parts.push(...versions.map(({ markdown }) => markdown.trimStart()))
+    const all = [...entries, ...ipvs.entries, ...versions.flatMap((one) => one.entries)]
+    output.data(format === 'json' ? printJson(all) : parts.filter(Boolean).join('\n'))
     if (format === 'json')
       noteLines(
         output,

@@ -40,7 +40,10 @@ export const command: Command = defineCommand({
     const client = createDnsClient({ ...server, usesTcp: values.tcp, queriesPerSecond: values.rate })
     try {
       const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
-      return report(await compareDns({ read, ask: client.ask, sleep, progress }), input.problems)
+      return report(
+        await compareDns({ read, ask: client.ask, sleep, progress }, values['running-version']),
+        input.problems,
+      )
     } finally {
       client.close()
     }

@@ -4,13 +4,14 @@ import { compareIngress } from '@kubewire/analysis/internal'
 import { type Command, defineCommand } from '../command.ts'
 import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
+import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 
 const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...ingressFlags,
+  ...ignoredControllerFlags,
   config: { kind: 'string', default: '', help: 'a file (or -) with the nginx.conf of a running ingress-nginx' },
   ...comparisonFlags,
 } as const
@@ -26,6 +27,7 @@ export const command: Command = defineCommand({
     const result = compareIngress(input, {
       config,
       flags: ingressOptionsOf(values, given),
+      runningVersion: values['running-version'],
       isPartial: values.namespace !== '' || values.selector !== '',
       progress: (text) => output.progress?.(text),
     })

@@ -34,6 +34,7 @@ export const command: Command = defineCommand({
     const input = await readInput(values, output)
     const isPartial = values.namespace !== '' || values.selector !== ''
     const progress = (text: string): void => output.progress?.(text)
-    return report(compareProxy(input, { ...settings, rules, isPartial, progress }), input.problems)
+    const running = { rules, configFile: values.config, runningVersion: values['running-version'] }
+    return report(compareProxy(input, { ...settings, ...running, isPartial, progress }), input.problems)
   },
 })

@@ -6,8 +6,9 @@ import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { readText } from '../input/read-text.ts'
 import { type Output, reportShown } from '../output/output.ts'
 
-/** The flag that chooses the format. */
+/** The flags of every comparison. */
 export const comparisonFlags = {
+  'running-version': { kind: 'string', default: '', help: 'the version that runs today; default: that of its image' },
   output: { kind: 'string', default: 'text', help: 'text, markdown or json', shorthand: 'o' },
 } as const
 
@@ -23,9 +24,11 @@ export function comparisonReporter(
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   return (result, problems) => {
-    output.data(printComparison(result, format, output.isVerbose ? Number.POSITIVE_INFINITY : undefined))
+    output.data(printComparison(result, format, output.isVerbose))
     const code = reportShown(output, problems)
-    return code === exitCode.fine && result.counts.different + result.counts.notCompared > 0 ? exitCode.findings : code
+    const differs =
+      result.counts.different + result.counts.notCompared > 0 || result.changes.some(({ setting }) => setting)
+    return code === exitCode.fine && differs ? exitCode.findings : code
   }
 }
 

@@ -25,6 +25,15 @@ export const ingressFlags: object = {
   },
 }
 
+/** The controller's other flags, so that its arguments can be pasted. Those that would change what is read are left out. */
+export const ignoredControllerFlags: object = Object.fromEntries(
+  Object.entries(controllerFlags)
+    .filter(
+      ([name]) => ![...controllerOptionFlags, 'kubeconfig', 'apiserver-host', 'extension', 'version'].includes(name),
+    )
+    .map(([name, flag]) => [name, { ...flag, isHidden: true }]),
+)
+
 /** The options of the flags that were given; the others are left to the controller in the input, if there is one. */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },

@@ -82,7 +82,10 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
   const mode = modeOverrideOf(values)
   if (mode !== undefined && values.config === '') throw new UsageError('--proxy-mode-override needs --config')
   if (values.config === '') return settings
-  const parsed = parseConfiguration(configurationText(await readText(values.config, output)), values.config)
+  const parsed = parseConfiguration(
+    configurationText(await readText(values.config, output), values.config),
+    values.config,
+  )
   const configuration =
     parsed.values && withDefaults(mode ? new Map([...parsed.values, ['mode', mode]]) : parsed.values)
   const errors = configuration === undefined ? parsed.problems : checkConfiguration(configuration)
@@ -97,10 +100,14 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
   return { ...settings, node: values.node || configuration.hostnameOverride, configuration }
 }
 
-function configurationText(text: string): string {
+function configurationText(text: string, fileName: string): string {
   const configMaps = parseManifests(text, '').objects.filter(
     (object): object is ConfigMap => object.kind === 'ConfigMap',
   )
   const entries = configMaps.flatMap(({ data }) => Object.values(data ?? {}))
-  return entries.find((entry) => String(entry).includes('KubeProxyConfiguration')) ?? text
+  const found = entries.find((entry) => String(entry).includes('KubeProxyConfiguration'))
+  if (found !== undefined || configMaps.length === 0) return found ?? text
+  throw new InputError(
+    `${fileName}: the ConfigMap holds no KubeProxyConfiguration; pass the one that does (kube-proxy-config on EKS), or leave out --config`,
+  )
 }

@@ -1,10 +1,10 @@
 import { rcode } from '@kubewire/dns-core'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import { corefileOf as corefileIn, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { toInput } from '../input/to-input.ts'
 import { compareDns } from './compare-dns.ts'
-import { printComparison } from './comparison.ts'
+import { printComparison } from './print-comparison.ts'
 
 const corefileOf = (options = 'pods insecure\nttl 30', before = '') => ({
   text: `.:53 {\n${before}\nkubernetes cluster.local in-addr.arpa ip6.arpa {\n${options}\nfallthrough in-addr.arpa ip6.arpa\n}\nforward . 192.0.2.53\n}`,
@@ -143,15 +143,88 @@ it('rejects a Corefile without a cluster zone', async () => {
   await expect(compare(serverOf(), { read })).rejects.toThrow('Corefile: no kubernetes plugin serves a cluster zone')
 })
 
-it('prints a few witnesses of each cause', async () => {
+it('prints one witness for each Service', async () => {
   const result = await compare(serverOf({ tea: undefined }))
-  expect(printComparison(result, 'text', 1)).toContain(`
-Different: only Kubewire has records (3)
+  expect(printComparison(result, 'text')).toContain(`
+Different: only Kubewire has records (1 affected)
+  fix: check that the server has loaded this Corefile, and sees the same objects
   A tea.shop.svc.cluster.local.
     running:  NXDOMAIN
     kubewire: NOERROR, tea.shop.svc.cluster.local. A 10.96.4.4
-  and 2 more (-v lists them)
+
 `)
-  expect(printComparison(result, 'markdown')).toContain('| SRV \\_http.\\_tcp.tea.shop.svc.cluster.local. | NXDOMAIN |')
+  expect(printComparison(result, 'markdown', true)).toContain(
+    '| SRV \\_http.\\_tcp.tea.shop.svc.cluster.local. | NXDOMAIN |',
+  )
   expect(JSON.parse(printComparison(result, 'json'))).toEqual(result)
+})
+
+const reading = (corefile, changes = {}) => {
+  const input = inputOf(changes)
+  return { read: async () => ({ input, corefile: corefile ?? corefileIn(input.snapshot) }) }
+}
+const configMap = (name, data) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace: 'kube-system' },
+  data,
+})
+const subjects = ({ different }) => different.flatMap(({ witnesses }) => witnesses.map(({ subject }) => subject))
+
+it.each([
+  ['hosts {\n10.1.1.1 git.corp.example\nfallthrough\n}', 'git.corp.example.'],
+  ['rewrite name tea.example.org tea.shop.svc.cluster.local', 'tea.example.org.'],
+  [
+    'rewrite name regex (.*)\\.corp\\.example tea.shop.svc.cluster.local',
+    expect.stringMatching(/\w\.corp\.example\.$/),
+  ],
+  ['template IN TXT corp.example {\nanswer "{{ .Name }} 5 IN TXT a"\n}', 'corp.example.'],
+  ['k8s_external example.net', 'Service shop/tea'],
+])('asks for the names of %j', async (line, subject) => {
+  const corefile = corefileOf(undefined, line)
+  expect(await compare(serverOf({}, corefile), reading(corefile))).toMatchObject({ different: [], notCompared: [] })
+  expect(subjects(await compare(serverOf(), reading(corefile)))).toContainEqual(subject)
+})
+
+it('asks for a Service that our side does not list', async () => {
+  const result = await compare(serverOf(), reading(corefileOf('pods insecure\nttl 30\nnamespaces data')))
+  expect(subjects(result)).toEqual(expect.arrayContaining(['Service shop/tea', 'Service shop/mail']))
+})
+
+it('lists a name that would be forwarded, and does not ask it', async () => {
+  const corefile = corefileOf(undefined, 'rewrite name a.corp.example b.corp.example')
+  const names = []
+  const ask = editing((reply, { name }) => names.push(name) && reply)
+  const { read, notCompared } = await compare(ask, reading(corefile))
+  expect([names.filter((name) => name.includes('corp')), notCompared]).toEqual([[], []])
+  expect(read).toContain('not asked, because they would be forwarded: a.corp.example., b.corp.example.')
+})
+
+it('says which Corefile it used, and what it could not read', async () => {
+  const Corefile = corefileOf(
+    undefined,
+    'import custom/*.override\nhosts /etc/coredns/NodeHosts {\nfallthrough\n}',
+  ).text
+  const run = (...maps) => compare(serverOf(), reading(undefined, maps))
+  expect((await run()).read[0]).toContain('no Corefile was found')
+  expect((await run(configMap('rke2-coredns-rke2-coredns', { Corefile }))).read).toEqual([
+    'the Corefile is from ConfigMap kube-system/rke2-coredns-rke2-coredns',
+    expect.stringContaining('--running-version'),
+    'not read, and taken as empty: import custom/*.override, file /etc/coredns/NodeHosts',
+  ])
+  const k3s = configMap('coredns', { Corefile, NodeHosts: '192.0.2.1 worker' })
+  expect(subjects(await run(k3s, configMap('coredns-custom', { 'a.server': 'etcd' })))).toContain('worker.')
+  await expect(run(k3s, configMap('coredns-custom', { 'a.override': 'etcd' }))).rejects.toThrow('etcd')
+})
+
+it.each([
+  ['1.11.4', true],
+  ['1.12.1', false],
+])('knows whether CoreDNS %s lacks the PTR records of endpoints', async (version, isKnown) => {
+  const ask = editing((reply, { name }) => (name.includes('.244.10.') ? { ...reply, answer: [] } : reply))
+  const { different } = await compareDns(
+    { ...reading(corefileOf()), ask, sleep: async () => {}, progress() {} },
+    version,
+  )
+  expect(different.map(({ known }) => known !== undefined)).toEqual([isKnown])
 })

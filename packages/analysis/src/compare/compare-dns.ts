@@ -10,10 +10,29 @@ import {
   rcodeName,
   rrType,
 } from '@kubewire/dns-core'
+import { parseCorefile } from '@kubewire/dns-core/corefile'
 import { InputError } from '../errors.ts'
-import { type Corefile, forwardZones, plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import {
+  assumedCorefile,
+  type Corefile,
+  forwardZones,
+  mountedFiles,
+  plainListener,
+  startClusterDns,
+  surroundingsOf,
+} from '../input/cluster-dns.ts'
 import type { Input } from '../input/input.ts'
-import { assumedCause, assumedServices, type Compared, type Comparison, comparisonOf, same } from './comparison.ts'
+import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
+import {
+  assumedCause,
+  assumedServices,
+  type Compared,
+  type Comparison,
+  comparisonOf,
+  knownAs,
+  same,
+} from './comparison.ts'
 import { type DnsQuestion, dnsQuestions, printDnsQuestion } from './dns-questions.ts'
 
 /** The world around a comparison of DNS. */
@@ -38,11 +57,13 @@ const longestWaitSeconds = 30
 const queriesAtOnce = 8
 
 const limits = [
-  'names outside the cluster zones, which the server forwards',
+  'names that the server forwards, and so its upstreams and stub domains',
+  'the records in zone files, and other names than one example of each pattern of rewrite and template',
+  'the order of records, header flags, EDNS sizes, cache settings, logs, metrics and health checks',
   "the zones' NS records, which name the server's own Service",
-  'answers that depend on the address of the client, as with autopath and view',
+  'answers that depend on the address of the client, as with acl, autopath and view',
   'a TTL that is lower on the server, since cached answers count down',
-  'a name that only the server has, and a change that its cache still hides',
+  'a name that only the server has, as from a hosts, rewrite or template line that this Corefile lacks, and a change that its cache still hides',
 ]
 
 /**
@@ -50,12 +71,30 @@ const limits = [
  *
  * @throws InputError when the Corefile has no cluster zone, or the server does not serve one of them
  */
-export async function compareDns(ports: DnsComparePorts): Promise<Comparison> {
+export async function compareDns(ports: DnsComparePorts, runningVersion?: string): Promise<Comparison> {
+  const first = await ports.read()
+  const { text, fileName } = first.corefile
+  const [version] = runningVersions('CoreDNS', first.input.objects, runningVersion)
+  const files = mountedFiles(first.input.snapshot)
+  const changes = changesSince('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
+  const read = [
+    fileName === assumedCorefile
+      ? `no Corefile was found, so ${fileName} is assumed; pass --corefile`
+      : `the Corefile is from ${fileName}`,
+    printVersion('CoreDNS', version),
+    ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
+  ]
   const verdicts: Compared[] = []
   let open: readonly Asked[] | undefined
   for (let round = 1; open?.length !== 0; round++) {
     const earlier = new Map(open?.map(({ question, compared }) => [question, JSON.stringify(compared)]))
-    const asked = await askRound(ports, open && [...earlier.keys()])
+    const { asked, notes } = await askRound(
+      ports,
+      round === 1 ? first : await ports.read(),
+      changes,
+      open && [...earlier.keys()],
+    )
+    if (round === 1) read.push(...notes)
     const isSettled = ({ question, compared }: Asked): boolean =>
       compared.verdict === 'same' || earlier.get(question) === JSON.stringify(compared)
     open = round < mostRounds ? asked.filter((one) => !isSettled(one)) : []
@@ -69,19 +108,29 @@ export async function compareDns(ports: DnsComparePorts): Promise<Comparison> {
     ports.progress(`${open.length} answers differ; asking again in ${seconds} s`, true)
     await ports.sleep(seconds * 1000)
   }
-  return comparisonOf('queries', verdicts, limits)
+  return comparisonOf('queries', verdicts, { limits, read, changes: version ? changes.map((change) => [change]) : [] })
+}
+
+function noteOn(title: string, names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [`${title}: ${[...new Set(names)].join(', ')}`]
 }
 
 /** Without `given`, asks everything. */
-async function askRound(ports: DnsComparePorts, given: readonly DnsQuestion[] | undefined): Promise<readonly Asked[]> {
-  const { input, corefile } = await ports.read()
-  const { server } = startClusterDns(input.snapshot, corefile)
+async function askRound(
+  ports: DnsComparePorts,
+  { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
+  changes: readonly VersionChange[],
+  given: readonly DnsQuestion[] | undefined,
+): Promise<{ readonly asked: readonly Asked[]; readonly notes: readonly string[] }> {
+  const files = mountedFiles(input.snapshot)
+  const { server, unread } = startClusterDns(input.snapshot, corefile, files)
   try {
     const listener = plainListener(server)
     const zones = forwardZones(server)
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
     if (given === undefined) for (const { zone } of zones) await checkServed(ports, zone)
-    const questions = given ?? dnsQuestions(zones)
+    const { blocks } = parseCorefile(corefile.text, corefile.fileName, surroundingsOf(files))
+    const questions = given ?? dnsQuestions(zones, [...input.snapshot.services], blocks, files)
     const assumed = assumedServices(input)
     const asked: (Asked | undefined)[] = []
     const remaining = questions.entries()
@@ -90,19 +139,51 @@ async function askRound(ports: DnsComparePorts, given: readonly DnsQuestion[] | 
         ports.progress(`asking ${at + 1} of ${questions.length} queries`)
         const query = queryOf(question.name, question.type, { transport: 'tcp' })
         const answer = await listener.answer(query)
-        // Nothing is forwarded here, so what would be forwarded fails.
-        const ours = answer.kind === 'reply' && answer.reply.rcode !== rcode.SERVFAIL ? answer.reply : undefined
+        const ours = answer.kind === 'reply' && !needsUpstream(question, answer.reply) ? answer.reply : undefined
         if (ours === undefined && !question.isListed) continue
-        const theirs = await ports.ask(query)
-        const compared = judgeReplies(question, theirs, ours, assumed.has(question.service ?? ''))
+        const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
+        const judged = judgeReplies(question, theirs, ours, assumed.has(question.service ?? ''))
+        const known = changes.filter(
+          ({ shows }) =>
+            ours &&
+            typeof theirs !== 'string' &&
+            judged.verdict === 'different' &&
+            shows?.test(symptomOf(theirs, ours)),
+        )
+        const compared = { ...judged, ...knownAs(known) }
         asked[at] = { question, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
       }
     }
     await Promise.all(Array.from({ length: queriesAtOnce }, askRemaining))
-    return asked.filter((one) => one !== undefined)
+    const answered = new Set(asked.map((one) => one?.question.name))
+    const forwarded = questions.flatMap(({ name, isWritten }) => (isWritten && !answered.has(name) ? name : []))
+    const notes = [
+      ...noteOn('not read, and taken as empty', [...unread]),
+      ...noteOn('not asked, because they would be forwarded', forwarded),
+    ]
+    return { asked: asked.filter((one) => one !== undefined), notes }
   } finally {
     server.close()
   }
+}
+
+/** Nothing is forwarded here, so what would be forwarded fails, or ends at an alias. */
+function needsUpstream({ type, isListed }: DnsQuestion, reply: Reply): boolean {
+  return (
+    reply.rcode === rcode.SERVFAIL || (!isListed && type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME)
+  )
+}
+
+/** The name that the table of version changes has for a difference. Both are about names made from an address. */
+function symptomOf(theirs: Reply, ours: Reply): string {
+  const theirRecords = new Set(printData(theirs.answer))
+  const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
+  if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return ''
+  if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
+  const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length
+  return isSubset && lacking.every((line) => / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./.test(line))
+    ? 'endpoint PTR'
+    : ''
 }
 
 /** A server that is not the cluster's gets no name of a Service. */
@@ -123,13 +204,14 @@ function judgeReplies(
     verdict: kind,
     cause,
     witness: {
+      subject: question.service ?? question.name,
       question: printDnsQuestion(question),
-      running: typeof theirs === 'string' ? 'no reply' : print(theirs),
+      running: ours === undefined ? 'not asked' : typeof theirs === 'string' ? 'no reply' : print(theirs),
       kubewire: ours === undefined ? 'not known' : print(ours),
     },
   })
+  if (ours === undefined) return verdict('not compared', 'the answer depends on another server')
   if (typeof theirs === 'string') return verdict('not compared', 'the server does not reply')
-  if (ours === undefined) return verdict('not compared', 'the answer depends on another server', printCode)
   if (theirs.truncated || ours.truncated) return verdict('not compared', 'the answer is too large for DNS', printCode)
   if (printReply(theirs) !== printReply(ours))
     return isAssumed ? verdict('not compared', assumedCause) : verdict('different', causeOf(theirs, ours))

@@ -1,8 +1,9 @@
-import { ingress, service } from '@kubewire/kube-model/testing'
+import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { upstreamConfig, upstreamLocation, upstreamServer } from '../testing/nginx-conf.ts'
 import { compareIngress } from './compare-ingress.ts'
+import { printComparison } from './print-comparison.ts'
 
 const host = 'shop.example.org'
 
@@ -19,7 +20,22 @@ const compareText = (text, input = objects(), options = {}) =>
   compareIngress(toInput(input), { config: { text, fileName: 'nginx.conf' }, ...options })
 const compare = (servers, ...rest) => compareText(upstreamConfig(servers), ...rest)
 const causes = (groups) => groups.map(({ cause }) => cause)
-const login = (url) => `location = /_external-auth-a { internal; set $target ${url}; proxy_pass $target; }`
+const loginHeaders = [
+  'Content-Length ""',
+  'X-Forwarded-Proto ""',
+  'X-Request-ID $req_id',
+  'Host login.example',
+  'X-Original-URL $scheme://$http_host$request_uri',
+  'X-Original-Method $request_method',
+  'X-Sent-From "nginx-ingress-controller"',
+  'X-Real-IP $remote_addr',
+  'X-Forwarded-For $remote_addr',
+  'X-Auth-Request-Redirect $request_uri',
+].map((header) => `proxy_set_header ${header};`)
+const login = (
+  url,
+) => `location = /_external-auth-a { internal; ${loginHeaders.join('\n')} set $target ${url}; proxy_pass $target; }
+  auth_request_set $auth_cookie $upstream_http_set_cookie; add_header Set-Cookie $auth_cookie;`
 const keptAlive =
   'set $auth_path /_external-auth-a; access_by_lua_file /etc/nginx/lua/nginx/ngx_conf_external_auth.lua;'
 const www =
@@ -32,14 +48,6 @@ it.each([
   ['TLS', site(), objects({}, tls)],
   ['TLS without a redirect', site('set $ssl_redirect "false";'), objects({ 'ssl-redirect': 'false' }, tls)],
   ['a forced redirect', site('set $force_ssl_redirect "true";'), objects({ 'force-ssl-redirect': 'true' })],
-  [
-    'the Lua blocks of older versions',
-    site().replace(
-      /rewrite_by_lua_file.*/,
-      'rewrite_by_lua_block { lua_ingress.rewrite({ force_ssl_redirect = true }) }',
-    ),
-    objects({ 'force-ssl-redirect': 'true' }),
-  ],
   ['a wildcard', upstreamServer('~^(?<subdomain>[\\w-]+)\\.example\\.org$', root()), objects({}, {}, '*.example.org')],
   ['source ranges', site('allow 10.0.0.0/8; deny all;'), objects({ 'whitelist-source-range': '10.0.0.0/8' })],
   [
@@ -101,6 +109,7 @@ it('names a client that a wider range lets in', () => {
     objects({ 'whitelist-source-range': '10.0.0.0/8' }),
   )
   expect(different[0].witnesses[0]).toEqual({
+    subject: host,
     question: 'GET http://shop.example.org/ from 10.128.0.0 without credentials',
     running: 'answers 403',
     kubewire: 'goes to shop-tea-80 as GET /',
@@ -182,4 +191,154 @@ it('sees that an allowed address needs no login under satisfy any', () => {
   expect(causes(compare(running, withRange('10.0.0.0/9')).different)).toEqual([
     'external authentication: ingress-ts is stricter',
   ])
+})
+
+const configMap = (data, name = 'ingress-nginx-controller') => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace: 'edge' },
+  data,
+})
+const oldSite = (minor, more = '', name = host) =>
+  upstreamServer(name, upstreamLocation('/', 'shop-tea-80', more, minor), minor)
+const oldWww = `set_by_lua_block $redirect_to {
+\tlocal redirectScheme = ngx.var.scheme
+\t
+\treturn string.format("%s://%s%s", redirectScheme, "${host}", request_uri)
+\t
+}
+return 308 $redirect_to;`
+
+it.each([
+  [8, '\t', '1.8'],
+  [11, '\t', '1.10 to 1.11'],
+  [11, '', '1.10 to 1.11'],
+])('reads the redirects of 1.%i, indented with %j', (minor, indent, version) => {
+  const text = upstreamConfig(oldSite(minor) + upstreamServer(`www.${host}`, oldWww, minor), minor).replaceAll(
+    '\t',
+    indent,
+  )
+  const against = (more) => compareText(text, objects({ 'from-to-www-redirect': 'true', ...more }, tls))
+  expect(against({})).toMatchObject({
+    different: [],
+    notCompared: [],
+    read: [expect.any(String), `ingress-nginx ${version}, according to File nginx.conf`],
+  })
+  expect(causes(against({ 'ssl-redirect': 'false' }).different)).toEqual(['HTTPS redirect: ingress-nginx is stricter'])
+})
+
+it('names each lost host once, with the setting that brings it back', () => {
+  const hosts = ['a', 'b', 'c', 'd'].map((name) => `${name}.example.org`)
+  const text = upstreamConfig(hosts.map((name) => oldSite(11, 'expires 1d;', name)).join(''), 11)
+  const fronts = hosts.map((name, at) => {
+    const [, front] = objects({ 'configuration-snippet': 'expires 1d;' }, {}, name)
+    return { ...front, metadata: { ...front.metadata, name: `front${at}` } }
+  })
+  const against = (data) =>
+    compareText(text, [service('shop/tea'), ...fronts, configMap({ 'allow-snippet-annotations': 'true', ...data })])
+  const report = printComparison(against({}), 'text')
+  expect(report.match(/\w\.example\.org/g)).toEqual(hosts)
+  expect(report).toMatch(/between versions: before 1.12.*\n {2}fix: set annotations-risk-level: "Critical".*risk: /)
+  const after = against({ 'annotations-risk-level': 'Critical' })
+  expect([after.different, after.changes.filter(({ setting }) => setting)]).toEqual([[], []])
+})
+
+it('compares the settings in the Lua of older versions', () => {
+  const fields = [
+    'use_forwarded_headers = false',
+    'http_redirect_code = 308',
+    'hsts = true',
+    'hsts_max_age = 15724800',
+    'hsts_include_subdomains = true',
+    'hsts_preload = false',
+  ]
+  const init = `init_by_lua_block {\n\tlua_ingress.set_config({\n\t\t${fields.join(',\n\t\t')},\n\t})\n\tok, res = pcall(require, "monitor")\n}\n`
+  const text = upstreamConfig(init + oldSite(8), 8)
+  expect(compareText(text).changes.flatMap(({ setting }) => setting ?? [])).toEqual([
+    'hsts-max-age',
+    '--enable-metrics',
+  ])
+  const kept = (conf) =>
+    compareText(conf, [...objects(), configMap({ 'hsts-max-age': '15724800' })], { flags: { metrics: true } }).different
+  expect(kept(text)).toEqual([])
+  expect(causes(kept(text.replaceAll('limit = 0', 'limit = 9')))).toEqual(['global-rate-limit differs'])
+})
+
+it.each([
+  ['client_max_body_size', site().replace(' 1m;', ' 100m;')],
+  ['proxy_read_timeout', site().replace(/read_timeout +60s/, 'read_timeout 5s')],
+  ['ssl_protocols', site('', 'ssl_protocols TLSv1.3;')],
+  ['listen', site().replace('listen 80', 'listen 80 proxy_protocol')],
+  ['http2', site().replace('http2 on;', '')],
+  ['real_ip_header', `real_ip_header X-Forwarded-For;${site()}`],
+  ['limit_except', site('limit_except GET { deny all; }')],
+  ['modsecurity', site('modsecurity on;')],
+  ['expires', site('', upstreamLocation('/static', 'shop-tea-80', 'expires 1d;'))],
+  ['proxy_set_header authorization', site('proxy_set_header Authorization "Bearer hunter2";')],
+  ['more_set_headers x-frame-options', `more_set_headers "X-Frame-Options: DENY";${site()}`],
+  ['map $block_ua', `map $http_user_agent $block_ua { default 0; ~*bot 1; }${site()}`],
+])('finds that %s differs', (name, servers) => {
+  const { different } = compare(servers)
+  expect(causes(different)).toEqual([`${name} differs`])
+  expect(JSON.stringify(different)).not.toContain('hunter2')
+})
+
+it('compares a rate limit by its rate and exempt clients, not by the name of its zone', () => {
+  const zone = `geo $remote_addr $allowlist_a { default 0; 10.0.0.0/8 1; } map $allowlist_a $limit_a { 0 $binary_remote_addr; 1 ""; }
+    limit_req_zone $limit_a zone=shop_front_rps:5m rate=5r/s;${site('limit_req zone=shop_front_rps burst=25 nodelay;')}`
+  const input = objects({ 'limit-rps': '5', 'limit-whitelist': '10.0.0.0/8' })
+  const found = [zone, zone.replace('5r/s', '6r/s'), zone.replace('/8', '/9')].map(
+    (text) => compare(text, input).different.length,
+  )
+  expect(found).toEqual([0, 1, 1])
+})
+
+it.each([
+  ['shop/tea:80', []],
+  ['shop/tea:80:PROXY', ['TCP port 9000 differs']],
+  ['shop/none:80', ['TCP port 9000 differs']],
+])('compares a TCP port with %s', (target, found) => {
+  const stream = `stream { server { preread_by_lua_block {\n\tngx.var.proxy_upstream_name="tcp-shop-tea-80";\n}
+    listen 9000; listen [::]:9000; proxy_timeout 600s; proxy_next_upstream on; proxy_next_upstream_timeout 600s;
+    proxy_next_upstream_tries 3; proxy_pass upstream_balancer; } }`
+  const input = [...objects(), endpointSlice('shop/tea', ['10.244.1.5']), configMap({ 9000: target }, 'tcp')]
+  expect(
+    causes(compareText(upstreamConfig(site()) + stream, input, { flags: { tcpServices: 'edge/tcp' } }).different),
+  ).toEqual(found)
+})
+
+it('says which ConfigMap it used, and rejects a name that is not there', () => {
+  const used = (flags, ...more) => compare(site(), [...objects(), ...more], { flags }).read[0]
+  expect(used({})).toContain('no ConfigMap was found')
+  expect(used({}, configMap({}))).toContain('edge/ingress-nginx-controller, which is assumed')
+  expect(used({ configMap: 'edge/own' }, configMap({}, 'own'))).toMatch(/ConfigMap edge\/own$/)
+  expect(() => used({ configMap: 'edge/own' }, configMap({}))).toThrow('did you mean edge/ingress-nginx-controller?')
+})
+
+it('marks the differences of canaries as intended', () => {
+  const canary = JSON.parse(
+    JSON.stringify(objects({ canary: 'true', 'canary-weight': '5' })).replaceAll(/front|tea/g, 'next'),
+  )
+  const input = (stable) => [
+    ...objects(),
+    ...canary,
+    endpointSlice('shop/tea', stable),
+    endpointSlice('shop/next', ['10.244.1.6']),
+  ]
+  const ordinary = upstreamServer(
+    host,
+    upstreamLocation('/', 'shop-next-80', 'set $namespace shop; set $ingress_name next;'),
+  )
+  expect(compare(site(), input(['10.244.1.5'])).different).toEqual([])
+  for (const { different } of [compare(site(), input([])), compare(ordinary, input(['10.244.1.5']))])
+    expect(different).toMatchObject([{ intended: 'docs/compat/ingress-nginx.md#improvements' }])
+})
+
+it.each([
+  ['proxy_set_header X-Forwarded-Proto "https";', true],
+  ['', false],
+])('tells a header that is sent twice from one that is missing: %j', (line, isIntended) => {
+  const maps = [configMap({ 'proxy-set-headers': 'edge/up' }), configMap({ 'X-Forwarded-Proto': 'https' }, 'up')]
+  const { different } = compare(site(line), [...objects(), ...maps], { isPartial: true })
+  expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
 })

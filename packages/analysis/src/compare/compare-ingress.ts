@@ -1,6 +1,7 @@
 // `ingress compare`: the questions and the classifier of `diff`, with ingress-nginx's nginx.conf as the old side.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { groupBy, keyOf } from '@kubewire/kube-model'
+import { definedOptions } from '@kubewire/kube-model/internal'
 import {
   type LuaPort,
   type Model,
@@ -9,59 +10,106 @@ import {
   type SimulatedRequest,
   sourceTree,
 } from '@kubewire/nginx-gen'
-import { askIngresses } from '@kubewire/nginx-gen/internal'
+import { inForce } from '@kubewire/nginx-gen/internal'
 import type { AskRequest } from '../diff/answers/entrances.ts'
-import { type JudgedRequest, judgeHost } from '../diff/judgement/judge-requests.ts'
+import { judgeHost } from '../diff/judgement/judge-requests.ts'
 import { printRequest } from '../diff/judgement/witness.ts'
 import { type HostQuestions, sampleRequests, serverSamples } from '../diff/questions/sample-requests.ts'
-import { isListed, outsideAddress, printClient } from '../engine/client.ts'
-import { type Controller, findController } from '../input/find-controller.ts'
+import { outsideAddress } from '../engine/client.ts'
+import { InputError } from '../errors.ts'
+import { type Controller, configMapNamed, controllerConfigMaps, findController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
+import { ingressChanges } from '../versions/ingress-changes.ts'
+import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
 import { type Compared, type Comparison, comparisonOf, type Dump, same } from './comparison.ts'
 import { type ConfigWay, configAsker, listenPort } from './config-ways.ts'
-import { configSamples, readNginxConf, upstreamLua } from './read-nginx-conf.ts'
+import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
+import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
+import { type Circumstances, canaryVerdicts, directiveVerdict, requestVerdict } from './ingress-causes.ts'
+import { configSamples, readNginxConf, serversOf, upstreamLua, versionsOf } from './read-nginx-conf.ts'
 
 /** The running controller's nginx.conf, and its flags. */
 export interface IngressCompareOptions {
   readonly config: Dump
   readonly flags?: IngressOptions
+  readonly runningVersion?: string
   /** Whether the input has only some of the Ingresses, so that other hosts are to be expected. */
   readonly isPartial?: boolean
   readonly progress?: (text: string) => void
 }
 
 const limits = [
-  'endpoints, canaries, session affinity, certificates and SSL passthrough, which ingress-nginx keeps outside nginx.conf',
+  'endpoints, load balancing, canaries, session affinity, certificates and SSL passthrough, which ingress-nginx keeps outside nginx.conf',
   'which passwords and certificate authorities are accepted',
-  'headers, blocked user agents and referers, timeouts, rate limits, ModSecurity, and TCP and UDP services; kubewire audit covers those',
+  'since 1.12 also HSTS, request metrics, the status of HTTPS redirects, and whether forwarded schemes and hosts are trusted',
+  "with --enable-ssl-passthrough, where the client's address is taken from",
+  'logs, OpenTelemetry, GeoIP, OCSP, FastCGI parameters, included files, and the variables that snippets set',
+  'worker processes, resolvers, hash sizes, socket options, and keepalive connections to backends',
 ]
-
-const stricter = 'docs/compat/ingress-nginx.md#stricter'
 
 type Askers = readonly [
   running: (request: SimulatedRequest) => ConfigWay,
   ours: (request: SimulatedRequest) => ConfigWay,
 ]
 
-/** @throws InputError when the file cannot be used */
+/** @throws InputError when the file cannot be used, or the ConfigMap that is named is missing */
 export function compareIngress(
   input: Input,
-  { config, flags, isPartial, progress }: IngressCompareOptions,
+  { config, flags = {}, runningVersion, isPartial, progress }: IngressCompareOptions,
 ): Comparison {
   const running = readNginxConf(config)
-  const controller = findController(input, flags ?? {})
+  const ipv6 = serversOf(running).some(({ children }) =>
+    inForce([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
+  )
+  const found = findController(input, flags)
+  const controller = findController(input, { ...found.options, ...found.args, ipv6, ...definedOptions(flags) })
+  const configuration = describeConfigMap(input, controller, flags.configMap ?? found.args?.configMap)
+  const written = versionsOf(running)
+  const exact = runningVersions('ingress-nginx', input.objects, runningVersion).find(
+    (one) => runningVersion || isWithin(one, written),
+  )
+  const version = exact ?? { number: written.since, source: { kind: 'File', name: config.fileName } }
+  const known = { ...controller, input, changes: ingressChanges(input, controller, version) }
   const model = controller.translation.value
+  const ours = sourceTree(renderConfig(model))
   const askers: Askers = [
     configAsker(running, upstreamLua(model, listenPort(running, 'https'))),
-    configAsker(sourceTree(renderConfig(model)), withEndpoints(model)),
+    configAsker(ours, withEndpoints(model)),
   ]
   const hosts = sampleRequests([...serverSamples(model), ...(isPartial ? [] : configSamples(running))])
-  const verdicts = hosts.flatMap((questions, at) => {
-    progress?.(`host ${at + 1} of ${hosts.length}`)
-    return compareHost(questions, askers, (judged) => verdictOn(judged, input, controller))
-  })
-  return comparisonOf('requests', verdicts, limits)
+  const global = [
+    ...luaDifferences(running, controller),
+    ...mapDifferences(running, ours),
+    ...(isPartial ? [] : streamDifferences(running, ours, model)),
+  ]
+  const verdicts = [
+    ...hosts.flatMap((questions, at) => {
+      progress?.(`host ${at + 1} of ${hosts.length}`)
+      return compareHost(questions, askers, known)
+    }),
+    ...global.map((one) => directiveVerdict(one, { question: one.name }, known)),
+    ...canaryVerdicts(model),
+  ]
+  const read = [configuration, printVersion('ingress-nginx', exact ?? { ...version, number: written.name })]
+  if (isPartial) read.push('with -n or -l, TCP and UDP services are not compared')
+  return comparisonOf('requests', verdicts, { limits, read, changes: known.changes })
+}
+
+function describeConfigMap(
+  { partial }: Input,
+  { snapshot, options: { configMap } }: Controller,
+  named: string | undefined,
+): string {
+  if (configMap === undefined) return 'no ConfigMap was found, so the default settings are assumed; pass --configmap'
+  if (configMapNamed(snapshot, configMap) !== undefined)
+    return `the settings are those of ConfigMap ${configMap}${named ? '' : ', which is assumed; --configmap names another'}`
+  if (partial?.['ConfigMap']?.includes(configMap.split('/')[0] ?? '') === false)
+    return `the namespace of ConfigMap ${configMap} was not read, so the default settings are assumed`
+  const others = controllerConfigMaps(snapshot).map(keyOf).join(' or ')
+  throw new InputError(
+    `--configmap names ${configMap}, which is not in the input${others && `; did you mean ${others}?`}`,
+  )
 }
 
 /** nginx.conf does not show that a backend has no endpoints, so our side must not either. */
@@ -72,78 +120,48 @@ function withEndpoints(model: Model): LuaPort {
   }
 }
 
-/** One verdict for each request from each address. */
-function compareHost(
-  questions: HostQuestions,
-  askers: Askers,
-  verdictOf: (judged: JudgedRequest) => Compared,
-): Compared[] {
-  const keyOf = (request: SimulatedRequest, address = request.clientAddress): string =>
+/** The verdicts on each request from each address. */
+function compareHost(questions: HostQuestions, askers: Askers, known: Circumstances): Compared[] {
+  const subject = questions.hostname
+  const questionOf = (request: SimulatedRequest, address = request.clientAddress): string =>
     `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
   const sent = new Map<string, ConfigWay[]>()
   const recording =
     (ask: Askers[number]): AskRequest =>
     (request) => {
-      const [key, found] = [keyOf(request), ask(request)]
+      const [key, found] = [questionOf(request), ask(request)]
       sent.set(key, [...(sent.get(key) ?? []), found])
       return new Map([['', [found.way]]])
     }
   const findings = groupBy(
     judgeHost(questions, [recording(askers[0]), recording(askers[1])], { isExact: true }),
-    ({ request, client }) => keyOf(request, client.address),
+    ({ request, client }) => questionOf(request, client.address),
   )
-  return [...sent].map(([question, [theirs, ours]]) => {
-    const cause = theirs?.doubt ?? ours?.doubt
-    const [running = '', kubewire = ''] = [theirs, ours].map((one) => (one?.doubt ? 'not known' : one?.way.answer.text))
-    if (cause !== undefined) return { verdict: 'not compared', cause, witness: { question, running, kubewire } }
+  const differencesAt = new Map<string, readonly DirectiveDifference[]>()
+  return [...sent].flatMap(([question, [theirs, ours]]): Compared | Compared[] => {
+    if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
+    const cause = theirs.doubt ?? ours.doubt
+    const [running = '', kubewire = ''] = [theirs, ours].map((one) => (one.doubt ? 'not known' : one.way.answer.text))
+    const witness = { subject, question, running, kubewire }
+    if (cause !== undefined) return { verdict: 'not compared', cause, witness }
     const [first] = findings.get(question) ?? []
-    if (first !== undefined) return verdictOf(first)
+    if (first !== undefined) return requestVerdict(first, theirs.owner, known)
+    const places = theirs.place + ours.place
+    const differences =
+      differencesAt.get(places) ??
+      differingDirectives(theirs.directives(), ours.directives()).filter((one) => counts(one, known))
+    differencesAt.set(places, differences)
+    if (differences.length > 0) return differences.map((one) => directiveVerdict(one, witness, known, theirs))
     // No question may meet the condition, such as a method or a user agent.
-    const rule = theirs?.snippetRules.find((one) => !ours?.snippetRules.some(({ text }) => text === one.text))
+    const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
     if (rule === undefined) return same
-    const witness = { question, running: `also has a condition on ${rule.variable}`, kubewire }
-    return { verdict: 'not compared', cause: 'only nginx.conf has a rule for some of these requests', witness }
+    const told = { ...witness, running: `also has a condition on ${rule.variable}` }
+    return { verdict: 'not compared', cause: 'only nginx.conf has a rule for some of these requests', witness: told }
   })
 }
 
-function verdictOn(judged: JudgedRequest, input: Input, { translation }: Controller): Compared {
-  const { request, client, old, now, finding } = judged
-  const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
-  const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
-  const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
-  const witness = { question, running, kubewire }
-  const { decision } = askIngresses(
-    translation.value,
-    { ...request, clientAddress: client.address },
-    translation.problems,
-  )
-  const [problem] = decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
-  if (problem !== undefined) {
-    const told = {
-      ...witness,
-      kubewire: `${kubewire}: ${printRef(problem.object)} ${problem.path}: ${problem.message}`,
-    }
-    const lacksSecret = problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret')
-    return lacksSecret
-      ? { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness: told }
-      : {
-          verdict: 'different',
-          cause: 'ingress-ts refuses where a setting is invalid',
-          intended: stricter,
-          witness: told,
-        }
-  }
-  if (now.barrier === 'source ranges' && isListed(translation.value.settings['block-cidrs'], client.address))
-    return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
-  return { verdict: 'different', cause: causeOf(judged), witness }
-}
-
-function causeOf({ old, now, finding: { section, protection, isDetail } }: JudgedRequest): string {
-  if (protection !== undefined)
-    return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
-  if (old.outcome !== now.outcome)
-    return `only ${old.outcome === 'in' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
-  if (old.outcome === 'out') return 'another redirect or refusal'
-  if (isDetail) return 'another setting'
-  return old.text.split(' as ')[0] === now.text.split(' as ')[0] ? 'another rewrite' : 'another backend'
+/** The report states both exceptions: one among the changes of 1.13, the other among its limits. */
+function counts({ name, running }: DirectiveDifference, { options }: Controller): boolean {
+  if (name.endsWith(' x-original-forwarded-host')) return running !== notSet
+  return !(options.sslPassthrough && name.includes('real_ip'))
 }

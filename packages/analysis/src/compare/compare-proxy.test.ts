@@ -112,6 +112,7 @@ describe.each(['iptables', 'nftables'])('%s', (mode) => {
     const [group] = compare(saved(mode, {}, { masqueradeAll: true })).different
     expect(group.cause).toMatch(/^other masquerading/)
     expect(group.witnesses).toContainEqual({
+      subject: 'Service other/app0',
       question: 'tcp to 10.96.5.1:80 (Service other/app0) from a Pod',
       running: '10.244.2.1:8080 masqueraded',
       kubewire: '10.244.2.1:8080',
@@ -178,4 +179,15 @@ it.each([
 
 it('needs the Node', () => {
   expect(() => compare(saved('iptables'), toInput([tea()]))).toThrow('expected --node with the name of a Node')
+})
+
+it.each([
+  ['1.33.4', true],
+  ['1.34.1', false],
+])('knows whether nftables mode of %s drops before it translates', (runningVersion, isKnown) => {
+  const local = { tea: tea({ externalTrafficPolicy: 'Local', loadBalancerSourceRanges: [] }) }
+  const early =
+    '\tchain early {\n\t\ttype filter hook output priority -110; policy accept;\n\t\tct state new jump service-endpoints-check\n\t}\n}\n'
+  const { different } = compare(saved('nftables', local).replace(/\}\n$/, early), inputOf(local), { runningVersion })
+  expect(different.map(({ known }) => known !== undefined)).toEqual([isKnown])
 })

@@ -18,6 +18,7 @@ import {
   parseCidr,
   parseIp,
   printRef,
+  refOf,
 } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
 import { frontEnds, outsideAddress } from '../diff/questions/front-ends.ts'
@@ -25,6 +26,8 @@ import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import { nftOptionsOf, usesNftables } from '../input/nft-input.ts'
 import { checkNode, localAddresses, nodeNetworks, nodeOf, type ProxySettings } from '../input/proxy-input.ts'
+import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
 import {
   assumedCause,
   assumedServices,
@@ -32,6 +35,7 @@ import {
   type Comparison,
   comparisonOf,
   type Dump,
+  knownAs,
   same,
 } from './comparison.ts'
 import { isSameFate, printFate } from './packet-fate.ts'
@@ -41,6 +45,9 @@ import { readRules } from './read-rules.ts'
 /** The saved rules, the node that they are from, and how its proxy is configured. */
 export interface ProxyCompareOptions extends ProxySettings {
   readonly rules: Dump
+  /** The file that `configuration` is from. */
+  readonly configFile?: string
+  readonly runningVersion?: string
   /** Whether the input has only some of the Services, so that rules for others are to be expected. */
   readonly isPartial?: boolean
   readonly progress?: (text: string) => void
@@ -61,7 +68,7 @@ interface Client extends Pick<Packet, 'entry' | 'source' | 'inInterface'> {
 
 const limits = [
   'the rules of other programs, such as a CNI or a firewall',
-  'health check node ports, connection tracking and sysctls',
+  'health check node ports, the bit that marks packets for masquerading, sync periods, connection tracking and sysctls',
   'whether a Service changed after the rules were saved: save them again, and see if a difference stays',
 ]
 
@@ -79,10 +86,21 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const settings: ProxyCompareOptions = followsNft
     ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
     : options
-  const verdicts = ([4, 6] as const).flatMap((family) =>
-    compareFamily(input, settings, node, family, running.get(family)),
+  const pods = [...input.snapshot.pods].filter(({ spec }) => spec?.nodeName === options.node)
+  const [version] = [pods, input.objects].flatMap((objects) =>
+    runningVersions('kube-proxy', objects, options.runningVersion),
   )
-  return comparisonOf('packets', verdicts, limits)
+  const changes = changesSince('kube-proxy', version, isNftRuleset(options.rules.text) ? 'nftables' : 'iptables')
+  const read = [
+    options.configFile
+      ? `the configuration is from ${options.configFile}`
+      : 'the default configuration is assumed; pass --config',
+    printVersion('kube-proxy', version),
+  ]
+  const verdicts = ([4, 6] as const).flatMap((family) =>
+    compareFamily(input, settings, node, family, running.get(family), changes),
+  )
+  return comparisonOf('packets', verdicts, { limits, read, changes: version ? changes.map((change) => [change]) : [] })
 }
 
 function compareFamily(
@@ -91,6 +109,7 @@ function compareFamily(
   node: Node,
   family: IpFamily,
   running: ProxySide | undefined,
+  changes: readonly VersionChange[],
 ): readonly Compared[] {
   const options = nftOptionsOf(input, settings, family)
   const { ruleset, ports } = buildRuleset(input.snapshot, options)
@@ -100,6 +119,11 @@ function compareFamily(
   const destinations = destinationsOf(ports, settings.isPartial ? undefined : running, nodeIps, family)
   const clients = clientsOf(node, options, nodeIps[0])
   const assumed = assumedServices(input)
+  const localOnly = new Set(
+    [...input.snapshot.services].flatMap((one) =>
+      one.spec?.externalTrafficPolicy === 'Local' ? printRef(refOf(one, 'Service')) : [],
+    ),
+  )
   return destinations.flatMap(({ protocol, ip, port, service }, at) => {
     settings.progress?.(`IPv${family}: destination ${at + 1} of ${destinations.length}`)
     const ask = (client: Client): readonly [Client, PacketAnswer | undefined, PacketAnswer] => {
@@ -113,6 +137,7 @@ function compareFamily(
     return [...answers, ...clientsAround(ranges, family).map(ask)].map(([client, theirs, mine]) => {
       const question = `${protocol} to ${joinHostPort(ip.text, port)}${service ? ` (${service})` : ''} from ${client.name}`
       const witness = () => ({
+        subject: service ?? joinHostPort(ip.text, port),
         question,
         running: theirs ? printAnswer(theirs) : 'not known',
         kubewire: printAnswer(mine),
@@ -122,7 +147,13 @@ function compareFamily(
       if (theirs.unknown !== undefined) return gap('the packet meets a rule that is not understood')
       const cause = causeOf(theirs, mine)
       if (cause === undefined) return same
-      return assumed.has(service ?? '') ? gap(assumedCause) : { verdict: 'different', cause, witness: witness() }
+      if (assumed.has(service ?? '')) return gap(assumedCause)
+      const isLocalDrop =
+        theirs.fate.has('drop') &&
+        answers.some(([{ name }, , outside]) => name === 'outside' && outside.fate.has('drop')) &&
+        localOnly.has(service ?? '')
+      const known = changes.filter(({ shows }) => isLocalDrop && shows?.test('local drop'))
+      return { verdict: 'different', cause, ...knownAs(known), witness: witness() }
     })
   })
 }

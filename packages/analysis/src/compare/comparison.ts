@@ -1,8 +1,9 @@
 // The result of a `compare` command: what a running program does, against what Kubewire does with the same objects.
 
-import { escapeLine, groupBy, printRef } from '@kubewire/kube-model'
+import { groupBy, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
-import { markdownList, markdownRow, printJson } from '../report/escape.ts'
+import { type Advice, adviceOf } from '../versions/running-version.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
 
 /** What a running program has written. */
 export interface Dump {
@@ -12,6 +13,8 @@ export interface Dump {
 
 /** One question with both answers. */
 export interface Witness {
+  /** The host or Service that it is about. */
+  readonly subject?: string | undefined
   readonly question: string
   readonly running: string
   readonly kubewire: string
@@ -22,6 +25,9 @@ export interface Cause {
   readonly cause: string
   /** For an intended difference: its entry in the documentation. */
   readonly intended?: string
+  /** For a known difference between versions: what the running one does. */
+  readonly known?: string
+  readonly fix?: string
 }
 
 /** The verdict on one question. */
@@ -43,38 +49,68 @@ export interface Comparison {
   readonly notCompared: readonly CauseGroup[]
   /** What no comparison of this kind can show. */
   readonly limits: readonly string[]
+  /** The configuration and version that were used, and what was assumed or left out. */
+  readonly read: readonly string[]
+  /** What has changed since the running version, as far as it matters here. */
+  readonly changes: readonly Advice[]
 }
 
 /** The verdict on answers that agree. */
 export const same: Compared = { verdict: 'same' }
 
-/** Counts the verdicts and groups them by cause, the most frequent first. */
+/** Names a difference as one between versions, if there are changes that explain it. */
+export function knownAs(changes: readonly VersionChange[]): Pick<Cause, 'known' | 'fix'> {
+  const advice = changes.map((change) => adviceOf(change))
+  if (advice.length === 0) return {}
+  return { known: advice.map(({ change }) => change).join('; '), fix: advice.map(({ fix }) => fix).join('; ') }
+}
+
+const usualFixes = {
+  queries: 'check that the server has loaded this Corefile, and sees the same objects',
+  packets: "save the rules again, and pass the node's configuration with --config",
+  requests: "check that nginx.conf is current and from the usual template, and pass the controller's flags",
+} as const
+
+/** Counts the questions and groups the verdicts by cause, the most frequent first. One question can have several causes. */
 export function comparisonOf(
   unit: Comparison['unit'],
   verdicts: readonly Compared[],
-  limits: readonly string[],
+  {
+    limits,
+    read,
+    changes,
+  }: Pick<Comparison, 'limits' | 'read'> & {
+    readonly changes: Iterable<readonly [VersionChange, (readonly string[])?]>
+  },
 ): Comparison {
   const having = (verdict: 'different' | 'not compared') =>
     verdicts.flatMap((one) => (one.verdict === verdict ? [one] : []))
   const grouped = (some: ReturnType<typeof having>): readonly CauseGroup[] =>
-    [...groupBy(some, ({ cause }) => cause)]
-      .map(([cause, group]) => ({
-        cause,
-        ...(group[0]?.intended !== undefined && { intended: group[0].intended }),
-        witnesses: group.map(({ witness }) => witness),
-      }))
+    [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
+      .flatMap((group) =>
+        group.slice(0, 1).map(({ verdict: _, witness: __, ...cause }) => ({
+          ...cause,
+          witnesses: group.map(({ witness }) => witness),
+        })),
+      )
       .sort((a, b) => b.witnesses.length - a.witnesses.length)
   const [different, notCompared] = [having('different'), having('not compared')]
+  const matters = (change: VersionChange): boolean =>
+    !change.shows || different.some(({ known }) => known === knownAs([change]).known)
   return {
     unit,
     counts: {
       same: verdicts.length - different.length - notCompared.length,
-      different: different.length,
+      different: new Set(different.map(({ witness }) => witness.question)).size,
       notCompared: notCompared.length,
     },
-    different: grouped(different),
+    different: grouped(different).map((group) =>
+      group.intended || group.fix ? group : { ...group, fix: usualFixes[unit] },
+    ),
     notCompared: grouped(notCompared),
     limits,
+    read,
+    changes: [...changes].flatMap(([change, objects]) => (matters(change) ? adviceOf(change, objects) : [])),
   }
 }
 
@@ -85,45 +121,3 @@ export function assumedServices({ problems }: Input): ReadonlySet<string> {
 
 /** The cause of a difference at one of `assumedServices`. */
 export const assumedCause = 'the input lacks the cluster IP or the EndpointSlices of the Service'
-
-const titles = { different: 'Different', notCompared: 'Not compared' } as const
-const limitsTitle = 'This comparison cannot show:'
-
-/** Prints a comparison. Text and Markdown show the first `mostWitnesses` of each cause; JSON has all. */
-export function printComparison(result: Comparison, format: 'text' | 'markdown' | 'json', mostWitnesses = 3): string {
-  if (format === 'json') return printJson(result)
-  const { counts, unit, limits } = result
-  const total = counts.same + counts.different + counts.notCompared
-  const head = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared\n`
-  const printGroup = format === 'text' ? groupText : groupMarkdown
-  const groups = (['different', 'notCompared'] as const).flatMap((key) =>
-    result[key].map((group) => {
-      const shown = group.witnesses.slice(0, mostWitnesses)
-      const more = group.witnesses.length - shown.length
-      const title = `${titles[key]}: ${group.cause} (${group.witnesses.length})`
-      return printGroup(title, { ...group, witnesses: shown }, more === 0 ? '' : `and ${more} more (-v lists them)\n`)
-    }),
-  )
-  const foot =
-    format === 'text'
-      ? `\n${limitsTitle}\n${limits.map((line) => `  ${escapeLine(line)}\n`).join('')}`
-      : markdownList(limitsTitle, limits)
-  return head + groups.join('') + foot
-}
-
-function groupText(title: string, { intended, witnesses }: CauseGroup, more: string): string {
-  const lines = witnesses.flatMap(({ question, running, kubewire }) => [
-    question,
-    `  running:  ${running}`,
-    `  kubewire: ${kubewire}`,
-  ])
-  const body = [...(intended ? [`intended: ${intended}`] : []), ...lines].map((line) => `  ${escapeLine(line)}\n`)
-  return `\n${escapeLine(title)}\n${body.join('')}${more && `  ${more}`}`
-}
-
-function groupMarkdown(title: string, { intended, witnesses }: CauseGroup, more: string): string {
-  const rows = witnesses.map(({ question, running, kubewire }) => `${markdownRow([question, running, kubewire])}\n`)
-  const link = intended ? `This is [intended](${intended}).\n\n` : ''
-  const table = `| question | running | Kubewire |\n| --- | --- | --- |\n${rows.join('')}`
-  return `\n### ${markdownRow([title]).slice(2, -2)}\n\n${link}${table}${more && `\n${more}`}`
-}

@@ -1,6 +1,7 @@
 // The way of a request through an nginx configuration, read from the configuration alone. Both sides of
 // `ingress compare` are read by this code, so neither is favoured by what only a model knows.
 
+import type { ObjectRef } from '@kubewire/kube-model'
 import {
   defaultBackendName,
   type LuaPort,
@@ -15,12 +16,18 @@ import { type Answer, notServed, type Way } from '../diff/answers/answer.ts'
 import { backendTlsGuards } from '../diff/answers/protections.ts'
 import { ownAnswer } from '../diff/answers/simulated-ways.ts'
 import type { Demand } from '../engine/client.ts'
-import { isKnownScript, serversOf } from './read-nginx-conf.ts'
+import { type Directives, directivesAt, type Levels } from './directives.ts'
+import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 
 /** The way of one request, and why it may not be the true one. */
 export interface ConfigWay {
   readonly way: Way
   readonly doubt: string | undefined
+  /** The Ingress of its location. */
+  readonly owner: ObjectRef | undefined
+  /** Equal for requests whose `directives` are. */
+  readonly place: string
+  readonly directives: () => Directives
   /** The `if` blocks of snippets on its way that can end or divert a request, whether or not they took this one. */
   readonly snippetRules: readonly SnippetRule[]
 }
@@ -30,8 +37,6 @@ interface SnippetRule {
   readonly variable: string
   readonly text: string
 }
-
-type Levels = readonly (readonly SourceNode[])[]
 
 /** The port on which the default server takes a scheme. It need not be the one that clients use. */
 export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https'): number {
@@ -63,8 +68,37 @@ export function configAsker(written: readonly SourceNode[], lua: LuaPort): (requ
       simulatedFilter,
       satisfiesAny,
     }
-    return { way, doubt: doubtOf(trace, levels), snippetRules: snippetRules(levels) }
+    const { namespace = '', ingress_name: name } = trace.variables
+    const owner = name ? { kind: 'Ingress', namespace, name } : undefined
+    return {
+      way,
+      doubt: doubtOf(trace, levels),
+      owner,
+      place: JSON.stringify([
+        argumentOf(levels, 'server_name'),
+        trace.location.map(({ args }) => args),
+        trace.outcome.kind,
+      ]),
+      directives: () => directivesOf(trace, levels),
+      snippetRules: snippetRules(levels),
+    }
   }
+}
+
+/** Those that act on this request, and on its subrequests. */
+function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives {
+  const all = [...directivesAt(levels)]
+  if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
+  const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
+  const found = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
+  for (const [name, value] of directivesAt([
+    locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path']),
+  ]))
+    if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) found.set(`auth_request: ${name}`, value)
+  const mirror = argumentOf(levels, 'mirror')
+  if (mirror !== undefined) found.set('mirror', subrequestUrl(levels, mirror))
+  const limit = luaValue(inForce(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
+  return limit === '0' ? found : found.set('global-rate-limit', limit)
 }
 
 /** Not a directive of nginx: the simulator passes it, and `certificateDemands` reads it. */
@@ -82,6 +116,8 @@ function argumentOf(levels: Levels, name: string): string | undefined {
 
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Answer {
   const { outcome, steps, responseHeaders } = trace
+  if (outcome.kind === 'answer' && outcome.location !== undefined)
+    return ownAnswer(request, { ...trace, outcome: { ...outcome, location: withoutUsualPort(outcome.location) } }, true)
   if (outcome.kind !== 'proxy') return ownAnswer(request, trace, true)
   const errorPage = steps.find(({ phase }) => phase === 'error-page')
   if (errorPage !== undefined)
@@ -126,21 +162,27 @@ function loginDemands({ steps, variables }: Trace, levels: Levels, satisfiesAny:
   const subrequest = checkOf('auth_request', 'access_by_lua_block')
   const demands: Demand[] = needsPassword ? [{ kind: 'basic authentication', accepts: ['a password'] }] : []
   if (subrequest === undefined) return demands
-  const url = authUrl(levels, subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path'])
+  const url = subrequestUrl(levels, subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path'])
   return [...demands, { kind: 'external authentication', accepts: [url] }]
 }
 
 /** With `auth-keepalive`, the URL names an upstream block in place of the host. */
-function authUrl(levels: Levels, path: string | undefined): string {
+function subrequestUrl(levels: Levels, path: string | undefined): string {
   const location = locationNamed(levels, path)
-  const target = inForce([location], 'set').findLast(({ args }) => args[0] === '$target' || args[0] === '$auth_target')
+  const target = inForce([location], 'set').findLast(({ args }) => /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''))
   const url = withoutPassword(target?.args[1] ?? argumentOf([location], 'proxy_pass')) ?? path ?? ''
-  return url
-    .replace(/(?<=:\/\/)[^/?]+/, (host) => {
+  return withoutUsualPort(
+    url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
       const upstream = inForce(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
-      return argumentOf([upstream?.children ?? []], 'server') ?? host
-    })
-    .replace(/^(http:\/\/[^/]+):80\b|^(https:\/\/[^/]+):443\b/, '$1$2')
+      const own = inForce([location], 'set').find(({ args }) => args[0] === '$auth_upstream')?.args[1]
+      return own?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
+    }),
+  )
+}
+
+/** The port is empty where it comes from the PROXY protocol. */
+function withoutUsualPort(url: string): string {
+  return url.replace(/^(http:\/\/[^/]+):(?:80)?(?=[/?]|$)|^(https:\/\/[^/]+):(?:443)?(?=[/?]|$)/, '$1$2')
 }
 
 /** The conditions that the template of ingress-nginx writes by itself. */

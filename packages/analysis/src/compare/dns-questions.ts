@@ -1,9 +1,11 @@
-// What `dns compare` asks: every name and type that the cluster zones list, the reverse names of their addresses, and
-// names that are almost right.
+// What `dns compare` asks: every name and type that the cluster zones list, the reverse names of their addresses,
+// names that are almost right, every Service, and the names that the Corefile spells out.
 
 import { type DnsRecord, type ListedZone, rrType, typeName } from '@kubewire/dns-core'
-import { parseZones } from '@kubewire/dns-core/corefile'
-import { printRef } from '@kubewire/kube-model'
+import { type CorefileBlock, type Directive, parseZones } from '@kubewire/dns-core/corefile'
+import { parseIp, printRef, refOf, type Service } from '@kubewire/kube-model'
+import type { MountedFiles } from '../input/cluster-dns.ts'
+import { regexExample } from '../layers/regex-example.ts'
 
 /** One query. */
 export interface DnsQuestion {
@@ -13,6 +15,8 @@ export interface DnsQuestion {
   readonly service?: string
   /** Whether a zone lists its answer. The others are asked only if the cluster's objects decide them. */
   readonly isListed: boolean
+  /** Whether a Service or the Corefile has this name, so that the report says if it is not asked. */
+  readonly isWritten?: boolean
 }
 
 /** `A tea.shop.svc.cluster.local.` */
@@ -21,13 +25,95 @@ export function printDnsQuestion({ name, type }: DnsQuestion): string {
 }
 
 /** The questions about some zones, each once. */
-export function dnsQuestions(zones: readonly ListedZone[]): readonly DnsQuestion[] {
+export function dnsQuestions(
+  zones: readonly ListedZone[],
+  services: readonly Service[],
+  blocks: readonly CorefileBlock[],
+  files: MountedFiles,
+): readonly DnsQuestion[] {
+  const directives = blocks.flatMap((block) => block.directives)
+  const external = blocks.flatMap(({ keys, directives: own }) =>
+    own.flatMap(({ name, args }) => (name.text !== 'k8s_external' ? [] : args.length > 0 ? args : keys)),
+  )
+  const domains = [...zones.map(({ zone }) => `svc.${zone}`), ...external.flatMap(({ text }) => nameIn(text) ?? [])]
+  const all = [
+    ...zones.flatMap(zoneQuestions),
+    ...domains.flatMap((domain) => services.map((service) => serviceQuestion(service, domain))),
+    ...blocks.flatMap(({ keys }) => keys.flatMap(({ text }) => wordQuestions(text, [rrType.A]))),
+    ...directives.flatMap((directive) => directiveQuestions(directive, files)),
+  ]
   const questions = new Map<string, DnsQuestion>()
-  for (const question of zones.flatMap(zoneQuestions)) {
+  for (const question of all) {
     const key = printDnsQuestion(question)
     if (question.isListed || !questions.has(key)) questions.set(key, question)
   }
   return [...questions.values()]
+}
+
+function serviceQuestion(service: Service, domain: string): DnsQuestion {
+  const ref = refOf(service, 'Service')
+  const type =
+    service.spec?.type === 'ExternalName'
+      ? rrType.CNAME
+      : service.spec?.clusterIP?.includes(':')
+        ? rrType.AAAA
+        : rrType.A
+  return {
+    name: `${ref.name}.${ref.namespace}.${domain}`,
+    type,
+    service: printRef(ref),
+    isListed: false,
+    isWritten: true,
+  }
+}
+
+function directiveQuestions(
+  { name: { text: plugin }, args, block = [] }: Directive,
+  files: MountedFiles,
+): readonly DnsQuestion[] {
+  const words = [...args, ...block.flatMap((line) => [line.name, ...line.args])].map(({ text }) => text)
+  const types = [
+    rrType.A,
+    rrType.AAAA,
+    ...Object.values(rrType).filter((type) => type !== rrType.ANY && words.includes(typeName(type))),
+  ]
+  if (plugin === 'hosts') {
+    const inFile = String(files[words[0] ?? ''] ?? '')
+      .replaceAll(/#.*/g, '')
+      .split(/\s+/)
+    const entries = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
+    return [...inFile, ...entries.map(({ text }) => text)].flatMap((word) => {
+      const name = reverseNameOf(word)
+      return name ? { name, type: rrType.PTR, isListed: false } : wordQuestions(word.replace(/\.?$/, '.'), types)
+    })
+  }
+  if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
+  return words.flatMap((word) => {
+    const example = /[\\^$(*]/.test(word)
+      ? regexExample(word.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
+      : word
+    return wordQuestions(example, types).flatMap((one) => [
+      one,
+      { ...one, name: `${absent}.${one.name}`, isWritten: false },
+    ])
+  })
+}
+
+function wordQuestions(word: string, types: readonly number[]): readonly DnsQuestion[] {
+  const name = nameIn(word)
+  const isWritten = !name?.endsWith('.arpa.')
+  return name === undefined ? [] : types.map((type) => ({ name, type, isListed: false, isWritten }))
+}
+
+/** A name has a dot or a port, which tells it from a keyword. */
+function nameIn(word: string): string | undefined {
+  const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(word)?.[1]
+  return name === undefined || name.length + absent.length > 250 ? undefined : `${name.toLowerCase()}.`
+}
+
+function reverseNameOf(address: string): string | undefined {
+  const ip = parseIp(address)
+  return ip && parseZones(`${address}/${ip.family === 4 ? 32 : 128}`)?.[0]
 }
 
 function zoneQuestions({ zone, records }: ListedZone): readonly DnsQuestion[] {
@@ -54,7 +140,7 @@ function recordQuestions({ name, type, data }: DnsRecord, zone: string): readonl
     service,
     isListed: false,
   })
-  const reverseName = 'address' in data ? parseZones(`${data.address}/${type === rrType.A ? 32 : 128}`)?.[0] : undefined
+  const reverseName = 'address' in data ? reverseNameOf(data.address) : undefined
   const inNamespace = `${namespace}.svc.${zone}`
   return [
     { name, type, service, isListed: true },

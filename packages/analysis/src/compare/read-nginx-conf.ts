@@ -17,7 +17,7 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
   const error = problems.find(({ severity }) => severity === 'error')
   if (error !== undefined)
     throw new InputError(`cut off, or no nginx.conf: ${printProblem({ ...error, fallback: '' })}`)
-  const nodes = sourceTree(tree).map(withLuaBlocks)
+  const nodes = sourceTree(tree).flatMap(withLuaBlocks)
   if (
     !serversOf(nodes).some(({ children }) =>
       children.some((location) => location.children.some(({ code }) => code?.includes(rewriteCode))),
@@ -31,16 +31,50 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
 
 const rewriteCode = 'lua_ingress.rewrite('
 
-function withLuaBlocks(node: SourceNode): SourceNode {
-  const { name, args, children } = node
+function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
+  const { name, args, children, code } = node
+  if (code !== undefined) return readInlineLua(node, code.replaceAll(/\s/g, ''))
+  // It would hide the target of a snippet's own proxy_pass.
+  if (name === 'set' && args.join(' ') === '$proxy_upstream_name -') return []
   const runs = (file: string): boolean =>
     name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
   if (runs('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${rewriteCode})` }
   if (runs('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
   if (runs('ngx_srv_redirect'))
     return { ...node, name: 'set', args: [args[0] ?? '', `$scheme://${args[2]}:$server_port$slashless_uri`] }
-  if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.map(withLuaBlocks) }
-  return { ...node, children: [...children.map(withLuaBlocks), ...slashlessUri] }
+  if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.flatMap(withLuaBlocks) }
+  return { ...node, children: [...children.flatMap(withLuaBlocks), ...slashlessUri] }
+}
+
+/** Before 1.12 the code stands in the file. It is read without its white space. */
+function readInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
+  const set = (...args: readonly string[]): SourceNode => ({ name: 'set', args, children: [], source: node.source })
+  const [, host, port = ''] = /redirectScheme,"([^"]+)",(?:"(:\d+)",)?request_uri\)$/.exec(code) ?? []
+  if (host !== undefined) return set('$redirect_to', `$scheme://${host}${port}$slashless_uri`)
+  const authPath = /^localres=ngx\.location\.capture\('(\/_external-auth-[^']*)'/.exec(code)?.[1]
+  return authPath === undefined ? { ...node, code } : [set('$auth_path', authPath), { ...node, code: 'kubewire.ask()' }]
+}
+
+/** The value that Lua code of the file gives to a field. */
+export function luaValue(code: string | undefined, field: string): string | undefined {
+  return new RegExp(`[{,.]${field}="?([^",}]*)`).exec(code ?? '')?.[1]
+}
+
+/** The versions whose template can have written the file. */
+export function versionsOf(nodes: readonly SourceNode[]): {
+  readonly name: string
+  readonly since: string
+  readonly until?: string
+} {
+  const has = (holds: (node: SourceNode) => boolean, level = nodes): boolean =>
+    level.some((node) => holds(node) || has(holds, node.children))
+  if (!has(({ code = '' }) => code.includes(`${rewriteCode}{`)))
+    return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
+      ? { name: '1.13 or later', since: '1.13' }
+      : { name: '1.12', since: '1.12', until: '1.13' }
+  if (has(({ name }) => name === 'ajp_temp_path')) return { name: '1.8', since: '1.8', until: '1.9' }
+  const since = has(({ name }) => name === 'http2') ? '1.10' : '1.9'
+  return { name: `${since} to 1.11`, since, until: '1.12' }
 }
 
 const slashlessUri = sourceTree(
@@ -59,7 +93,7 @@ export function isKnownScript({ code = '' }: SourceNode): boolean {
 export function upstreamLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {
     if (!code.includes(rewriteCode)) return undefined
-    const isOn = (name: string): boolean => state.values.get(name) === 'true' || code.includes(` ${name} = true`)
+    const isOn = (name: string): boolean => (luaValue(code, name) ?? state.values.get(name)) === 'true'
     const wish = isOn('force_ssl_redirect') ? 'force' : isOn('ssl_redirect') ? 'tls' : 'off'
     const values = new Map(state.values)
       .set('ssl_redirect', isOn('force_no_ssl_redirect') ? 'off' : wish)

@@ -24,7 +24,9 @@ export function readRules(rules: Dump): ReadonlyMap<IpFamily, ProxySide> {
 type Sides = readonly (readonly [IpFamily, ProxySide])[]
 
 function nftablesSides({ text, fileName }: Dump): Sides {
-  if (!/(?:^|\n)\}$/.test(text.trimEnd())) throw new InputError(`${fileName}: cut off: its last table does not end`)
+  const bare = text.replaceAll(/"[^"\n]*"/g, '')
+  if (bare.split('{').length !== bare.split('}').length || !bare.trimEnd().endsWith('}'))
+    throw new InputError(`${fileName}: cut off: its last table does not end`)
   return ([4, 6] as const).flatMap((family) => {
     const read = parseNftRuleset(text, family)
     const doubt = read?.assumptions.find((one) => !one.startsWith('the other tables'))

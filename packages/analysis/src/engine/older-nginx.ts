@@ -1,16 +1,12 @@
 // Older releases of ingress-nginx accept what the current defaults reject.
-// Source: the changelogs of ingress-nginx 1.9.0 and 1.12.0.
-import { type ConfigMap, snapshotOf } from '@kubewire/kube-model'
-import { type Controller, findController } from '../input/find-controller.ts'
+import type { Controller } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
 import type { KnownPod } from '../input/pod-index.ts'
+import { withSettings } from '../versions/ingress-changes.ts'
+import { changesSince, runningVersions } from '../versions/running-version.ts'
 import type { Scene } from './scene.ts'
 
-/** Each with the minor version of 1.x that changed it. */
-const formerDefaults = [
-  ['allow-snippet-annotations', 'true', 9],
-  ['annotations-risk-level', 'Critical', 12],
-] as const
+const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
 /** By the number of former defaults that apply. */
 const olderOf = oncePer((_: Controller) => new Map<number, Controller>())
@@ -21,22 +17,16 @@ export function withOwnDefaults(
   controller: Controller,
   pods: readonly KnownPod[],
 ): Controller {
-  const [, major, minor] =
-    /ingress-nginx\/controller[\w-]*:v?([01])\.(\d+)/.exec(JSON.stringify(pods[0]?.spec) ?? '') ?? []
-  const defaults = formerDefaults.filter(([, , until]) => major === '0' || Number(minor) < until)
-  if (defaults.length === 0) return controller
-  notes.add(`the controller is ingress-nginx ${major}.${minor}, so its defaults for snippets apply`)
-  const known = olderOf(controller).get(defaults.length)
-  if (known !== undefined) return known
-  const { configMap = 'ingress-nginx/ingress-nginx-controller' } = controller.options
-  const [namespace = '', name = ''] = configMap.split('/')
-  const data = { ...Object.fromEntries(defaults), ...input.snapshot.configMaps.get(name, namespace)?.data }
-  const settings: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
-  const { configMaps } = snapshotOf([...input.snapshot.configMaps, settings])
-  const older = findController(
-    { ...input, snapshot: { ...input.snapshot, configMaps } },
-    { ...controller.options, configMap },
+  const pod = { kind: 'Pod', spec: pods[0]?.spec }
+  const [version] = runningVersions('ingress-nginx', [pod])
+  const defaults = changesSince('ingress-nginx', version, '').filter(({ setting }) =>
+    snippetKeys.includes(setting?.[0] ?? ''),
   )
+  if (version === undefined || defaults.length === 0) return controller
+  notes.add(
+    `the controller is ingress-nginx ${version.number.split('.', 2).join('.')}, so its defaults for snippets apply`,
+  )
+  const older = olderOf(controller).get(defaults.length) ?? withSettings(input, controller, defaults)
   olderOf(controller).set(defaults.length, older)
   return older
 }

@@ -27,6 +27,8 @@ export interface Controller {
   readonly translation: Translation
   /** The options that the translation was made with. */
   readonly options: IngressOptions
+  /** The options of its container, if that is in the input. */
+  readonly args?: IngressOptions | undefined
   /** The Ingresses that it leaves to other controllers. */
   readonly others: readonly Ingress[]
 }
@@ -56,7 +58,9 @@ function readController(input: Input, given: IngressOptions): Controller {
     installed.find(
       ({ controllerClass }) => given.ingressClass === undefined || (named !== undefined && controllerClass === named),
     )
-  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...own, ...definedOptions(given) }
+  // Requests are addressed to the controller's Service, whatever ports its container listens on.
+  const { httpPort: _http, httpsPort: _https, ...ownFlags } = own ?? {}
+  const flags = { ...(named === undefined ? {} : { controllerClass: named }), ...ownFlags, ...definedOptions(given) }
   const { ingressClasses } =
     input.isCluster && input.partial?.['IngressClass'] === undefined
       ? input.snapshot
@@ -75,7 +79,7 @@ function readController(input: Input, given: IngressOptions): Controller {
   const others = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, options, others }
+  return { snapshot, translation, options, others, args: own }
 }
 
 /** The controller of `findController`, and unless a class is given, one for each other class that looks like its kind. */
@@ -116,6 +120,12 @@ export function controllerConfigMaps({ configMaps }: ClusterSnapshot): readonly 
   })
 }
 
+/** The ConfigMap that `NAMESPACE/NAME` names. */
+export function configMapNamed({ configMaps }: ClusterSnapshot, key = ''): ConfigMap | undefined {
+  const [namespace, name = ''] = key.split('/')
+  return configMaps.get(name, namespace)
+}
+
 function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): string | undefined {
   const keys = controllerConfigMaps(snapshot).map(keyOf)
   return (
@@ -128,12 +138,6 @@ function argumentsOf(object: KubeObject): readonly IngressOptions[] {
     const words = [command, args].flat().map(String)
     if (!words.some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word))) return []
     const namespace = object.metadata?.namespace || 'default'
-    // Requests are addressed to the controller's Service, whatever ports its container listens on.
-    const {
-      httpPort: _http,
-      httpsPort: _https,
-      ...options
-    } = controllerOptionsOfArgs(words.map((word) => word.replaceAll('$(POD_NAMESPACE)', namespace)))
-    return [options]
+    return controllerOptionsOfArgs(words.map((word) => word.replaceAll('$(POD_NAMESPACE)', namespace)))
   })
 }

@@ -1,29 +1,58 @@
-// Small files in the shape of ingress-nginx's nginx.conf, written for these tests.
+// Small files written for these tests, in the layout that ingress-nginx 1.8.5, 1.11.8 and 1.14.5 print: tabs before a
+// directive, spaces that align its value, and before 1.12 inline Lua with a field on each line. `minor` is 8, 11 or 14.
+
+const aligned = (list: string, prefix = ''): string =>
+  list
+    .split(/,\s+/)
+    .map((line) => `${prefix}${line.replace(/^\S+/, (name) => name.padEnd(32))};\n`)
+    .join('')
+const block = (head: string, body: string): string => `${head} {\n${body.replaceAll(/^/gm, '\t')}\n}\n`
+
+const ciphers = ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305'].map(
+  (one) => `ECDHE-ECDSA-${one}:ECDHE-RSA-${one}`,
+)
+const inHttp =
+  aligned(`keepalive_timeout 75s, keepalive_requests 1000, client_header_buffer_size 1k, client_header_timeout 60s,
+  large_client_header_buffers 4 8k, client_body_buffer_size 8k, client_body_timeout 60s, underscores_in_headers off,
+  ignore_invalid_headers on, limit_req_status 503, limit_conn_status 503, server_tokens off, port_in_redirect off,
+  ssl_protocols TLSv1.2 TLSv1.3, ssl_session_cache shared:SSL:10m, ssl_session_timeout 10m, ssl_session_tickets off,
+  ssl_buffer_size 4k, ssl_ciphers '${ciphers.join(':')}:DHE-RSA-AES128-GCM-SHA256', ssl_prefer_server_ciphers on, ssl_ecdh_curve auto`)
+const headers = `Host $best_http_host, Upgrade $http_upgrade, Connection $connection_upgrade, X-Request-ID $req_id,
+  X-Real-IP $remote_addr, X-Forwarded-For $remote_addr, X-Forwarded-Host $best_http_host, X-Forwarded-Port $pass_port,
+  X-Forwarded-Proto $pass_access_scheme, X-Forwarded-Scheme $pass_access_scheme, X-Scheme $pass_access_scheme,
+  X-Original-Forwarded-For $http_x_forwarded_for, Proxy ""`
+const proxying = `connect_timeout 5s, send_timeout 60s, read_timeout 60s, buffering off, buffer_size 4k, buffers 4 4k,
+  max_temp_file_size 1024m, request_buffering on, http_version 1.1, cookie_domain off, cookie_path off,
+  next_upstream error timeout, next_upstream_timeout 0, next_upstream_tries 3, redirect off`
 
 /** A location that leads to a backend, such as `shop-tea-80`. `more` are further directives. */
-export function upstreamLocation(match: string, backend: string, more = ''): string {
-  const flags = ['force_ssl_redirect', 'force_no_ssl_redirect', 'preserve_trailing_slash', 'use_port_in_redirects']
-  return `location ${match} {
-    ${flags.map((name) => `set $${name} "false";`).join('\n')}
-    set $ssl_redirect "true";
-    rewrite_by_lua_file /etc/nginx/lua/nginx/ngx_rewrite.lua;
-    set $proxy_upstream_name "${backend}";
-    set $pass_access_scheme $scheme;
-    set $best_http_host $http_host;
-    proxy_set_header Host $best_http_host;
-    ${more}
-    proxy_pass http://upstream_balancer;
-  }\n`
+export function upstreamLocation(match: string, backend: string, more = '', minor = 14): string {
+  const flags = ['force_ssl_redirect', 'ssl_redirect', 'force_no_ssl_redirect', 'preserve_trailing_slash']
+  const isOn = (name: string): boolean => name === 'ssl_redirect' && backend !== 'upstream-default-backend'
+  const fields = `${flags.map((name) => `\t${name} = ${isOn(name)},\n`).join('')}\tglobal_throttle = { namespace = "", limit = 0 },\n`
+  const lines = [
+    minor < 12
+      ? block('rewrite_by_lua_block', `lua_ingress.rewrite({\n${fields}})\nbalancer.rewrite()`)
+      : `${flags.map((name) => `set $${name} "${isOn(name)}";\n`).join('')}rewrite_by_lua_file /etc/nginx/lua/nginx/ngx_rewrite.lua;`,
+    aligned(`$proxy_upstream_name "${backend}", $pass_access_scheme $scheme, $best_http_host $http_host`, 'set '),
+    aligned('client_max_body_size 1m') + aligned(proxying, 'proxy_'),
+    aligned(minor < 13 ? headers : `${headers}, X-Original-Forwarded-Host $http_x_forwarded_host`, 'proxy_set_header '),
+  ]
+  return block(`location ${match}`, [...lines, more, 'proxy_pass http://upstream_balancer;'].join('\n'))
 }
 
 /** A server block. */
-export function upstreamServer(name: string, body: string): string {
-  const isDefault = name === '_' ? ' default_server' : ''
-  return `server {\nserver_name "${name}";\nlisten 80${isDefault};\nlisten 443${isDefault} ssl;\n${body}}\n`
+export function upstreamServer(name: string, body: string, minor = 14): string {
+  const options = name === '_' ? 'default_server reuseport backlog=4096' : ''
+  const listen = (port: number, last: string): string =>
+    ['', '[::]:'].map((ip) => `listen ${ip}${port} ${options} ${last};\n`).join('')
+  const secure = minor < 10 ? listen(443, 'ssl http2 ') : `${listen(443, 'ssl')}http2 on;\n`
+  return block('server', `server_name "${name}" ;\n${listen(80, '')}${secure}set $proxy_upstream_name "-";\n${body}`)
 }
 
 /** A whole file with these servers after the default one. */
-export function upstreamConfig(servers: string): string {
-  const fallback = upstreamLocation('"/"', 'upstream-default-backend', 'set $ssl_redirect "false";')
-  return `events {}\nhttp {\nupstream upstream_balancer { server 0.0.0.1; }\n${upstreamServer('_', fallback)}${servers}}\n`
+export function upstreamConfig(servers: string, minor = 14): string {
+  const fallback = upstreamServer('_', upstreamLocation('/', 'upstream-default-backend', '', minor), minor)
+  const ajp = minor < 9 ? aligned('ajp_temp_path /tmp/nginx/ajp-temp') : ''
+  return `events {}\n${block('http', `${inHttp}${ajp}upstream upstream_balancer { server 0.0.0.1; }\n${fallback}${servers}`)}`
 }

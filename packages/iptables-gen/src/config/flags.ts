@@ -90,6 +90,7 @@ const ownFlags = {
     default: '',
     help: "Run in this mode, 'iptables' or 'nftables', whatever --config says, so that some nodes can leave the mode of a shared ConfigMap. kube-proxy does not have this flag.",
   },
+  'proxy-port-range': { kind: 'string', default: '', help: 'Ignored, as by kube-proxy before 1.31.', isHidden: true },
   v: { kind: 'int', default: 0, help: 'number for the log level verbosity', shorthand: 'v' },
   version: { kind: 'bool', default: false, help: 'print version information and quit' },
   vmodule: {

@@ -135,7 +135,9 @@ describe('what the admission webhook warns about', () => {
   })
 
   it('an odd path where it is not refused', () => {
-    expect(warnings(ingress({ path: '/[a-z]' }), [lenient]).join()).toMatch(/cannot be used with pathType Prefix/)
+    expect(warnings(ingress({ path: '/[a-z]' }), [lenient]).join()).toMatch(
+      /pathType Prefix \(strict-validate-path-type/,
+    )
   })
 
   it('a path that an expression of another Ingress changes', () => {

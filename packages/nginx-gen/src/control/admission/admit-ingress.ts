@@ -138,16 +138,20 @@ const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
   ({ ingress, settings }) => {
     if (settings['allow-snippet-annotations']) return undefined
     const name = annotationNames(ingress).find((one) => one.endsWith('-snippet'))
-    return name && `${name} annotation cannot be used. Snippet directives are disabled by the Ingress administrator`
+    return (
+      name &&
+      `${name} annotation cannot be used. Snippet directives are disabled by the Ingress administrator (allow-snippet-annotations in the ConfigMap)`
+    )
   },
 ]
 
-function wrongPath(ingress: Ingress): string | undefined {
+/** What `strict-validate-path-type` has against an Ingress. */
+export function wrongPath(ingress: Ingress): string | undefined {
   for (const rule of ingress.spec?.rules ?? []) {
     for (const { path = '/', pathType } of rule.http?.paths ?? []) {
       const isStrict = pathType === 'Exact' || pathType === 'Prefix'
       if (isStrict && !/^\/[A-Za-z0-9._\-/]*$/.test(path)) {
-        return `ingress contains invalid paths: path ${quoteFound(path)} cannot be used with pathType ${pathType}`
+        return `ingress contains invalid paths: path ${quoteFound(path)} cannot be used with pathType ${pathType} (strict-validate-path-type in the ConfigMap)`
       }
     }
   }

@@ -57,6 +57,7 @@ describe('auth-type: basic', () => {
 
   it('another namespace is fine where the administrator allows it', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'other/file' }
+    expect(shop({ objects, annotations }).translation.problems[0]?.message).toContain('allow-cross-namespace-resources')
     const built = shop({ objects, annotations, configMap: { 'allow-cross-namespace-resources': 'true' } })
     expect(built.translation.value.files[0]?.content).toBe('eve:z')
   })

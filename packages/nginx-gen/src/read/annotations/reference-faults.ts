@@ -12,5 +12,6 @@ export function missingObject(
 
 /** The object is in another namespace than the Ingress. */
 export function foreignObject(kind: string, written: string): AnnotationFault {
-  return { message: `${kind} ${written} is in another namespace`, needsSetting: 'allow-cross-namespace-resources' }
+  const needsSetting = 'allow-cross-namespace-resources'
+  return { message: `${kind} ${written} is in another namespace (${needsSetting} in the ConfigMap)`, needsSetting }
 }

@@ -1,0 +1,41 @@
+// The audit of the running versions: what has changed since, as far as it matters for the input.
+
+import { corefileOf, mountedFiles } from '../input/cluster-dns.ts'
+import { findController } from '../input/find-controller.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
+import type { Input } from '../input/input.ts'
+import { markdownList } from '../report/escape.ts'
+import { ingressChanges } from '../versions/ingress-changes.ts'
+import { adviceOf, changesSince, printAdvice, printVersion, runningVersions } from '../versions/running-version.ts'
+import type { AuditEntry } from './audit-entry.ts'
+import { proxyConfigurationsOf } from './audit-ipvs.ts'
+
+/** A section of the report, and the same as entries. */
+export interface VersionAudit {
+  readonly markdown: string
+  readonly entries: readonly AuditEntry[]
+}
+
+/** One for each program in the input. `given` is that of ingress-nginx. */
+export function auditVersions(input: Input, options: IngressOptions, given: string): readonly VersionAudit[] {
+  const configurations = {
+    CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
+    'kube-proxy': proxyConfigurationsOf(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
+  }
+  return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
+    const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? given : '')
+    const isInUse = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
+    if (version === undefined)
+      return isInUse ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []
+    const advice =
+      program === 'ingress-nginx'
+        ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))
+        : changesSince(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
+    const lines = advice.map(printAdvice)
+    const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const
+    return {
+      markdown: markdownList(`## Changes since ${program} ${version.number}`, lines),
+      entries: lines.map((detail) => ({ ...entry, value: `${program} ${version.number}`, detail, elsewhere: '' })),
+    }
+  })
+}

@@ -1,0 +1,77 @@
+// What `ingress compare` checks beside the hosts: TCP and UDP ports, maps, and the settings in the Lua of older versions.
+
+import type { Model, SourceNode } from '@kubewire/nginx-gen'
+import { httpLevel, inForce } from '@kubewire/nginx-gen/internal'
+import type { Controller } from '../input/find-controller.ts'
+import { type DirectiveDifference, differingDirectives, directivesAt, printNode } from './directives.ts'
+import { luaValue } from './read-nginx-conf.ts'
+
+type Config = readonly SourceNode[]
+
+const luaKeys = ['use-forwarded-headers', 'http-redirect-code', 'hsts'] as const
+const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as const
+
+/** Since 1.12 these settings are in another file. */
+export function luaDifferences(running: Config, { translation, options }: Controller): readonly DirectiveDifference[] {
+  const { settings } = translation.value
+  const code = inForce([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
+  if (!code.includes('set_config(')) return []
+  const found = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
+    name,
+    running: luaValue(code, name.replaceAll('-', '_')) ?? '',
+    kubewire: String(settings[name]),
+  }))
+  return [
+    ...found,
+    { name: 'plugins', running: /plugins\.init\(\{(.*?)\}/.exec(code)?.[1] || 'none', kubewire: 'none' },
+    {
+      name: '--enable-metrics',
+      running: String(code.includes('"monitor"')),
+      kubewire: String(options.metrics ?? false),
+    },
+  ].filter((one) => one.running !== one.kubewire)
+}
+
+/** The blocked user agents and referers, and the variables that both sides define. */
+export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
+  const mapsOf = (config: Config): Config => ['map', 'geo'].flatMap((name) => inForce([httpLevel(config)], name))
+  const shared = (config: Config, other: Config): ReadonlyMap<string, string> => {
+    const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
+    // Each side computes these in its own way.
+    for (const name of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
+      names.delete(name)
+    const maps = mapsOf(config).filter(({ args }) => names.has(args.at(-1)))
+    return new Map(maps.map(({ args, children }) => [`map ${args.at(-1)}`, children.map(printNode).sort().join('; ')]))
+  }
+  return differingDirectives(shared(running, ours), shared(ours, running))
+}
+
+/** One for each port whose Service or directives differ. Our listeners for passthrough and Gateways take no part. */
+export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
+  const backends = new Map(
+    stream.map(({ protocol, port, service, servicePort }) => [
+      `${protocol} port ${port}`,
+      `${protocol.toLowerCase()}-${service.namespace}-${service.name}-${servicePort}`,
+    ]),
+  )
+  const theirs = streamPorts(running, new Map())
+  const mine = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || theirs.has(port))
+  return differingDirectives(theirs, new Map(mine))
+}
+
+function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const ports = new Map<string, string>()
+  for (const { children } of inForce([inForce([config], 'stream')[0]?.children ?? []], 'server')) {
+    const [listen, pass, lua] = ['listen', 'proxy_pass', 'preread_by_lua_block'].map(
+      (name) => inForce([children], name)[0],
+    )
+    if (listen === undefined || pass === undefined) continue
+    const port = `${listen.args.includes('udp') ? 'UDP' : 'TCP'} port ${listen.args[0]?.split(':').at(-1)}`
+    const backend = backends.get(port) ?? luaValue(lua?.code, 'proxy_upstream_name') ?? pass.args[0]
+    const directives = [...directivesAt([children])].filter(
+      ([name]) => !['limit_conn', 'proxy_half_close'].includes(name),
+    )
+    ports.set(port, [backend, ...directives.map((entry) => entry.join(' ')).sort()].join(', '))
+  }
+  return ports
+}

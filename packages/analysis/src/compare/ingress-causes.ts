@@ -1,0 +1,149 @@
+// Why the two sides of `ingress compare` differ, and what to do about it.
+
+import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
+import { askIngresses, claimsOf } from '@kubewire/nginx-gen/internal'
+import { notServed } from '../diff/answers/answer.ts'
+import type { JudgedRequest } from '../diff/judgement/judge-requests.ts'
+import { printRequest } from '../diff/judgement/witness.ts'
+import { isListed, outsideAddress, printClient } from '../engine/client.ts'
+import type { Controller } from '../input/find-controller.ts'
+import type { Input } from '../input/input.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
+import { type Compared, knownAs, type Witness } from './comparison.ts'
+import type { ConfigWay } from './config-ways.ts'
+import type { DirectiveDifference } from './directives.ts'
+
+/** Our side, and the changes since the running version with the Ingresses that they affect. */
+export interface Circumstances extends Controller {
+  readonly input: Input
+  readonly changes: ReadonlyMap<VersionChange, readonly string[]>
+}
+
+const stricter = 'docs/compat/ingress-nginx.md#stricter'
+const improvements = 'docs/compat/ingress-nginx.md#improvements'
+
+/** @param owner - the Ingress that serves the request today, if nginx.conf names it */
+export function requestVerdict(judged: JudgedRequest, owner: ObjectRef | undefined, known: Circumstances): Compared {
+  const { hostname, request, client, old, now, finding } = judged
+  const { value: model, problems } = known.translation
+  const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
+  const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
+  const [running, kubewire] = old.text === now.text ? [finding.before, finding.after] : [old.text, now.text]
+  const witness = { subject: hostname, question, running, kubewire }
+  const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
+  const { decision } = askIngresses(model, { ...request, port, clientAddress: client.address }, problems)
+  const [problem = rejectionOf(hostname, owner, known)] =
+    decision.kind === 'denied' && decision.by === 'problem' ? decision.problems : []
+  if (problem !== undefined) return refusalVerdict(problem, witness, known)
+  if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
+    return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
+  if (isCanary(owner, known) || (old.text === notServed.text && decision.targets[0]?.backend.canary !== undefined))
+    return {
+      verdict: 'different',
+      cause: 'a canary shares its Service with another Ingress',
+      intended: improvements,
+      witness,
+    }
+  if (model.wwwRedirects.some(({ from }) => from === hostname) && old.text === now.text.replace(/:\d+/, ''))
+    return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
+  return { verdict: 'different', cause: causeOf(judged), witness }
+}
+
+function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Controller): boolean {
+  const annotations = owner && snapshot.ingresses.get(owner.name, owner.namespace)?.metadata?.annotations
+  return annotations?.[`${translation.value.options.annotationsPrefix}/canary`] === 'true'
+}
+
+/** The documented improvements that show in a directive: a canary's settings, lost error pages and a repeated header. */
+function isImprovement(name: string, { owner, way, directives }: ConfigWay, known: Controller): boolean {
+  if (name.startsWith('error_page')) return Boolean(way.answer.details?.['sign-in page']) && !directives().has(name)
+  const isGlobalHeader = known.translation.value.global.requestHeaders.some(
+    ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
+  )
+  return isCanary(owner, known) || (isGlobalHeader && directives().get(name)?.includes('; ') === true)
+}
+
+function rejectionOf(
+  host: string,
+  owner: ObjectRef | undefined,
+  { translation, snapshot }: Controller,
+): Problem | undefined {
+  const serves = (ref: ObjectRef): boolean =>
+    owner === undefined
+      ? claimsOf(snapshot.ingresses.get(ref.name, ref.namespace) ?? {}).some(({ name }) => name === host)
+      : printRef(ref) === printRef(owner)
+  const rejected = translation.refused.filter(serves).map(printRef)
+  return translation.problems.find(
+    ({ severity, object }) => severity === 'error' && rejected.includes(printRef(object)),
+  )
+}
+
+function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Circumstances): Compared {
+  const ingress = printRef(problem.object)
+  const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
+  if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
+    return { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness }
+  // The webhook's setting brings no host back.
+  const lifting = [...changes.keys()].filter(
+    (one) => changes.get(one)?.includes(ingress) && one.setting?.[0] !== 'strict-validate-path-type',
+  )
+  const cause =
+    lifting.length > 0
+      ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(lifting) }
+      : { cause: 'ingress-ts refuses where a setting is invalid', intended: stricter, fix: 'correct the Ingress' }
+  return { verdict: 'different', ...cause, witness }
+}
+
+function causeOf({ old, now, finding: { section, protection, isDetail } }: JudgedRequest): string {
+  if (protection !== undefined)
+    return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
+  if (old.outcome !== now.outcome)
+    return `only ${old.outcome === 'in' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
+  if (old.outcome === 'out') return 'another redirect or refusal'
+  if (isDetail) return 'another setting'
+  return old.text.split(' as ')[0] === now.text.split(' as ')[0] ? 'another rewrite' : 'another backend'
+}
+
+const keyOfDirective = new Map([
+  ['client_max_body_size', 'proxy-body-size'],
+  ['listen', 'use-proxy-protocol, --http-port and --https-port'],
+  ['real_ip_header', 'use-forwarded-headers and use-proxy-protocol'],
+  ['set_real_ip_from', 'proxy-real-ip-cidr'],
+  ['limit_req', 'limit-rps and limit-rpm'],
+])
+
+/** The verdict on a directive or setting that differs. */
+export function directiveVerdict(
+  { name, ...values }: DirectiveDifference,
+  asked: Pick<Witness, 'subject' | 'question'>,
+  known: Circumstances,
+  theirs?: ConfigWay,
+): Compared {
+  const witness = { ...asked, ...values }
+  if (theirs && isImprovement(name, theirs, known))
+    return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
+  const key = keyOfDirective.get(name) ?? [name.replaceAll('_', '-')].find((one) => Object.hasOwn(settings, one))
+  return {
+    verdict: 'different',
+    cause: `${name} differs`,
+    ...(key && { fix: `check ${key}` }),
+    ...knownAs([...known.changes.keys()].filter(({ shows }) => shows?.test(name))),
+    witness,
+  }
+}
+
+/** nginx.conf has no endpoints, so the objects show this. */
+export function canaryVerdicts(model: Model): readonly Compared[] {
+  const backends = backendsByName(model)
+  return model.servers.flatMap(({ host, locations }) =>
+    locations.flatMap(({ route, denied }): Compared | [] => {
+      const stable = backends.get(route.backend)
+      const canary = backends.get(stable?.alternatives[0] ?? '')
+      if (denied !== undefined || stable?.endpoints.length !== 0 || !canary?.endpoints.length) return []
+      const question = `a request for the canary of ${host}${route.path}`
+      const witness = { subject: host, question, running: 'answers 503', kubewire: `goes to ${canary.name}` }
+      return { verdict: 'different', cause: 'only the canary has endpoints', intended: improvements, witness }
+    }),
+  )
+}

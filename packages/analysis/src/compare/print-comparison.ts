@@ -1,0 +1,69 @@
+// A comparison as text, Markdown or JSON.
+
+import { escapeLine, groupBy } from '@kubewire/kube-model'
+import { markdownList, markdownRow, printJson } from '../report/escape.ts'
+import { printAdvice } from '../versions/running-version.ts'
+import type { CauseGroup, Comparison, Witness } from './comparison.ts'
+
+const titles = { different: 'Different', notCompared: 'Not compared' } as const
+
+/** JSON has every question. Text and Markdown have one for each host or Service under each cause, unless `isVerbose`. */
+export function printComparison(result: Comparison, format: 'text' | 'markdown' | 'json', isVerbose = false): string {
+  if (format === 'json') return printJson(result)
+  const { counts, unit, limits, read, changes } = result
+  const total = counts.same + counts.different + counts.notCompared
+  const head = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared`
+  const [printGroup, printList] = format === 'text' ? [groupText, listText] : [groupMarkdown, markdownList]
+  const groups = (['different', 'notCompared'] as const).flatMap((key) =>
+    result[key].map((group) => {
+      const firsts = [...groupBy(group.witnesses, ({ subject, question }) => subject ?? question).values()].flatMap(
+        (some) => some.slice(0, 1),
+      )
+      const title = `${titles[key]}: ${group.cause} (${firsts.length} affected)`
+      return printGroup(title, isVerbose ? group : { ...group, witnesses: merged(firsts) })
+    }),
+  )
+  return [
+    printList(head, read).trimStart(),
+    printList("Settings that keep today's behaviour:", changes.filter(({ setting }) => setting).map(printAdvice)),
+    ...groups,
+    printList('Other changes since the running version:', changes.filter(({ setting }) => !setting).map(printAdvice)),
+    printList('This comparison cannot show:', limits),
+  ].join('')
+}
+
+/** Those with the same two answers share one example. */
+function merged(witnesses: readonly Witness[]): readonly Witness[] {
+  return [...groupBy(witnesses, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
+    ([first, ...others]) => {
+      const names = others.map(({ subject, question }) => subject ?? question).join(', ')
+      return first === undefined ? [] : { ...first, question: first.question + (names && `; likewise ${names}`) }
+    },
+  )
+}
+
+function listText(title: string, lines: readonly string[]): string {
+  return lines.length === 0 ? '' : `\n${escapeLine(title)}\n${lines.map((line) => `  ${escapeLine(line)}\n`).join('')}`
+}
+
+function remarksOn({ known, fix }: CauseGroup): readonly string[] {
+  return [...(known ? [`known difference between versions: ${known}`] : []), ...(fix ? [`fix: ${fix}`] : [])]
+}
+
+function groupText(title: string, group: CauseGroup): string {
+  const lines = group.witnesses.flatMap(({ question, running, kubewire }) => [
+    question,
+    `  running:  ${running}`,
+    `  kubewire: ${kubewire}`,
+  ])
+  return listText(title, [...(group.intended ? [`intended: ${group.intended}`] : []), ...remarksOn(group), ...lines])
+}
+
+function groupMarkdown(title: string, group: CauseGroup): string {
+  const rows = group.witnesses.map(
+    ({ question, running, kubewire }) => `${markdownRow([question, running, kubewire])}\n`,
+  )
+  const link = group.intended ? `This is [intended](${group.intended}).\n\n` : ''
+  const paragraphs = [title, ...remarksOn(group)].map((text) => `${markdownRow([text]).slice(2, -2)}\n\n`)
+  return `\n### ${paragraphs.join('')}${link}| question | running | Kubewire |\n| --- | --- | --- |\n${rows.join('')}`
+}

@@ -1,0 +1,63 @@
+// Which changes of ingress-nginx matter for some objects. A setting that accepts more is tried, not guessed at.
+
+import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
+import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
+import { wrongPath } from '@kubewire/nginx-gen/internal'
+import { type Controller, configMapNamed, findController } from '../input/find-controller.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
+import type { Input } from '../input/input.ts'
+import { changesSince, type RunningVersion } from './running-version.ts'
+import type { VersionChange } from './version-changes.ts'
+
+/** Each change with the Ingresses that need its setting. A key or flag that is set, to any value, is left alone. */
+export function ingressChanges(
+  input: Input,
+  controller: Controller,
+  version: RunningVersion,
+): ReadonlyMap<VersionChange, readonly string[]> {
+  const { snapshot, options, translation } = controller
+  const data = configMapNamed(snapshot, options.configMap)?.data ?? {}
+  const own = [...translation.accepted, ...translation.refused]
+  const ingresses = new Map(own.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]))
+  const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
+    .flatMap(Object.entries)
+    .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
+  const isSet = (change: VersionChange): boolean =>
+    Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
+  const open = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
+  const tried = open.filter(({ setting, shows }) => setting && !shows)
+  const hasFaults = translation.problems.some(({ effect }) => effect !== undefined)
+  const faultsWith = (some: readonly VersionChange[]): readonly Problem[] =>
+    hasFaults ? withSettings(input, controller, some).translation.problems : []
+  const keyOf = ({ object, path, code, effect, needsSetting }: Problem): string =>
+    [printRef(object), path, code, effect, needsSetting].join()
+  const remaining = new Set(faultsWith(tried).map(keyOf))
+  const needing = (change: VersionChange): readonly string[] => {
+    if (change.setting?.[0] === 'strict-validate-path-type')
+      return [...ingresses].flatMap(([name, ingress]) => (wrongPath(ingress) ? name : []))
+    const added = faultsWith(tried.filter((one) => one !== change)).filter(
+      (one) => one.effect && !remaining.has(keyOf(one)),
+    )
+    return [...new Set(added.map(({ object }) => printRef(object)))]
+  }
+  const found = open.map((change) => [change, tried.includes(change) ? needing(change) : []] as const)
+  return new Map(found.filter(([change, objects]) => !tried.includes(change) || objects.length > 0))
+}
+
+/** The controller with the settings of these changes as its defaults. */
+export function withSettings(input: Input, { options }: Controller, changes: readonly VersionChange[]): Controller {
+  const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
+  const [namespace = '', name = ''] = configMap.split('/')
+  const keys = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))
+  const data = { ...Object.fromEntries(keys), ...configMapNamed(input.snapshot, configMap)?.data }
+  const settings: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
+  const { configMaps } = snapshotOf([...input.snapshot.configMaps, settings])
+  return findController(
+    { ...input, snapshot: { ...input.snapshot, configMaps } },
+    { ...flagsOf(changes), ...options, configMap },
+  )
+}
+
+function flagsOf(changes: readonly VersionChange[]): IngressOptions {
+  return controllerOptionsOfArgs(changes.map(({ setting = [] }) => setting.join('=')))
+}
