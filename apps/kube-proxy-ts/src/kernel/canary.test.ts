@@ -50,3 +50,11 @@ it.each([true, false])(
     expect([onFlush.mock.calls.length, kernel.tables.size]).toEqual([0, 3])
   },
 )
+
+it('resyncs once a period while the chains never appear', async () => {
+  const { kernel, clock, onFlush } = await start()
+  kernel.tables.has = () => false
+  onFlush.mockImplementation(() => clock.sleep(1000))
+  await clock.advance(70_000)
+  expect(onFlush).toHaveBeenCalledTimes(2)
+})

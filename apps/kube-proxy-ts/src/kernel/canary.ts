@@ -29,7 +29,9 @@ export async function watchCanary(options: CanaryOptions): Promise<void> {
       await clock.sleep(periodMs, signal)
       continue
     }
-    while (!signal.aborted && !(await isGone(options, 'mangle'))) await clock.sleep(periodMs, signal)
+    // Waits first: an iptables that always exits with 1 seems to have the chain, and then to have lost it.
+    do await clock.sleep(periodMs, signal)
+    while (!signal.aborted && !(await isGone(options, 'mangle')))
     if (signal.aborted) return
     await waitForFlush(options)
     await options.onFlush()
