@@ -61,6 +61,8 @@ it.each([
   ['masquerade-all', 'masqueradeAll', generateRules],
   ['coreFile', 'corefile', createResolver],
   ['previos', 'previous', createResolver],
+  ['ingressClassName', 'ingressClass', generateNginx],
+  ['configMapName', 'configMap', generateNginx],
   ['nginxversion', 'nginxVersion', generateNginx],
 ])('warns of %s, but not of a name that is the caller’s own', (name, meant, call) => {
   expect(call([], { [name]: 'a', colour: 'red' }).problems).toMatchObject([

@@ -23,7 +23,9 @@ function copyOf(value: unknown): unknown {
 export function misspeltOptions(options: object, known: readonly string[], code: string): readonly Problem[] {
   const folded = known.map(foldName)
   return Object.keys(definedOptions(options)).flatMap((name): Problem | [] => {
-    const nearest = known.includes(name) ? undefined : nearestWord(foldName(name), folded, name.length > 5 ? 2 : 1)
+    if (known.includes(name)) return []
+    const given = foldName(name)
+    const nearest = nearestWord(given, folded, name.length > 5 ? 2 : 1) ?? folded.find((one) => given === `${one}name`)
     if (nearest === undefined) return []
     const message = `unknown option, did you mean ${known[folded.indexOf(nearest)]}?`
     return {

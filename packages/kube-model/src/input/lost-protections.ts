@@ -26,6 +26,8 @@ export function lostProtections(decoded: Decoded, home: readonly string[], keys:
   for (const { steps, value } of open) {
     // A mapping may have become lines of text, or a list of names and values.
     const words = [String(steps.at(-1)), ...(typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : [])]
+    // `helm --set` splits a key at each dot that is not escaped.
+    if (steps.length > home.length + 1) words.push(steps.slice(home.length).join('.'))
     const key = words
       .map((word) => nearestWord(word.trim(), keys, word.length > 12 ? 2 : 0))
       .find((one) => one !== undefined && !inPlace[one])

@@ -53,6 +53,14 @@ describe('an Ingress that cannot be used', () => {
   const misplaced = { [`${prefix}/whitelist-source-range`]: '198.51.100.0/24' }
 
   it.each([
+    ['whitelist-source-range', hostClosed],
+    ['proxy-body-size', untouched],
+  ])('with the key of %s split at its dots gives %s', (name, statuses) => {
+    const annotations = { nginx: { ingress: { kubernetes: { [`io/${name}`]: '1' } } } }
+    expect(generate(withMetadata({ annotations })).statuses).toBe(statuses)
+  })
+
+  it.each([
     ['an unquoted annotation', admin(unquoted), pathDenied],
     ['a list as an annotation', admin({ 'whitelist-source-range': ['10.0.0.0/8'] }), pathDenied],
     ['an allow list that is undefined', admin({ 'whitelist-source-range': undefined }), pathDenied],
