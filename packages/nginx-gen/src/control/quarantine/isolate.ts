@@ -105,7 +105,8 @@ function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolea
   )
 }
 
-function isNamed(ingress: Ingress, rejection: Rejection): boolean {
+/** Whether the rejection points at something that this Ingress has written. */
+export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
   if (holdsStatement(ingress, rejection)) return true
   const variable = unknownVariableOf(rejection)
   if (variable !== undefined)

@@ -1,5 +1,5 @@
 // `nginx -t` also fails when the machine does, and its message cannot tell the two apart: a snippet can cause any message.
-// So a search only names suspects, and each must be rejected again between two tests that pass.
+// So a search only names suspects, and each must be rejected between two tests that pass.
 
 import type { Rejection } from './isolate.ts'
 

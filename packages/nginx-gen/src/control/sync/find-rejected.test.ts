@@ -103,14 +103,30 @@ it.each(['during', 'after'])(
   },
 )
 
-it('needs five small tests for a new Ingress among accepted ones', async () => {
+it('needs three small tests for a new Ingress among accepted ones', async () => {
   const texts = []
   const cluster = changed(
     ['b', 'c', 'd'].map((name) => site(name, { 'upstream-vhost': name, 'ssl-ciphers': 'HIGH' })),
     [slow('a')],
   )
   await search(cluster, (candidate) => texts.push(candidate.text) && rejectionOf(candidate))
-  expect(texts.map((text) => text.includes('b.example.org'))).toEqual(Array(5).fill(false))
+  expect(texts.map((text) => text.includes('b.example.org'))).toEqual(Array(3).fill(false))
+})
+
+it('does not blame a new Ingress for a failure that begins with its test', async () => {
+  let count = 0
+  const test = () => (++count > 1 ? { message: 'no disk' } : undefined)
+  expect(await search(changed([site('b')], [site('a')]), test)).toEqual([])
+})
+
+it.each([
+  ['once if nginx names their text', 'invalid value "13"', 1],
+  ['twice if the machine may have failed', 'out of memory', 2],
+])('tests each of several new Ingresses alone %s', async (_, message, times) => {
+  let rejections = 0
+  const test = (candidate) => rejectionOf(candidate) && ++rejections && { message }
+  expect(await search(changed([], [slow('a'), slow('b')]), test)).toHaveLength(2)
+  expect(rejections).toBe(1 + 2 * times)
 })
 
 it('fails if nginx rejects even a configuration without settings', async () => {

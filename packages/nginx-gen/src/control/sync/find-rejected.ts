@@ -3,7 +3,7 @@
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import { isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import { isNamed, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
 import {
   isVitalSetting,
   keysByDependency,
@@ -98,7 +98,8 @@ class Search {
       return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
     }
     const fresh = this.#all.filter((one) => !this.#served.has(one))
-    const invalid = await this.#findInvalid(fresh)
+    const [only] = fresh.length === 1 ? fresh : []
+    const invalid = await (only === undefined ? this.#findInvalid(fresh) : this.#judgeAlone(only))
     if (invalid.length > 0) return invalid
     const outage = await this.#running?.test()
     if (outage !== undefined) {
@@ -182,15 +183,30 @@ class Search {
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   }
 
+  /** One new Ingress needs no search, and the test of the sample that has just passed begins its proof. */
+  async #judgeAlone(ingress: Ingress): Promise<readonly Verdict[]> {
+    const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
+    if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
+    return this.#verdictsOn([ingress], rejection.message, ingress, [])
+  }
+
   async #findInvalid(ingresses: readonly Ingress[], running?: Check): Promise<readonly Verdict[]> {
-    const found = await isolateInvalid(ingresses, (part) => this.#test({ ingresses: part }), this.#parallel)
+    // A new Ingress that the search has seen rejected alone, and for its own text, need not fail again.
+    const evident = new Map<Ingress, Rejection>()
+    const test = async (part: readonly Ingress[]): Promise<Rejection | undefined> => {
+      const rejection = await this.#test({ ingresses: [...this.#sample, ...part] })
+      const [only] = part.length === 1 ? part : []
+      if (only && rejection && !this.#served.has(only) && isNamed(only, rejection)) evident.set(only, rejection)
+      return rejection
+    }
+    const found = await isolateInvalid(ingresses, test, this.#parallel)
     const without: Check = () => this.#test({ ingresses: this.#sample })
     const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
       const alike = entries.map(([ingress]) => ingress)
       const isServed = alike.some((one) => this.#served.has(one))
       const isShared = !isServed && alike.length > maxProofsOfOneFault
       return (isShared ? alike.slice(0, 1) : alike).map((ingress) => {
-        const including: Check = () => this.#test({ ingresses: [...this.#sample, ingress] })
+        const including: Check = async () => evident.get(ingress) ?? test([ingress])
         return { ingress, blamed: isShared ? alike : [ingress], message, without, including, isServed }
       })
     })
