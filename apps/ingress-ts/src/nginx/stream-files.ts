@@ -1,8 +1,19 @@
 // The run directory of the nginx for streams: `streams/` in that of the first one.
 //
 //   nginx.conf  nginx.pid   control/ (0700: its sockets)   tables/ (the njs script, and the endpoints that it reads)
+//   reserve (space for the tables on a full disk)
 
-import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join, resolve } from 'node:path'
 
 /** The directory. */
@@ -29,6 +40,7 @@ export function createStreamFiles(parent: string): StreamFiles {
     mkdirSync(path, { recursive: true })
     chmodSync(path, path === control ? 0o700 : 0o755)
   }
+  const reserve = join(runDir, 'reserve')
   const written = new Map<string, string>()
   let previous: ReadonlyMap<string, string> = new Map()
   return {
@@ -39,7 +51,7 @@ export function createStreamFiles(parent: string): StreamFiles {
       const beside = join(directory, `.${process.pid}`)
       for (const [name, content] of tables) {
         if (written.get(name) === content) continue
-        writeFileSync(beside, content)
+        writeWithReserve(beside, content, reserve)
         chmodSync(beside, 0o644)
         renameSync(beside, join(directory, name))
         written.set(name, content)
@@ -51,10 +63,34 @@ export function createStreamFiles(parent: string): StreamFiles {
         written.delete(name)
       }
       previous = tables
+      refill(reserve)
     },
     forgetTables: () => written.clear(),
     removeSockets: () => {
       for (const name of readdirSync(control)) rmSync(join(control, name), { force: true })
     },
+  }
+}
+
+const reserveBytes = 1 << 20
+const blockBytes = 4096
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0
+
+/** Frees only what the content needs, since whatever has filled the disk may take the rest. */
+function writeWithReserve(file: string, content: string, reserve: string): void {
+  try {
+    writeFileSync(file, content)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC' || sizeOf(reserve) === 0) throw error
+    truncateSync(reserve, Math.max(0, sizeOf(reserve) - content.length - blockBytes))
+    writeWithReserve(file, content, reserve)
+  }
+}
+
+function refill(reserve: string): void {
+  try {
+    appendFileSync(reserve, Buffer.alloc(reserveBytes - sizeOf(reserve)))
+  } catch {
+    // It has taken back what the replaced tables have freed.
   }
 }
