@@ -69,5 +69,5 @@ function withoutOuterLinks(readme, packageName, files) {
 export function pnpmCommand(words) {
   const own = process.env['npm_execpath']
   if (own?.includes('pnpm')) return { program: process.execPath, args: [own, ...words] }
-  return { program: 'npx', args: ['--yes', 'pnpm@10.34.8', ...words] }
+  return { program: 'npx', args: ['--yes', '--prefer-offline', 'pnpm@10.34.8', ...words] }
 }

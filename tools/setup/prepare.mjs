@@ -13,6 +13,10 @@ if (!existsSync(join(root, 'node_modules/.pnpm'))) {
   /** @type {import('node:child_process').ExecFileSyncOptions} */
   const options = { cwd: root, env, stdio: ['ignore', 2, 2] }
   rmSync(join(root, 'node_modules'), { recursive: true, force: true })
-  execFileSync('npx', ['--yes', pnpm, 'install', '--frozen-lockfile', '--prod=false', '--ignore-scripts'], options)
+  execFileSync(
+    'npx',
+    ['--yes', '--prefer-offline', pnpm, 'install', '--frozen-lockfile', '--prod=false', '--ignore-scripts'],
+    options,
+  )
   execFileSync(process.execPath, ['tools/bundle.mjs'], options)
 }

@@ -41,7 +41,7 @@ export function setUp(say, packages) {
   returnFilesToOwner()
   say(`installing dependencies into node_modules with ${pnpm}`)
   // npm would hand its own log level down to pnpm; `--reporter=append-only` needs no terminal.
-  const words = ['--yes', pnpm, 'install', '--frozen-lockfile', '--reporter=append-only']
+  const words = ['--yes', '--prefer-offline', pnpm, 'install', '--frozen-lockfile', '--reporter=append-only']
   const install = spawnSync('npx', words, { cwd: root, ...asOwner(quietEnv), encoding: 'utf8', maxBuffer: 1e8 })
   if (install.status !== 0) say(install.error?.message ?? `${install.stdout}${install.stderr}`)
   return { ok: install.status === 0, missing }
