@@ -18,8 +18,8 @@ import {
   printLintPage,
   printPluginsPage,
   printSettingsPage,
+  printVersionsPage,
 } from '../reference/registry-pages.ts'
-import { printVersionsPage } from '../reference/versions-page.ts'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
@@ -32,7 +32,7 @@ const pages: ReadonlyMap<string, string | undefined> = new Map([
   ['docs/reference/ingress-settings.md', await printSettingsPage(root)],
   ['docs/reference/flags.md', printFlagsPage()],
   ['docs/reference/metrics.md', printMetricsPage()],
-  ['docs/reference/version-changes.md', printVersionsPage()],
+  ['docs/reference/version-changes.md', await printVersionsPage(root)],
   ['docs/reference/lint-rules.md', await printLintPage(root)],
   ['deploy/coredns-ts/chart/files/dashboard.json', printDashboard(dnsDashboard)],
   ['deploy/kube-proxy-ts/chart/files/dashboard.json', printDashboard(proxyDashboard)],

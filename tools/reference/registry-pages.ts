@@ -179,6 +179,30 @@ export async function printLintPage(root: string): Promise<string | undefined> {
   )
 }
 
+/** `docs/reference/version-changes.md`, in the words of `audit` and `compare`. */
+export async function printVersionsPage(root: string): Promise<string | undefined> {
+  const directory = 'packages/analysis/src/versions'
+  const changes = await load<Record<string, unknown[]>>(root, `${directory}/version-changes.ts`, 'versionChanges')
+  const adviceOf = await load<(row: unknown) => { change: string; fix: string }>(
+    root,
+    `${directory}/running-version.ts`,
+    'adviceOf',
+  )
+  if (changes === undefined || adviceOf === undefined) return undefined
+  const cellsOf = (row: unknown): string[] =>
+    [adviceOf(row).change, adviceOf(row).fix].map((text) => text.replaceAll('*', '\\*'))
+  return page(
+    'Changes since older versions',
+    'Kubewire has the defaults of the newest upstream versions. These tables list what differs in ingress-nginx from 1.8, CoreDNS from 1.10\n' +
+      'and kube-proxy from 1.28. `kubewire audit` and [`compare`](../compare.md) print the rows that matter to you.',
+    Object.entries(changes).flatMap(([program, rows]) => [
+      `## ${program}`,
+      '',
+      ...table(['Upstream', 'What to do'], rows.map(cellsOf)),
+    ]),
+  )
+}
+
 async function load<T>(root: string, path: string, name: string): Promise<T | undefined> {
   if (!existsSync(join(root, path))) return undefined
   const module = (await import(pathToFileURL(join(root, path)).href)) as Readonly<Record<string, unknown>>
