@@ -342,3 +342,15 @@ it.each([
   const { different } = compare(site(line), [...objects(), ...maps], { isPartial: true })
   expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
 })
+
+it.each([
+  ['', true],
+  ['/check', false],
+])('marks the slash after an auth-url with the path %j', (path, isIntended) => {
+  const url = `http://login.example${path}`
+  const { different } = compare(
+    site('auth_request /_external-auth-a;', login(url)),
+    objects({ 'auth-url': path ? `${url}/` : url }),
+  )
+  expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
+})

@@ -45,6 +45,12 @@ export function requestVerdict(judged: JudgedRequest, owner: ObjectRef | undefin
       intended: improvements,
       witness,
     }
+  if (
+    now.barrier === 'external authentication' &&
+    old.text === now.text.replace(/(?<=:\/\/[^/]+)\/$/, '') &&
+    old.text !== now.text
+  )
+    return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && old.text === now.text.replace(/:\d+/, ''))
     return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
   return { verdict: 'different', cause: causeOf(judged), witness }
