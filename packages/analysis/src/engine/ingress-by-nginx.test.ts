@@ -25,9 +25,10 @@ describe('a canary', () => {
       'partly at ingress: NetworkPolicy deny spec.ingress',
       { says: /1 of 2 backends/ },
     ],
+    ['needs no endpoint of the main backend', [service('idle'), site({}, 'idle'), weighing('100')], {}, 'reaches b'],
     [
       'does not stand in for a main backend without endpoints',
-      [service('idle'), site({}, 'idle'), weighing('100')],
+      [service('idle'), site({}, 'idle'), byHeader],
       {},
       'fails at backend: Service idle spec.selector',
     ],
