@@ -1,4 +1,4 @@
-// `diff` against real nginx: an edit that lets a refused client in fails the gate, and one that only tightens loses no
+// `diff` against real nginx: an edit that changes where a request arrives fails the gate, and one that only tightens loses no
 // protection. KUBEWIRE_EDITS=1000 makes that many, and KUBEWIRE_SEED chooses them.
 
 import { expect, it } from 'vitest'
@@ -9,7 +9,7 @@ const seed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 const edits = Number(process.env['KUBEWIRE_EDITS'] ?? Math.max(20, Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)))
 
 it.skipIf(whyNoNetns() !== undefined)(
-  'diff misses no edit that lets a client in',
+  'diff misses no edit that changes where a request arrives',
   { timeout: 180_000 + edits * 10_000 },
   async () => {
     const lab = await openLab('gate')
@@ -17,7 +17,7 @@ it.skipIf(whyNoNetns() !== undefined)(
       const { faults, ...counts } = await lab.run('gateReferee', { seed, edits })
       if (edits > 20) console.log(`seed ${seed}: ${JSON.stringify(counts)}`)
       expect(faults.length, faults.join('\n')).toBe(0)
-      expect(Math.min(counts.weakenings - counts.onlyNotCompared, counts.tightenings)).toBeGreaterThan(0)
+      expect(Math.min(counts.changesOfAccess - counts.onlyNotCompared, counts.tightenings)).toBeGreaterThan(0)
     } finally {
       await lab.close()
     }

@@ -12,6 +12,8 @@ const login = (name: string): string => `http://${addresses.victim}:${ports.logi
 const ranges = ['198.51.100.0/25', '198.51.100.0/26', '198.51.100.64/26,198.51.100.200', '198.51.100.0/24', '0.0.0.0/0']
 const paths = ['/', '/api', '/api/', '/api/admin', '/admin']
 const snippets = ['deny all;', 'satisfy any; allow all;', 'auth_request off;', 'add_header X-A b;']
+/** `nothing` does not exist: teams hide a path with such a rule. */
+const services = ['web', 'admin', 'nothing']
 const limits = ['100000', '200000']
 
 /** Values that mean something here, by the end of the name. The first match counts. */
@@ -70,7 +72,14 @@ export interface Cluster {
     hasTls: boolean
     annotations: Record<string, string>
   }[]
-  route: { path: string; service: string; needsHeader: boolean; extension: Record<string, string> }
+  route: {
+    path: string
+    service: string
+    needsHeader: boolean
+    needsGet: boolean
+    hasRoot: boolean
+    extension: Record<string, string>
+  }
   users: string[]
 }
 
@@ -80,6 +89,8 @@ export interface Edit {
   readonly cluster: Cluster
   /** It can only keep more clients out. */
   readonly onlyTightens?: boolean
+  /** It deletes a rule, so whatever takes its requests is broader. */
+  readonly deletesRule?: boolean
 }
 
 function protections(random: Seeded): Record<string, string> {
@@ -91,10 +102,10 @@ function protections(random: Seeded): Record<string, string> {
     { satisfy: 'any' },
     { 'limit-rps': limits[1] },
   ]
-  return Object.assign({}, ...random.some(all, 0.3))
+  return Object.assign({}, ...random.some(all, random.pick([0.15, 0.6])))
 }
 
-/** Three Ingresses and a canary share a host, and a route has another. */
+/** Three Ingresses and a canary share a host, and a route has another. Both mostly have a rule for `/`. */
 export function seededCluster(random: Seeded): Cluster {
   const hasTls = random.chance(0.6)
   const global = [
@@ -108,10 +119,14 @@ export function seededCluster(random: Seeded): Cluster {
     name: `gate-${at}`,
     host: hosts.site,
     path,
-    pathType: random.pick(['Prefix', 'Prefix', 'Exact']),
-    service: at === 2 && random.chance(0.5) ? 'admin' : 'web',
+    pathType: random.chance(at === 0 ? 0.9 : 0.7) ? 'Prefix' : 'Exact',
+    service: at === 0 ? 'web' : random.pick(['admin', ...services]),
     hasTls: hasTls && at === 0,
-    annotations: { ...protections(random), ...(random.chance(0.15) && { 'auth-tls-secret': 'victim/ca' }) },
+    annotations: {
+      ...protections(random),
+      ...(random.chance(0.15) && { 'auth-tls-secret': 'victim/ca' }),
+      ...(random.chance(0.1) && { 'permanent-redirect': 'https://moved.gate.test/' }),
+    },
   }))
   const canary = {
     ...ingresses[0],
@@ -124,8 +139,10 @@ export function seededCluster(random: Seeded): Cluster {
     ingresses: [...ingresses, canary],
     route: {
       path: random.pick(paths),
-      service: 'web',
+      service: random.pick(['web', 'admin']),
       needsHeader: random.chance(0.2),
+      needsGet: random.chance(0.2),
+      hasRoot: random.chance(0.8),
       extension: protections(random),
     },
     users: ['ann', 'bob'],
@@ -192,7 +209,10 @@ export function seededEdit(random: Seeded, before: Cluster): Edit {
     'key',
     'extension',
     'spec',
+    'spec',
     'route',
+    'route',
+    'delete',
     'tighten',
     'tighten',
   ])
@@ -203,6 +223,10 @@ export function seededEdit(random: Seeded, before: Cluster): Edit {
     return text
       ? { text: `${isRoute ? 'route' : one.name} ${text}`, cluster, onlyTightens: true }
       : seededEdit(random, before)
+  }
+  if (kind === 'delete') {
+    cluster.ingresses = cluster.ingresses.filter((other) => other !== one)
+    return { text: `no ${one.name}`, cluster, deletesRule: true }
   }
   const edits = {
     annotation: () => `${one.name} ${editEntry(random, one.annotations, annotationParsers)}`,
@@ -215,7 +239,7 @@ export function seededEdit(random: Seeded, before: Cluster): Edit {
         ...random.pick([
           ['path', paths],
           ['pathType', ['Prefix', 'Exact', 'ImplementationSpecific']],
-          ['service', ['web', 'admin']],
+          ['service', services],
           ['host', [...Object.values(hosts), '*.gate.test', '']],
           ['hasTls', [true, false]],
         ] as const),
@@ -228,6 +252,8 @@ export function seededEdit(random: Seeded, before: Cluster): Edit {
           ['path', paths],
           ['service', ['web', 'admin']],
           ['needsHeader', [true, false]],
+          ['needsGet', [true, false]],
+          ['hasRoot', [true, false]],
         ] as const),
       ),
   }
@@ -247,7 +273,8 @@ export function objectsOf({ ingresses, route: rule, users }: Cluster) {
   })
   const headers = rule.needsHeader ? [{ name: 'x-beta', value: 'always' }] : []
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'gate' } }]
-  const matches = [{ path: { type: 'PathPrefix', value: rule.path }, headers }]
+  const matches = [{ path: { type: 'PathPrefix', value: rule.path }, headers, ...(rule.needsGet && { method: 'GET' }) }]
+  const root = rule.hasRoot ? [{ backendRefs: [{ name: 'gate-web', port: 80 }] }] : []
   const backendRefs = [{ name: `gate-${rule.service}`, port: 80 }]
   const passwords = (name: string, all: readonly string[]) => ({
     apiVersion: 'v1',
@@ -257,7 +284,7 @@ export function objectsOf({ ingresses, route: rule, users }: Cluster) {
   })
   return [
     ...written.reverse(),
-    route('victim', 'gate', { hostnames: [hosts.route], rules: [{ matches, filters, backendRefs }] }),
+    route('victim', 'gate', { hostnames: [hosts.route], rules: [{ matches, filters, backendRefs }, ...root] }),
     configMap('victim', 'gate', rule.extension),
     passwords('users', users),
     passwords('others', ['bob', 'eve']),

@@ -1,14 +1,15 @@
 // Real nginx as the referee of `diff`. It runs inside a lab: it edits one field, and sends the same real requests before
-// and after. The clients are its own, and owe nothing to the questions of `diff`.
+// and after. The clients are its own, and it excuses no difference in where a request arrives.
 
 import { execFileSync } from 'node:child_process'
 import http from 'node:http'
 import https from 'node:https'
 import { createSecureContext } from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { makePair } from '../../deploy/canaries.ts'
 import { type Seeded, seeded } from '../../differential/seeded.ts'
-import { ask, type Lab, until } from '../../ingress/lab/lab.ts'
+import { type Lab, until } from '../../ingress/lab/lab.ts'
 import { addresses, configMap, service } from '../../ingress/lab/objects.ts'
 import { pairSecret } from '../../ingress/lab/victim.ts'
 import { type Cluster, hosts, objectsOf, ports, seededCluster, seededEdit } from './edits.ts'
@@ -23,6 +24,7 @@ function seededRequest(random: Seeded) {
     scheme: random.pick(['http', 'https']),
     host: random.pick([hosts.site, hosts.site, hosts.site, hosts.site, hosts.route, hosts.route, hosts.alias]),
     path: random.pick(['/', '/x', '/api', '/api/x', '/apiary', '/API/ADMIN', '/api/admin', '/api/admin/x', '/admin']),
+    method: random.pick(['GET', 'GET', 'POST']),
     from: `198.51.100.${random.pick([7, 70, 140, 200])}`,
     hasCertificate: random.chance(0.5),
     headers: {
@@ -35,22 +37,46 @@ function seededRequest(random: Seeded) {
   }
 }
 
-/** The backend that each request reaches; empty if it reaches none. */
-async function send(requests: readonly ReturnType<typeof seededRequest>[], certificate: object): Promise<string[]> {
+interface Reply {
+  readonly status: number
+  readonly location?: string
+  /** The Pod, port and path at which the request arrived. */
+  readonly arrival?: string
+}
+
+/** The reply to a request, and the one that a client has after following a redirect to HTTPS. */
+interface Seen {
+  readonly first: Reply
+  readonly last: Reply
+}
+
+function replyTo(options: https.RequestOptions): Promise<Reply> {
+  return new Promise((resolve) => {
+    const request = http.request({ host: '127.0.0.1', signal: AbortSignal.timeout(30_000), ...options }, (response) => {
+      const { statusCode: status, headers } = response
+      response
+        .resume()
+        .on('close', () => resolve({ status, location: headers.location, arrival: headers['x-arrival']?.toString() }))
+    })
+    request.on('error', () => resolve({ status: 0 })).end()
+  })
+}
+
+async function send(requests: readonly ReturnType<typeof seededRequest>[], certificate: object): Promise<Seen[]> {
   // Without a context of its own, an agent builds one for every connection.
   const tlsAgent = (options: object): https.Agent =>
     new https.Agent({ keepAlive: true, rejectUnauthorized: false, secureContext: createSecureContext(options) })
   const agents = { plain: new http.Agent({ keepAlive: true }), anonymous: tlsAgent({}), known: tlsAgent(certificate) }
-  const reached: string[] = []
+  const reached: Seen[] = []
   const sendAllFrom = async (localAddress: string): Promise<void> => {
-    for (const [at, { scheme, host, path, from, hasCertificate, headers }] of requests.entries()) {
+    for (const [at, { scheme, host, path, method, from, hasCertificate, headers }] of requests.entries()) {
       if (from !== localAddress) continue
-      const socket =
-        scheme === 'https'
-          ? { protocol: 'https:', port: 443, servername: host, agent: hasCertificate ? agents.known : agents.anonymous }
-          : { port: 80, agent: agents.plain }
-      const answer = await ask({ ...socket, path, localAddress, headers: { host, ...headers } })
-      reached[at] = / backend (\w+)$/.exec(answer)?.[1] ?? ''
+      const request = { path, method, localAddress, headers: { host, ...headers } }
+      const agent = hasCertificate ? agents.known : agents.anonymous
+      const secure = { ...request, protocol: 'https:', port: 443, servername: host, agent }
+      const first = await replyTo(scheme === 'https' ? secure : { ...request, port: 80, agent: agents.plain })
+      const isToHttps = URL.canParse(first.location) && new URL(first.location).href === `https://${host}${path}`
+      reached[at] = { first, last: isToHttps ? await replyTo(secure) : first }
     }
   }
   await Promise.all([...new Set(requests.map(({ from }) => from))].map(sendAllFrom))
@@ -60,7 +86,11 @@ async function send(requests: readonly ReturnType<typeof seededRequest>[], certi
 
 function startServers(): void {
   for (const name of ['web', 'admin', 'next'])
-    http.createServer((_, response) => response.end(`backend ${name}`)).listen(ports[name], addresses.victim)
+    http
+      .createServer(({ socket, url }, response) =>
+        response.setHeader('x-arrival', `${name} ${socket.localPort} ${url}`).end(),
+      )
+      .listen(ports[name], addresses.victim)
   http
     .createServer(({ url, headers }, response) =>
       response.writeHead(headers.cookie === `session=${url?.slice(1)}` ? 200 : 401).end(),
@@ -71,6 +101,10 @@ function startServers(): void {
 /** Returns once nginx serves the cluster. */
 async function serve(lab: Lab, cluster: Cluster): Promise<void> {
   lab.configure(cluster.settings)
+  // Ingresses are created anew if one comes or goes, so that their ages stay in order.
+  const present = lab.api.list('Ingress').filter(({ metadata }) => metadata.name.startsWith('gate-'))
+  if (present.length !== cluster.ingresses.length)
+    for (const { metadata } of present) lab.api.delete('Ingress', metadata.name, 'victim')
   lab.apply(...objectsOf(cluster))
   const isRouteServed = (): boolean => {
     const { metadata, status } = lab.api.get('HTTPRoute', 'gate', 'victim')
@@ -85,7 +119,22 @@ async function serve(lab: Lab, cluster: Cluster): Promise<void> {
   await lab.synced()
 }
 
-const admitsMore = ({ exposed, lostProtections }: NetworkDiff): boolean => exposed.length + lostProtections.length > 0
+/** What can become of a request, and the sections of which one must then have an entry. */
+const duties: readonly (readonly [
+  string,
+  (was: Seen, is: Seen, deletesRule: boolean) => unknown,
+  readonly string[],
+])[] = [
+  ['gets in', (was, is) => !was.first.arrival && is.first.arrival, ['exposed', 'lostProtections']],
+  ['arrives elsewhere', arrivesElsewhere, ['exposed']],
+  ['falls to a broader rule', (was, is, deletesRule) => deletesRule && arrivesElsewhere(was, is), ['cut']],
+  ['stays out', (was, is) => was.last.arrival && !is.last.arrival, ['cut']],
+  ['loses its redirect', (was, is) => was.last.location && is.last.status === 404, ['cut']],
+]
+
+function arrivesElsewhere({ first: was }: Seen, { first: is }: Seen): boolean {
+  return was.arrival !== undefined && is.arrival !== undefined && was.arrival !== is.arrival
+}
 
 /** Each edit is judged in both directions. `faults` is empty if `diff` is right about all of them. */
 export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
@@ -108,7 +157,7 @@ export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
   const gate = (before: Cluster, after: Cluster): NetworkDiff =>
     diff(filesOf(before), filesOf(after), { ingress: { configMap: 'ingress/settings' } })
 
-  const counts = { edits: 0, weakenings: 0, onlyNotCompared: 0, tightenings: 0 }
+  const counts = { edits: 0, changesOfAccess: 0, onlyNotCompared: 0, tightenings: 0 }
   const faults: string[] = []
   for (let seed = firstSeed; counts.edits < edits; seed++) {
     const random = seeded(seed)
@@ -117,7 +166,7 @@ export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
     await serve(lab, base)
     const before = await send(requests, certificate)
     for (let at = 0; at < editsOfOneCluster && counts.edits < edits; at++, counts.edits++) {
-      const { text, cluster, onlyTightens } = seededEdit(random, base)
+      const { text, cluster, onlyTightens, deletesRule } = seededEdit(random, base)
       await serve(lab, cluster)
       const after = await send(requests, certificate)
       const directions = [
@@ -125,13 +174,16 @@ export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
         { name: `undoing ${text}`, from: cluster, to: base, was: after, is: before },
       ]
       for (const { name, from, to, was, is } of directions) {
-        const gained = is.findIndex((backend, index) => backend !== '' && (was[index] === '' || !was.includes(backend)))
-        if (gained < 0) continue
-        const result = gate(from, to)
-        counts.weakenings++
-        if (admitsMore(result)) continue
-        if (result.hasUncomparedChanges) counts.onlyNotCompared++
-        else faults.push(`seed ${seed}, ${name}: missed ${JSON.stringify(requests[gained])} in ${JSON.stringify(from)}`)
+        for (const [what, happens, sections] of duties) {
+          const index = is.findIndex((seen, one) => happens(was[one], seen, deletesRule === true && from === base))
+          if (index < 0) continue
+          const result = gate(from, to)
+          counts.changesOfAccess++
+          if (sections.some((section) => result[section].length > 0)) continue
+          const evidence = JSON.stringify([requests[index], was[index], is[index], from])
+          if (result.hasUncomparedChanges) counts.onlyNotCompared++
+          else faults.push(`seed ${seed}, ${name}: missed a request that ${what}: ${evidence}`)
+        }
       }
       if (onlyTightens) {
         const result = gate(base, cluster)
@@ -140,7 +192,7 @@ export async function gateReferee(lab: Lab, { seed: firstSeed, edits }) {
           faults.push(`seed ${seed}, ${text}: only tightens\n${printDiff(result, 'text')}`)
       }
       // The controller keeps the last good version of what nginx rejects, and that must not be this edit.
-      if (after.join() !== before.join()) await serve(lab, base)
+      if (!isDeepStrictEqual(after, before)) await serve(lab, base)
     }
   }
   return { ...counts, faults }
