@@ -104,21 +104,28 @@ export const correctedKinds: readonly CorrectedKind[] = [
   {
     name: 'weakened protections',
     wrongIn: ['a60a79a9'],
-    withoutTrigger: triggers.withoutBroaderRules,
+    withoutTrigger: triggers.withoutRulesOfOtherProtections,
     directions: [deletionFailsTheGate],
     reason: 'nginx serves the path of a deleted Ingress by the next broader rule, without its login or source ranges.',
   },
   {
     name: 'a lost redirect',
-    wrongIn: ['5ae877ea', 'today'],
+    wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutRedirect,
     directions: [deletionFailsTheGate],
     reason: 'nginx answers 404 where it redirected, which 0.2.0 counted as cut.',
   },
   {
-    name: 'a deleted rule on a host that has others',
-    wrongIn: ['5ae877ea', 'today'],
-    withoutTrigger: triggers.withoutBroaderRules,
+    name: 'a request that falls to a broader rule',
+    wrongIn: ['a60a79a9', '5ae877ea'],
+    withoutTrigger: triggers.withoutRulesToOtherBackends,
+    directions: [deletionFailsTheGate],
+    reason: 'Real nginx then sends it to another Pod, port or path.',
+  },
+  {
+    name: 'a deleted rule beside one of another class',
+    wrongIn: ['5ae877ea'],
+    withoutTrigger: triggers.withoutRulesOfOtherClass,
     directions: [deletionFailsTheGate],
     reason:
       'The rule of another class is served at another address, so it cannot take over. 0.2.0 counted that as cut.',

@@ -135,9 +135,10 @@ it('diff reports every verdict that changes, and cuts only what explain does', {
 )
 
 /** The connection of an entry. Those of a range of clients or of a way in that no longer has an address name none. */
-function questionOf({ subject, question, url, after }) {
+function questionOf({ subject, question, url, after, witness }) {
   const [kind, key] = subject.split(' ')
-  if (url !== undefined) return after === undefined ? { to: url } : undefined
+  // A URL that is cut at only one of its addresses has no command.
+  if (url !== undefined) return after === undefined && witness.command ? { to: url } : undefined
   if (kind === 'host') return { to: question.split(' ')[0], headers: question.split(', ').slice(1) }
   if (kind === 'Pod' || subject === 'cluster DNS') return { from: 'pod/tea/toolbox', to: 'a.tea.svc:80' }
   const [, port, client = 'tea/toolbox'] = /^TCP (\d+)(?:$| from Pod ([^ ,]+))/.exec(question) ?? []

@@ -140,7 +140,8 @@ it('the matchers, lint, diff, routes() and the map agree with explain', async ()
     const working = all.filter(({ verdict }) => verdict === 'reaches')
     for (const answer of working.slice(0, 4)) {
       // The map's shortcut agrees, and so does an input for which nothing is cached yet.
-      expect(answer).toMatchObject(await explainVerdict(objects, answer.question, cluster.explainOptions))
+      const { verdict, summary, backends } = await explainVerdict(objects, answer.question, cluster.explainOptions)
+      expect(answer).toMatchObject({ verdict, summary, backends })
       const { kind, ...ref } = random.pick(
         answer.hops.flatMap((hop) => hop.objects).filter(({ name }) => name !== 'toolbox'),
       )

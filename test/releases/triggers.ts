@@ -1,5 +1,6 @@
 // For each kind in corrected-results.ts, an object without what triggers it. `undefined` removes the object.
 
+import { isDeepStrictEqual } from 'node:util'
 import { type Fields, fieldsAt, namespaceOf, textAt, valuesAt, withEdited, withoutEntries } from './fields.ts'
 
 export function withoutNulls(object: Fields): Fields {
@@ -12,9 +13,7 @@ export function withoutNulls(object: Fields): Fields {
 }
 
 export function withoutProtectionsOfOtherClass(object: Fields): Fields {
-  const className =
-    textAt(object, 'spec.ingressClassName') || fieldsAt(object, 'metadata.annotations')['kubernetes.io/ingress.class']
-  if (object['kind'] !== 'Ingress' || className === 'nginx') return object
+  if (object['kind'] !== 'Ingress' || classOf(object) === 'nginx') return object
   return withoutEntries(object, 'metadata.annotations', (key) =>
     /^nginx\.ingress.*\/(?:auth-|.*-source-range|.*-snippet)/.test(key),
   )
@@ -55,13 +54,39 @@ export function withPortsOfSameImage(object: Fields, all: readonly Fields[]): Fi
   return paths.reduce((one, path) => withEdited(one, path, withPorts), object)
 }
 
-/** `diff` is asked about deleting the last Ingress. Without the others of its hosts, no rule can take over its requests. */
-export function withoutBroaderRules(object: Fields, all: readonly Fields[]): Fields | undefined {
-  const deleted = all.findLast((one) => one['kind'] === 'Ingress')
-  if (object['kind'] !== 'Ingress' || object === deleted) return object
-  const hostsOf = (one: unknown): string[] => valuesAt(one, 'spec.rules').map((rule) => textAt(rule, 'host'))
-  return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
+/** `diff` is asked about deleting the last Ingress. This removes the others of its hosts that differ from it in one respect. */
+function withoutNeighboursOfOther(traitOf: (ingress: Fields) => unknown) {
+  return (object: Fields, all: readonly Fields[]): Fields | undefined => {
+    const deleted = all.findLast((one) => one['kind'] === 'Ingress')
+    if (object['kind'] !== 'Ingress' || deleted === undefined || isDeepStrictEqual(traitOf(object), traitOf(deleted)))
+      return object
+    const hostsOf = (one: unknown): string[] => valuesAt(one, 'spec.rules').map((rule) => textAt(rule, 'host'))
+    return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
+  }
 }
+
+function annotationsLike(ingress: Fields, pattern: RegExp): unknown {
+  return Object.entries(fieldsAt(ingress, 'metadata.annotations')).filter(([key]) => pattern.test(key))
+}
+
+function classOf(ingress: Fields): unknown {
+  return (
+    textAt(ingress, 'spec.ingressClassName') || fieldsAt(ingress, 'metadata.annotations')['kubernetes.io/ingress.class']
+  )
+}
+
+export const withoutRulesOfOtherClass = withoutNeighboursOfOther(classOf)
+
+export const withoutRulesOfOtherProtections = withoutNeighboursOfOther((one) => [
+  annotationsLike(one, /\/(?:auth-|limit-|.*-source-range|.*ssl-redirect)/),
+  valuesAt(one, 'spec.tls').length,
+])
+
+export const withoutRulesToOtherBackends = withoutNeighboursOfOther((one) => [
+  namespaceOf(one),
+  valuesAt(one, 'spec.rules.http.paths.backend'),
+  annotationsLike(one, /\/rewrite-target$/),
+])
 
 export function withoutRedirect(object: Fields): Fields {
   return withoutEntries(object, 'metadata.annotations', (key) => /\/(?:permanent|temporal)-redirect$/.test(key))

@@ -13,7 +13,8 @@ export type { ExplainOptions } from './engine/scene.ts'
 export { diff } from './diff/diff-all.ts'
 export { type DiffResult, diffDns, diffIngress, diffProxy } from './diff/diff.ts'
 export { type EffectChange, printChanges, type Witness } from './diff/report/effect.ts'
-export { type NetworkDiff, printDiff } from './diff/report/print-diff.ts'
+export type { NetworkDiff } from './diff/report/network-diff.ts'
+export { printDiff } from './diff/report/print-diff.ts'
 
 // What is misconfigured, and what a migration changes
 

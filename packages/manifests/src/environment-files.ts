@@ -1,15 +1,15 @@
 // The files that an environment may be rendered from, found without rendering it. One too many costs time; one too few
-// would hide a change.
+// would hide a change. They say what to render again, and never what was compared.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { absentDependencies } from './chart-dependencies.ts'
-import { type Config, declaredPaths, type Environment, environmentsOf } from './config.ts'
+import { type Config, declaredPaths, type Environment } from './config.ts'
 import { stringsOf } from './fields.ts'
 import { isInside, type Kustomization } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
-import { isChart, isDirectory, readFileText } from './read-file.ts'
+import { isChart, isDirectory, memoized, readFileText } from './read-file.ts'
 import { releasesIn } from './releases.ts'
 import { type UnreadFile, unreadFiles } from './unread-files.ts'
 import { createWorkspace } from './workspace.ts'
@@ -22,8 +22,8 @@ export interface FileIndex {
   digestOf(environment: Environment): string
   /** Of one file, by its path from the root; `undefined` if it does not exist. */
   hashOf(id: string): string | undefined
-  /** The YAML files that no environment reads. */
-  unused(): readonly UnreadFile[]
+  /** The YAML files that rendering did not read, given the `readPaths` of the inputs. */
+  unread(readPaths: readonly string[], isWanted: (id: string) => boolean): readonly UnreadFile[]
 }
 
 /** Reads nothing until it is asked. */
@@ -35,15 +35,12 @@ export function indexFiles(config: Config): FileIndex {
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
   const below = memoized((path) => linkedFiles(path, []))
   const pathsIn = memoized((file) => namedPaths(readFileText(file), file))
-  /** The paths that an environment or a release names, as opposed to those that only lie below one. */
-  const namedOnes = new Set<string>()
   const filesOf = (environment: Environment): ReadonlySet<string> => {
     const files = new Set<string>()
     const paths = new Set<string>()
     const add = (path: string): void => {
       if (paths.has(path) || !existsSync(path)) return
       paths.add(path)
-      namedOnes.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
       for (const one of isKustomization ? kustomizer.pathsOf(path) : []) add(one)
       if (isKustomization && !isChart(path) && !hasPlugins(kustomizer.at(path))) return
@@ -82,9 +79,9 @@ export function indexFiles(config: Config): FileIndex {
         .update(JSON.stringify([declared, config.settings.exclude ?? [], files]))
         .digest('hex')
     },
-    unused: () => {
-      const used = new Set(environmentsOf(config).flatMap((one) => [...filesOf(one)]))
-      return unreadFiles(config, { used, named: namedOnes }, textAt)
+    unread: (readPaths, isWanted) => {
+      const named = new Set(readPaths.map((path) => resolve(root, path)))
+      return unreadFiles(config, { used: new Set([...named].flatMap(below)), named }, textAt, isWanted)
     },
   }
 }
@@ -133,13 +130,4 @@ function linkedFiles(path: string, above: readonly string[]): readonly string[] 
   return readdirSync(path)
     .filter((name) => name !== '.git' && name !== 'node_modules')
     .flatMap((name) => linkedFiles(join(path, name), [...above, real]))
-}
-
-function memoized<T>(compute: (key: string) => T): (key: string) => T {
-  const known = new Map<string, T>()
-  return (key) => {
-    const value = known.get(key) ?? compute(key)
-    known.set(key, value)
-    return value
-  }
 }

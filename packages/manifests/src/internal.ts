@@ -17,7 +17,13 @@ export { type FileIndex, indexFiles } from './environment-files.ts'
 export type { FileValues } from './find-files.ts'
 export { checkChartValues } from './find-files.ts'
 export { repositoryRoot } from './kustomizations.ts'
-export { controllerOptionsIn, excludedBy, loadEnvironment, loadWholeEnvironment } from './load-environment.ts'
+export {
+  checkedWhole,
+  controllerOptionsIn,
+  excludedBy,
+  loadEnvironment,
+  loadWholeEnvironment,
+} from './load-environment.ts'
 export { loadFiles } from './load-files.ts'
 export { loadPaths } from './load-manifests.ts'
 export { validateObject } from './object-faults.ts'

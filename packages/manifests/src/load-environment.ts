@@ -100,8 +100,12 @@ export function loadEnvironment(
       namespace,
       hooks,
     )
+    const others = new Set(
+      input.skipped?.flatMap(({ name, reason }) => (reason === 'not-manifest' ? resolve(name) : [])),
+    )
     return {
       ...input,
+      readPaths: rendered.readPaths.filter((path) => !others.has(path)).map((path) => relative(root, path)),
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
     }
@@ -120,16 +124,20 @@ export function loadEnvironment(
  * @throws InputError also when a chart needs a download, or there is no object
  */
 export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
-  const input = loadEnvironment(...args)
+  return checkedWhole(args[0], loadEnvironment(...args))
+}
+
+/** The checks of `loadWholeEnvironment`, for an environment that is rendered already. */
+export function checkedWhole({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
   const chart = skipped.find(({ reason }) => reason === 'chart')
   if (chart !== undefined)
-    throw new InputError(`environment ${args[0].name}: ${chart.why}; its dependencies need --allow-downloads`)
+    throw new InputError(`environment ${name}: ${chart.why}; its dependencies need --allow-downloads`)
   if (
     objects.length + problems.length === 0 &&
     !skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
   )
-    throw new InputError(`environment ${args[0].name}: expected Kubernetes objects, found none`)
+    throw new InputError(`environment ${name}: expected Kubernetes objects, found none`)
   return input
 }
 

@@ -1,19 +1,23 @@
 // For `kubewire init`: the environments that a repository seems to have. A person reads the result, so it may guess.
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { ManifestFile } from '@kubewire/analysis'
+import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { compareText, groupBy } from '@kubewire/kube-model'
-import { type Config, pathOfSource } from './config.ts'
+import { type Config, type Environment, pathOfSource } from './config.ts'
 import type { Settings, Source } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
 import { isInside, readKustomization, repositoryRoot } from './kustomizations.ts'
+import { loadEnvironment } from './load-environment.ts'
 import { isChart, readFileText } from './read-file.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
 import { sourcePath } from './start-release.ts'
 import { fitOf, valueKeysOf } from './values-files.ts'
 
 /** One for each Flux cluster, overlay, directory of manifests, and chart with one of its values files. */
-export function proposeEnvironments(directory: string): Settings['environments'] {
+export function proposeEnvironments(
+  directory: string,
+  render: (environment: Environment) => Input = loadEnvironment,
+): Settings['environments'] {
   const root = repositoryRoot(directory)
   const tree = walk(
     directory,
@@ -34,12 +38,17 @@ export function proposeEnvironments(directory: string): Settings['environments']
   const local = (path: string): string => relative(directory, path) || '.'
   const config: Config = { directory, root, settings: { environments: {} } }
   const index = indexFiles(config)
-  const chosen: Source[] = []
-  const used = new Set<string>()
   const filesOf = (source: Source): ReadonlySet<string> => index.filesOf({ name: '', config, sources: [source] })
-  const choose = (source: Source): void => {
-    chosen.push(source)
-    for (const file of filesOf(source)) used.add(file)
+  let chosen: readonly { readonly source: Source; readonly own: readonly string[] }[] = []
+  const used = new Set<string>()
+  /** A source is a root unless rendering another one reads its own files. */
+  const choose = (source: Source, own: readonly string[]): void => {
+    const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
+      files.length > 0 && files.every((file) => paths.has(resolve(file)))
+    if (isIn(used, own)) return
+    const read = pathsReadBy({ name: '', config, sources: [source] }, render)
+    chosen = [...chosen.filter((one) => !isIn(read, one.own)), { source, own }]
+    for (const path of read) used.add(path)
   }
   const manifests = tree.files.filter(
     ({ text, name }) => /^kind:/m.test(text) && /^apiVersion:/m.test(text) && !/^kustomization\./.test(basename(name)),
@@ -52,7 +61,7 @@ export function proposeEnvironments(directory: string): Settings['environments']
       .flatMap((release) => sourcePath({ root }, release) ?? [])
       .filter((path) => isInside(resolve(name), path) && !isChart(path) && !isDeployedFromOutside(name, path)),
   )
-  for (const path of new Set(bootstrapped)) choose({ directory: local(path) })
+  for (const path of new Set(bootstrapped)) choose({ directory: local(path) }, [])
 
   const included = new Set(kustomizations.flatMap(({ uses }) => uses))
   const loose = manifests.filter(
@@ -65,38 +74,43 @@ export function proposeEnvironments(directory: string): Settings['environments']
   const candidates = [
     ...kustomizations
       .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
-      .map(({ file }) => ({ file, source: { kustomization: local(dirname(file)) } })),
+      .map(({ file }) => ({ own: [file], source: { kustomization: local(dirname(file)) } })),
     ...[...groupBy(loose, ({ name }) => dirname(name))].flatMap(
-      ([path, files]): readonly { file: string; source: Source }[] =>
+      ([path, files]): readonly { own: string[]; source: Source }[] =>
         // A directory is read with all below it.
         [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
-          ? files.map(({ name }) => ({ file: name, source: { file: local(name) } }))
-          : [{ file: files[0]?.name ?? '', source: { directory: local(path) } }],
+          ? files.map(({ name }) => ({ own: [name], source: { file: local(name) } }))
+          : [{ own: files.map(({ name }) => name), source: { directory: local(path) } }],
     ),
   ].map((one) => ({ ...one, size: filesOf(one.source).size }))
-  // What deploys another candidate has more files than that one.
-  for (const { file, source } of candidates.sort((a, b) => b.size - a.size))
-    if (!used.has(resolve(file))) choose(source)
+  // What deploys another candidate may read more files, so this order saves rendering that one.
+  for (const { own, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, own)
 
   const others = tree.files.filter(
     (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /\.ya?ml$/.test(file.name),
   )
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
-    (chart) =>
-      !used.has(resolve(chart, 'Chart.yaml')) &&
-      !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
+    (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
   const keysByChart = new Map(charts.map((chart) => [chart, valueKeysOf(chart)]))
+  const valuesByChart = groupBy(others, (file) => chartOfValues(file, keysByChart))
   for (const chart of charts) {
-    const outside = others.filter((file) => !isInside(file.name, chart) && chartOfValues(file, keysByChart) === chart)
-    const files = [...otherValuesFiles(chart, directory), ...outside].map(({ name }) => local(name))
-    chosen.push(
-      ...(files.length === 0
-        ? [{ chart: local(chart) }]
-        : files.map((file) => ({ chart: local(chart), values: [file] }))),
-    )
+    const outside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
+    const files = [...otherValuesFiles(chart, directory), ...outside]
+    if (files.length === 0) choose({ chart: local(chart) }, [chart])
+    for (const { name } of files) choose({ chart: local(chart), values: [local(name)] }, [name])
   }
-  return withNames(chosen)
+  return withNames(chosen.map(({ source }) => source))
+}
+
+/** A source that does not render deploys nothing else. It is still proposed, and `init` says what is wrong with it. */
+function pathsReadBy(environment: Environment, render: (environment: Environment) => Input): ReadonlySet<string> {
+  try {
+    return new Set(render(environment).readPaths?.map((path) => resolve(environment.config.root, path)))
+  } catch (error) {
+    if (error instanceof InputError) return new Set()
+    throw error
+  }
 }
 
 /** Of the charts that a file fits, the one that its path names, or else the one that it fits better than any other. */
@@ -117,8 +131,12 @@ function chartOfValues(
   return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
 }
 
-/** Each is named by the shortest end of its path that no other has. */
-function withNames(sources: readonly Source[]): Settings['environments'] {
+/** Each is named by the shortest end of its path that no other has. The manifests beside a values.yaml join its chart. */
+function withNames(all: readonly Source[]): Settings['environments'] {
+  const beside = ({ values }: Source): readonly Source[] =>
+    all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
+  const joined = all.flatMap(beside)
+  const sources = all.filter((one) => !joined.includes(one))
   const words = sources.map((source) =>
     (source.values?.[0] ?? pathOfSource(source))
       .replace(/\.ya?ml$/, '')
@@ -132,7 +150,10 @@ function withNames(sources: readonly Source[]): Settings['environments'] {
     const count = [1, ...own.map((_, index) => index + 2)].find((length) =>
       words.every((other) => other === own || end(other, length) !== end(own, length)),
     )
-    return [count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count), { sources: [source] }] as const
+    return [
+      count === undefined ? `${end(own, 1)}-${at + 1}` : end(own, count),
+      { sources: [source].concat(beside(source)) },
+    ] as const
   })
   return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
 }

@@ -56,3 +56,13 @@ export function filesAt(path: string): readonly string[] {
 export function textsAt(path: string): readonly string[] {
   return filesAt(path).map((file) => readFileSync(file, 'latin1'))
 }
+
+/** Computes a value once for each path. */
+export function memoized<T>(compute: (key: string) => T): (key: string) => T {
+  const known = new Map<string, T>()
+  return (key) => {
+    const value = known.get(key) ?? compute(key)
+    known.set(key, value)
+    return value
+  }
+}

@@ -24,7 +24,7 @@ import {
   sourcePath,
   startRelease,
 } from './start-release.ts'
-import { unrenderedContent } from './unrendered-content.ts'
+import { sourcePaths, unrenderedContent } from './unrendered-content.ts'
 
 /** The manifests of a repository. */
 export interface RenderedTree {
@@ -37,6 +37,8 @@ export interface RenderedTree {
   readonly origins: Map<string, string>
   /** The absolute paths of the values files that releases use. */
   readonly valuesFiles: Set<string>
+  /** The absolute paths of the files and charts that were rendered, or whose values are in `skipped`. */
+  readonly readPaths: string[]
   readonly templates: NonNullable<Input['templates']>[number][]
 }
 
@@ -72,6 +74,7 @@ export class ReleaseRenderer {
     followed: new Set(),
     origins: new Map(),
     valuesFiles: new Set(),
+    readPaths: [],
     templates: [],
   }
   readonly #queue = new ReleaseQueue()
@@ -225,6 +228,8 @@ export class ReleaseRenderer {
         absentDependencies(path ?? root, root).length > 0
       if (isDeclared && !needsDownload()) throw error
       if (reason !== 'release' && path !== undefined) this.#failed.add(resolve(path))
+      const values = (release.helm?.files ?? []).map((file) => join(root, file))
+      this.result.readPaths.push(...sourcePaths(this.#repository, path), ...values)
       const id = reason === 'release' ? idOfRelease(release) : idOf(this.#repository, release.name)
       this.result.skipped.push({
         name: release.name,
@@ -238,7 +243,7 @@ export class ReleaseRenderer {
   }
 
   #add(
-    { origin, file: wait, skipped = [], templates }: Part,
+    { origin, reads = [origin], file: wait, skipped = [], templates }: Part,
     { variables, namespace, cluster }: Release,
     isAlone: boolean,
   ): ManifestFile {
@@ -252,6 +257,7 @@ export class ReleaseRenderer {
     this.#done.add(origin)
     if (isAlone) this.#alone.set(origin, file)
     this.result.files.push(file)
+    this.result.readPaths.push(...reads)
     this.result.skipped.push(...skipped)
     this.result.templates.push(...(templates?.() ?? []))
     this.#queue.add(file, origin)

@@ -44,6 +44,8 @@ export interface Repository {
 export interface Part {
   /** Its absolute path. */
   readonly origin: string
+  /** The files and charts that it is rendered from; default: its origin. */
+  readonly reads?: readonly string[]
   /** Waits for it. */
   readonly file: () => ManifestFile
   readonly skipped?: readonly Skipped[]
@@ -126,9 +128,10 @@ export function kustomizationPart(repository: Repository, directory: string, rel
     directory,
     edits && { ...edits, ...more, components },
   )
-
+  const roots = ['.', ...components, ...stringsOf(more?.['resources'])].map((one) => resolve(directory, one))
   return {
     origin: resolve(directory),
+    reads: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.pathsOf(path) : path)),
     file: () => ({
       ...renderedFile(repository, directory, text()),
       ...placesOf({ resources }, shownPath(repository, directory)),
@@ -208,7 +211,8 @@ export function chartPart(repository: Repository, directory: string | undefined,
           ]
         : []
     })
-  return { origin, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
+  const reads = [origin, ...files, ...absent.flatMap(({ path }) => path ?? [])]
+  return { origin, reads, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
 }
 
 /** A directory without a kustomization: its files, and the kustomizations below it. */

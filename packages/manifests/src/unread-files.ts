@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { Config } from './config.ts'
 import { isInside } from './kustomizations.ts'
 import { excludedBy } from './load-environment.ts'
-import { filesAt } from './read-file.ts'
+import { filesAt, memoized } from './read-file.ts'
 import { fitOf, isChartTest, isReadByHelm, valueKeysOf } from './values-files.ts'
 
 /** One such file. */
@@ -16,11 +16,11 @@ export interface UnreadFile {
   isValues(): boolean
 }
 
-/** The absolute paths that the environments lead to. */
+/** The absolute paths that rendering read. */
 export interface ReachedPaths {
   /** With everything below a chart. */
   readonly used: ReadonlySet<string>
-  /** Those that an environment or a release names. */
+  /** Without what only lies below one. */
   readonly named: ReadonlySet<string>
 }
 
@@ -33,6 +33,7 @@ export function unreadFiles(
   config: Config,
   { used, named }: ReachedPaths,
   textAt: (file: string) => string,
+  isWanted: (id: string) => boolean,
 ): readonly UnreadFile[] {
   const isExcluded = excludedBy(config)
   const all = filesAt(resolve(config.directory))
@@ -40,11 +41,12 @@ export function unreadFiles(
     .filter((file) => basename(file) === 'Chart.yaml')
     .map(dirname)
     .sort((a, b) => b.length - a.length)
+  const keysOf = memoized(valueKeysOf)
   const readsFiles = (chart: string): boolean =>
     all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
 
   return all
-    .filter((file) => /\.ya?ml$/.test(file) && !named.has(file))
+    .filter((file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)))
     .flatMap((file) => {
       const id = relative(config.root, file)
       const chart = charts.find((one) => isInside(file, one))
@@ -56,7 +58,7 @@ export function unreadFiles(
       const isValues = (): boolean => {
         if (isChartTest(pathInChart) || pathInChart.startsWith('templates/') || /^(?:apiVersion|kind):/m.test(text))
           return false
-        const fits = (one: string): boolean => fitOf(text, valueKeysOf(one)) > 0
+        const fits = (one: string): boolean => fitOf(text, keysOf(one)) > 0
         return basename(file).includes('values') || networkingValue.test(text) || (chart ? [chart] : charts).some(fits)
       }
       return used.has(file) && chart !== undefined && readsFiles(chart) && !isValues() ? [] : { id, text, isValues }

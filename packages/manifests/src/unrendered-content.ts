@@ -12,9 +12,8 @@ export function unrenderedContent(
   path: string | undefined,
   isDeployed: boolean,
 ): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn'> {
-  const { kustomizer } = repository
   const { namespace = '*', helm } = release
-  const files = (path === undefined ? [] : kustomizer.at(path) ? kustomizer.pathsOf(path) : [path]).flatMap(filesAt)
+  const files = sourcePaths(repository, path).flatMap(filesAt)
   const own = files.flatMap(textsAt)
   const values = [
     ...(helm?.files ?? []).flatMap((file) => localPath(repository, file) ?? []).flatMap(textsAt),
@@ -38,4 +37,10 @@ export function unrenderedContent(
     ...(hosts.length > 0 ? { hosts } : {}),
     ...(hasPolicies ? { policiesIn: namespace } : {}),
   }
+}
+
+/** The files and directories of a source. If it does not render, their values are compared. */
+export function sourcePaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
+  if (path === undefined) return []
+  return kustomizer.at(path) ? kustomizer.pathsOf(path) : [path]
 }

@@ -6,14 +6,19 @@ import { packetMatchers } from '@kubewire/iptables-gen/testing'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import { requestMatchers } from '@kubewire/nginx-gen/testing'
 import type { ClusterUnderTest } from './load-cluster.ts'
-import { toIsolate, toReach } from './match-reach.ts'
+import { toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
 /** All matchers, for jest: `expect.extend(matchers)`. */
 export const matchers: typeof dnsMatchers &
   typeof packetMatchers &
-  typeof requestMatchers & { readonly toReach: typeof toReach; readonly toIsolate: typeof toIsolate } = {
+  typeof requestMatchers & {
+    readonly toReach: typeof toReach
+    readonly toIsolate: typeof toIsolate
+    readonly toRequireLogin: typeof toRequireLogin
+  } = {
   toReach,
   toIsolate,
+  toRequireLogin,
   ...dnsMatchers,
   ...packetMatchers,
   ...requestMatchers,

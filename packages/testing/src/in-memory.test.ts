@@ -301,3 +301,18 @@ it('asserts isolation only where it is certain', () => {
 it('routes() marks an Ingress that an invalid value denies', () => {
   expect(load(ingress('a', { 'allowlist-source-range': 'office' })).routes()).toContain('denied by the controller')
 })
+
+it('toRequireLogin holds only for a client that is asked to log in', () => {
+  const that = assertThat(
+    load(ingress('a', { 'auth-url': 'http://sso.test/', 'allowlist-source-range': '10.0.0.0/8', satisfy: 'any' })),
+  )
+  that.toRequireLogin(url, { from: '192.0.2.1' })
+  expect(() => that.toRequireLogin(url, { from: '10.0.0.1' })).toThrow('expected a login')
+  expect(() => that.not.toRequireLogin(url)).toThrow('is not known')
+  expect(() => that.not.toRequireLogin('svc/a:80')).toThrow('needs a URL')
+})
+
+it('toServe names an Ingress that the controller rejects', () => {
+  const that = assertThat(load([ingress('a'), ingress('b', { 'configuration-snippet': 'expires 1h;' })]))
+  expect(() => that.toServe(url, 'svc/b:80')).toThrow(/Ingress default\/b.*snippet/)
+})

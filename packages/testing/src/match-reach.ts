@@ -1,13 +1,16 @@
 // The matchers over `explain`. Only a certain verdict counts: `unknown` throws, with and without `.not`.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyWay } from '@kubewire/analysis/internal'
+import { explainAnyWay, explainLogin } from '@kubewire/analysis/internal'
 import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
 
-/** The method and headers of the request. */
-export type ReachOptions = Pick<Question, 'method' | 'headers'>
+/** The method and headers of the request, and the client's credentials. */
+export type ReachOptions = Pick<Question, 'method' | 'headers' | 'credentials'>
+
+/** The client, and the method and headers of its request. */
+export type LoginOptions = Pick<Question, 'from' | 'method' | 'headers'>
 
 /** The matcher `toReach`. */
 export async function toReach(
@@ -17,9 +20,12 @@ export async function toReach(
   options: ReachOptions = {},
 ): Promise<MatchResult> {
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
-  if (typeof from !== 'string' || Object.keys(options).some((key) => key !== 'method' && key !== 'headers'))
+  if (
+    typeof from !== 'string' ||
+    Object.keys(options).some((key) => !['method', 'headers', 'credentials'].includes(key))
+  )
     throw new Error(
-      `expected a client, a destination and { method, headers }, found ${quoteFound([from, to, options])}`,
+      `expected a client, a destination and { method, headers } or { credentials }, found ${quoteFound([from, to, options])}`,
     )
   const diagnosis = await explain(cluster.input, { ...options, from, to }, cluster.explainOptions)
   const { verdict, cause, hops } = diagnosis
@@ -33,6 +39,18 @@ export async function toReach(
   if (isAbsent && cause.object) throw new Error(`${printRef(cause.object)} is not in the input`)
   if (verdict === 'unknown' || verdict === 'partly') throw new Error(`expected a certain verdict, found ${message()}`)
   return { pass: verdict === 'reaches', message }
+}
+
+/** The matcher `toRequireLogin`. It returns no promise, so a forgotten `await` cannot hide a failure. */
+export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: LoginOptions = {}): MatchResult {
+  if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
+  if (Object.keys(options).some((key) => !['from', 'method', 'headers'].includes(key)))
+    throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
+  const { login, diagnosis } = explainLogin(cluster.input, { ...options, to: url }, cluster.explainOptions)
+  const found = printDiagnosis(diagnosis).trimEnd()
+  if (login === 'unknown') throw new Error(`whether it needs a login is not known: ${found}`)
+  const pass = login === 'required'
+  return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${found}` }
 }
 
 /** The matcher `toIsolate`. It returns no promise, so a forgotten `await` cannot hide a failure. */

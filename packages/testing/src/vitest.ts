@@ -4,7 +4,7 @@ import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
 import '@kubewire/nginx-gen/testing/vitest'
 import { expect } from 'vitest'
-import { type ReachOptions, toIsolate, toReach } from './match-reach.ts'
+import { type LoginOptions, type ReachOptions, toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
 /** The matchers that this package adds to those of the generators. */
 export interface ReachMatchers {
@@ -24,6 +24,11 @@ export interface ReachMatchers {
    * @param to - `svc/shop/db` or `sts/shop/db`
    */
   toIsolate(from: string, to: string): void
+  /**
+   * Asserts that a URL refuses a client without a password, a session or a client certificate. It throws, also with
+   * `.not`, if that is not known. Under `satisfy: any`, give the client's address as `from`.
+   */
+  toRequireLogin(url: string, options?: LoginOptions): void
 }
 
 declare module 'vitest' {
@@ -31,4 +36,4 @@ declare module 'vitest' {
   interface Matchers<T = any> extends ReachMatchers {}
 }
 
-expect.extend({ toReach, toIsolate })
+expect.extend({ toReach, toIsolate, toRequireLogin })

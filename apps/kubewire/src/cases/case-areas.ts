@@ -30,7 +30,7 @@ export interface CaseArea {
 export const caseAreas: readonly CaseArea[] = [
   {
     name: 'connections',
-    claims: (data) => 'connections' in data || 'isolated' in data,
+    claims: (data) => 'connections' in data || 'isolated' in data || 'requireLogin' in data,
     schema: connectionsSchema,
     run: ({ data }, manifests, environment) => runConnections(parse(connectionsSchema, data), manifests, environment),
   },

@@ -1,7 +1,7 @@
 // Scenarios of `connections`: the questions of `kubewire explain`, each with the verdict that it must have.
 
-import { explain, type Input, printDiagnosis } from '@kubewire/analysis'
-import { explainAnyWay } from '@kubewire/analysis/internal'
+import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
+import { explainAnyWay, explainLogin, routedServices } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
@@ -9,7 +9,7 @@ import type { ConnectionsCase } from './schemas/connections.ts'
 
 /** @throws ArgumentError when a connection is malformed, or its client is not among the objects */
 export async function runConnections(
-  { cluster: own = [], complete, connections = [], isolated = [] }: ConnectionsCase,
+  { cluster: own = [], complete, connections = [], requireLogin = [], isolated = [] }: ConnectionsCase,
   manifests: Input | undefined,
   environment: Environment | undefined,
 ): Promise<readonly ProbeResult[]> {
@@ -19,27 +19,41 @@ export async function runConnections(
   }
   const source = manifests !== undefined && own.length === 0 ? manifests : [...(manifests?.objects ?? []), ...own]
   const results: ProbeResult[] = []
-  for (const [at, one] of connections.entries()) {
-    const { from = '', to, method = 'GET', headers = {} } = one
-    const { verdict, cause } = one.expect
-    const question = { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
-    const diagnosis = await explain(source, question, options)
-    const object = diagnosis.cause?.object
-    const holds =
-      diagnosis.verdict === verdict && (cause === undefined || (object !== undefined && printRef(object) === cause))
-    const detail = `expected ${verdict}${cause === undefined ? '' : ` because of ${cause}`}, found ${printDiagnosis(diagnosis).trimEnd()}`
+  const record = (name: string, { from, to }: Question, holds: boolean, wanted: string, found: Diagnosis): void => {
+    const detail = `expected ${wanted}, found ${printDiagnosis(found).trimEnd()}`
     results.push({
-      probe: `connections[${at}] ${from || 'outside'} → ${to}`,
+      probe: `${name} ${from || 'outside'} → ${to}`,
       ...(holds ? { outcome: 'passed' } : { outcome: 'failed', detail }),
     })
   }
-  for (const [at, { from = '', to }] of isolated.entries()) {
-    const diagnosis = explainAnyWay(source, { from, to }, options)
-    const detail = `expected no way, found ${printDiagnosis(diagnosis).trimEnd()}`
-    results.push({
-      probe: `isolated[${at}] ${from || 'outside'} → ${to}`,
-      ...(diagnosis.verdict === 'fails' ? { outcome: 'passed' } : { outcome: 'failed', detail }),
-    })
+  for (const [at, one] of connections.entries()) {
+    const { verdict, cause, backend } = one.expect
+    const question = { ...questionOf(one), credentials: one.credentials }
+    const diagnosis = await explain(source, question, options)
+    const object = diagnosis.cause?.object
+    const holds =
+      (verdict === undefined || diagnosis.verdict === verdict) &&
+      (cause === undefined || (object !== undefined && printRef(object) === cause)) &&
+      (backend === undefined || routedServices(diagnosis).includes(backend))
+    const wanted = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
+    record(`connections[${at}]`, question, holds, wanted, diagnosis)
+  }
+  for (const [at, question] of requireLogin.map(questionOf).entries()) {
+    const { login, diagnosis } = explainLogin(source, question, options)
+    record(`requireLogin[${at}]`, question, login === 'required', 'a login', diagnosis)
+  }
+  for (const [at, question] of isolated.map(questionOf).entries()) {
+    const diagnosis = explainAnyWay(source, question, options)
+    record(`isolated[${at}]`, question, diagnosis.verdict === 'fails', 'no way', diagnosis)
   }
   return results
+}
+
+function questionOf({
+  from = '',
+  to,
+  method = 'GET',
+  headers = {},
+}: NonNullable<ConnectionsCase['requireLogin']>[number]): Question {
+  return { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
 }

@@ -1,6 +1,7 @@
 // `kubewire diff`: what a change exposes, unprotects and cuts, between directories, git revisions or a cluster.
 
 import { diff, printDiff } from '@kubewire/analysis'
+import { failingSections } from '@kubewire/analysis/internal'
 import { quoteFound } from '@kubewire/kube-model'
 import { diffSections } from '@kubewire/manifests/internal'
 import { type Command, defineCommand } from '../command.ts'
@@ -52,20 +53,17 @@ export const command: Command = defineCommand({
       opened: changesIn((one) => one.opened),
       changes: changesIn((one) => one.changes),
     }
-    const differing = diffSections.filter((name) =>
-      name === 'notCompared' ? rest.hasUncomparedChanges : lists[name].length > 0,
-    )
     const result = {
-      hasChanges: differing.length > 0,
+      hasChanges: rest.hasUncomparedChanges || Object.values(lists).some(({ length }) => length > 0),
       ...lists,
       ...rest,
       ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
       ...(uncomparedValues.length > 0 && { uncomparedValues }),
     }
-    output.data(printDiff(result, format))
-    if (rest.problems.length > 0) return reportProblems(output, rest.problems)
     const failOn = chosen ?? settings?.failOn
-    const failing = differing.filter((name) => failOn?.includes(name) ?? true)
+    output.data(printDiff(result, format, { failOn }))
+    if (rest.problems.length > 0) return reportProblems(output, rest.problems)
+    const failing = failingSections(result, failOn)
     if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
     if (failOn !== undefined && failing.includes('notCompared')) noteLines(output, howToAllow(uncomparedValues))
     return failing.length > 0 ? exitCode.findings : exitCode.fine

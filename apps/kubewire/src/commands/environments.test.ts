@@ -361,7 +361,7 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
     const text = await run('diff HEAD .', database(2))
     expect(text.match(/^needs review, .*/gm)).toEqual([expect.stringContaining('db (changed)')])
     expect(text).toMatch(/^not compared: .*HelmRelease/m)
-    expect(await run('diff HEAD . -o markdown')).toMatch(/need review\.\n\n- .*db.*\n\nNot compared:\n\n- /)
+    expect(await run('diff HEAD . -o markdown')).toMatch(/Not compared:.*db.*\n\n<details>[\s\S]*HelmRelease/)
     expect(await run('diff HEAD . -o json')).toMatch(/"uncomparedChanges": \[\s*"in a: [^"]*db \(changed\)[^"]*"\s*\]/)
   })
 
@@ -417,7 +417,7 @@ it.skipIf(!hasGit)(
 it.skipIf(!hasGit)("init does not give a chart the values of a neighbour's remote chart", async () => {
   commit({ ...chart, 'wiki/values.yaml': 'public: true' })
   expect(await run('init --dry-run')).toContain('wiki/values.yaml')
-  expect(await run('init --dry-run', { 'd/Chart.yaml': chart['c/Chart.yaml'] })).not.toContain('wiki/values.yaml')
+  expect(await run('init --dry-run', { 'd/Chart.yaml': chart['c/Chart.yaml'] })).not.toContain('- wiki/values.yaml')
 })
 
 it.skipIf(!hasGit)('init gives no environment to an Application that a kustomization elsewhere deploys', async () => {
@@ -427,4 +427,62 @@ it.skipIf(!hasGit)('init gives no environment to an Application that a kustomiza
   expect(await run('init --dry-run')).toContain('directory: web')
   const proposal = await run('init --dry-run', { 'kustomization.yaml': 'resources: [web/a.yaml]' })
   expect(proposal.match(/- (?:directory|kustomization|file): .*/g)).toEqual(['- kustomization: .'])
+})
+
+describe.skipIf(!hasGit || !hasHelm || !isInstalled('kubectl'))('only what was rendered counts as compared', () => {
+  const application = (path) =>
+    `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: ${path}}}\n`
+  const guarded = ingress('allowlist-source-range: 10.0.0.0/8')
+  const opened = { 'apps/prod/i.yaml': ingress('allowlist-source-range: 0.0.0.0/0') }
+  const replacements =
+    '[{source: {kind: Application}, targets: [{select: {kind: Application}, fieldPaths: [spec.project], options: {create: true}}]}]'
+
+  it.each([
+    [
+      'kustomization',
+      (name) => ({
+        [`${name}/a.yaml`]: application(`apps/${name}`),
+        [`${name}/kustomization.yaml`]: `resources: [a.yaml]\nreplacements: ${replacements}`,
+      }),
+    ],
+    [
+      'chart',
+      (name) => ({
+        [`${name}/templates/a.yaml`]: application(`apps/${name}`),
+        [`${name}/Chart.yaml`]: chart['c/Chart.yaml'],
+      }),
+    ],
+  ])('where a %s may compute its paths', async (kind, root) => {
+    commit({
+      ...root('dev'),
+      ...root('prod'),
+      'apps/dev/i.yaml': guarded,
+      'apps/prod/i.yaml': guarded,
+      'vendor/i.yaml': guarded,
+      'kubewire.yaml': `environments: {dev: {sources: [{${kind}: dev}]}}`,
+    })
+    const proposal = await run('init --dry-run')
+    expect(proposal.match(/- (?:chart|kustomization|directory): .*/g)).toEqual([`- ${kind}: dev`, `- ${kind}: prod`])
+    expect(proposal).toContain('vendored or for tests: 1 (vendor/i.yaml)')
+    expect(
+      await run('diff HEAD .', { 'apps/dev/i.yaml': guarded.replace('name: web', 'labels: {a: b}\n  name: web') }),
+    ).toMatch(/^0/)
+    expect(await run('diff HEAD .', opened)).toMatch(/^1.*nothing renders: 1 \(apps\/prod\/i\.yaml\)/s)
+  })
+
+  it('values beside a manifest are proposed with their chart', async () => {
+    commit({ ...chart, 'shop/s.yaml': service, 'shop/values.yaml': 'public: true' })
+    expect(await run('init --dry-run')).toMatch(
+      /shop:\s+sources:\s+- chart: c\s+values:\s+- shop\/values\.yaml\s+- directory: shop/,
+    )
+  })
+
+  it.each([
+    ['k8s/s.yaml', `${service}x: [`, service],
+    ['k8s/kustomization.yaml', 'resources: [gone.yaml]', 'resources: [s.yaml]'],
+  ])('repairing %s needs review, and breaking it is an error', async (file, broken, whole) => {
+    commit({ ...declared(), 'k8s/s.yaml': service, [file]: broken })
+    expect(await run('diff HEAD .', { [file]: whole })).toMatch(/^1.*fails because of: notCompared/s)
+    expect(await run('diff . HEAD')).toMatch(/^3/)
+  })
 })

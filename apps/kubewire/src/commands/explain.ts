@@ -29,6 +29,11 @@ const flags = {
     default: '',
     help: 'the client: pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address; default: a client on the internet',
   },
+  credentials: {
+    kind: 'array',
+    default: [],
+    help: 'what the client has: none, all, password, certificate or session[=AUTH_URL]; may be repeated',
+  },
   header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
   resolve: { kind: 'string', default: '', help: "HOST:PORT:ADDRESS, as for curl: the address of the URL's host" },
   complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
@@ -68,13 +73,15 @@ export const command: Command = defineCommand({
     const [to, method = 'GET', ...more] = args.toReversed()
     if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
       throw new UsageError('expected [METHOD] URL, or HOST:PORT')
-    const asked = { to, method, from: values.from, headers: values.header, resolve: values.resolve }
+    const credentials = given.has('credentials') ? values.credentials : undefined
+    const asked = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
     // Before a cluster is read, which takes time.
     readTarget(asked)
     const stray = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name] && !values.probe)
     if (stray !== undefined) throw new UsageError(`--${stray} needs --probe`)
     if (values.probe) {
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
+      if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
       checkProbe(asked)
       // Rejects an unknown format before anything is sent.
       printTextOrJson(values.output, String, String)

@@ -193,7 +193,7 @@ it.runIf(hasGit)('diff compares git revisions and leaves the work tree alone', a
   try {
     expect(await run('diff HEAD~1 HEAD -o markdown')).toMatchObject({
       code: 1,
-      data: expect.stringMatching(/^### Newly reachable.*public load balancer/s),
+      data: expect.stringMatching(/^\*\*Kubewire fails.*public load balancer/s),
     })
     expect(await run('diff HEAD:k8s k8s')).toMatchObject({ code: 0, data: 'No difference.\n' })
     expect(await run('diff HEAD:gone k8s')).toMatchObject({ code: 3 })

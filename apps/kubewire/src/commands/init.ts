@@ -1,23 +1,38 @@
 // `kubewire init`: a first kubewire.yaml, from what the repository holds.
-import { existsSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { networkingKindsIn } from '@kubewire/analysis/internal'
+import { listed, networkingKindsIn } from '@kubewire/analysis/internal'
+import { groupBy } from '@kubewire/kube-model'
 import {
+  type Config,
+  checkedWhole,
+  configAt,
   configName,
   type Environment,
   environmentsOf,
+  indexFiles,
   isDirectory,
-  loadWholeEnvironment,
+  loadEnvironment,
+  pathOfSource,
   proposeEnvironments,
   repositoryRoot,
+  type UnreadFile,
 } from '@kubewire/manifests/internal'
 import { stringify } from 'yaml'
+import { starterFiles } from '../cases/starter.ts'
 import { type Command, defineCommand } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import { noteLines } from '../output/output.ts'
 
-const flags = { 'dry-run': { kind: 'bool', default: false, help: 'print the file instead of writing it' } } as const
+const flags = {
+  ci: {
+    kind: 'bool',
+    default: false,
+    help: 'also write rule tests of what holds today, and a GitHub workflow; existing files stay',
+  },
+  'dry-run': { kind: 'bool', default: false, help: 'print the file instead of writing it' },
+} as const
 
 const settings = `
 diff:
@@ -86,30 +101,98 @@ export const command: Command = defineCommand({
   run: async ({ values, args: [directory = '.', ...more], output }) => {
     if (more.length > 0 || !isDirectory(directory)) throw new UsageError('expected one directory')
     const file = join(directory, configName)
-    if (existsSync(file) && !values['dry-run'])
+    const kept = values.ci ? configAt(directory) : undefined
+    if (existsSync(file) && !values['dry-run'] && kept === undefined)
       throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
-    const environments = proposeEnvironments(directory)
-    if (Object.keys(environments).length === 0)
-      throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
-    const text = `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n${stringify({ environments }, { lineWidth: 0 })}${settings}`
-    if (values['dry-run']) output.data(text)
-    else writeNewFile(file, text)
-    let hasRemoteCharts = false
-    const templates: Template[] = []
-    for (const one of environmentsOf({ directory, root: repositoryRoot(directory), settings: { environments } })) {
-      const { line, skipped = [], templates: own = [] } = tryRendering(one)
-      templates.push(...own)
-      noteLines(output, [line])
-      hasRemoteCharts ||= skipped.some((part) =>
-        Object.keys(part.values ?? {}).some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path)),
-      )
+    const inputs = new Map<string, Input>()
+    const render = (environment: Environment): Input => {
+      const { name: _name, config: _config, ...declared } = environment
+      const key = JSON.stringify(declared)
+      output.progress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
+      const input = inputs.get(key) ?? loadEnvironment(environment)
+      inputs.set(key, input)
+      return input
     }
-    noteLines(output, choiceOfTemplates(templates))
-    if (hasRemoteCharts) noteLines(output, [choiceOfVersions])
-    if (!values['dry-run']) noteLines(output, [`wrote ${file}; review it, then run kubewire lint`])
+    const config: Config = kept ?? {
+      directory,
+      root: repositoryRoot(directory),
+      settings: { environments: proposeEnvironments(directory, render), lint: { failOn: 'error' } },
+    }
+    const all = environmentsOf(config).map((one) => tryRendering(one, render))
+    if (all.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
+    noteLines(output, [
+      ...all.map(({ line }) => line),
+      ...adviceOn(
+        config,
+        all.flatMap(({ input }) => input ?? []),
+      ),
+    ])
+    // An environment that does not render would fail every run of the workflow.
+    const broken = values.ci && kept === undefined ? all.filter(({ input }) => input === undefined) : []
+    const used = all.filter((one) => !broken.includes(one))
+    if (used.length === 0)
+      throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
+    const { files = [], notes = [] } = values.ci ? await starterFiles(config, used) : {}
+    noteLines(output, [
+      ...listed(
+        'commented out until they render',
+        broken.map(({ environment }) => environment.name),
+      ),
+      ...notes,
+    ])
+    const text = `# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\nenvironments:\n${printEnvironments(used, '  ')}${printEnvironments(broken, '  # ')}${settings}`
+    for (const [path, content] of new Map([[file, text], ...files])) {
+      if (values.ci && existsSync(path)) noteLines(output, [`kept ${path}, which exists`])
+      else if (values['dry-run']) output.data(values.ci ? `--- # ${path}\n${content}` : content)
+      else {
+        writeNewFile(path, content)
+        noteLines(output, [`wrote ${path}${values.ci ? '' : '; review it, then run kubewire lint'}`])
+      }
+    }
     return exitCode.fine
   },
 })
+
+interface Rendered {
+  readonly environment: Environment
+  readonly line: string
+  readonly input?: Input
+}
+
+function printEnvironments(all: readonly Rendered[], prefix: string): string {
+  const texts = all.map(({ environment: { name, sources } }) => stringify({ [name]: { sources } }, { lineWidth: 0 }))
+  return texts.join('').replaceAll(/^(?=.)/gm, prefix)
+}
+
+/** What `diff` will not be able to compare, and what to do about it. */
+function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
+  const hasRemoteCharts = inputs
+    .flatMap(({ skipped = [] }) => skipped.flatMap(({ values = {} }) => Object.keys(values)))
+    .some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
+  const unread = indexFiles(config)
+    .unread(
+      inputs.flatMap(({ readPaths = [] }) => readPaths),
+      () => true,
+    )
+    .filter(
+      ({ id, text, isValues }) => /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues(),
+    )
+  const reasonOf = ({ id, isValues }: UnreadFile): string => {
+    if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
+      return 'their directory is hidden, vendored or for tests'
+    return isValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
+  }
+  return [
+    ...[...groupBy(unread, reasonOf)].flatMap(([reason, files]) =>
+      listed(
+        `in no environment, since ${reason}`,
+        files.map(({ id }) => id),
+      ),
+    ),
+    ...choiceOfTemplates(inputs.flatMap(({ templates = [] }) => templates)),
+    ...(hasRemoteCharts ? [choiceOfVersions] : []),
+  ]
+}
 
 type Template = NonNullable<Input['templates']>[number]
 
@@ -125,23 +208,26 @@ function choiceOfTemplates(templates: readonly Template[]): readonly string[] {
 
 function writeNewFile(file: string, text: string): void {
   try {
+    mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text, { flag: 'wx' })
   } catch (cause) {
     throw new InputError(`cannot write ${file}: ${(cause as NodeJS.ErrnoException).code}`, { cause })
   }
 }
 
-function tryRendering(environment: Environment): { readonly line: string } & Pick<Input, 'skipped' | 'templates'> {
+function tryRendering(environment: Environment, render: (environment: Environment) => Input): Rendered {
   try {
-    const { objects, skipped = [], templates = [] } = loadWholeEnvironment(environment)
+    const input = checkedWhole(environment, render(environment))
+    const { objects, skipped = [] } = input
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
     return {
       line: `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`,
-      skipped,
-      templates,
+      environment,
+      input,
     }
   } catch (error) {
-    if (error instanceof InputError) return { line: `environment ${environment.name} needs an edit: ${error.message}` }
+    if (error instanceof InputError)
+      return { environment, line: `environment ${environment.name} needs an edit: ${error.message}` }
     throw error
   }
 }

@@ -2,7 +2,8 @@
 // the second what it would be with the files applied.
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
-import { groupBy } from '@kubewire/kube-model'
+import { isUnreadable, listed } from '@kubewire/analysis/internal'
+import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { inEnvironment } from '../input/environment-values.ts'
 import { directoryFlags } from '../input/read-input.ts'
@@ -56,7 +57,7 @@ export async function compareSides<
     throw new UsageError('expected -o text, markdown or json')
   const {
     pairs,
-    rest: { differing = [], harmless = [], paths = [] } = {},
+    rest: { differing: outside = [], harmless = [], paths = [] } = {},
     settings,
   } = await readSides(args, values, output)
   output.progress?.('comparing', true)
@@ -72,6 +73,10 @@ export async function compareSides<
       uses[0]?.name === undefined ? line : `in ${uses.map(({ name }) => name).join(', ')}: ${line}`,
     )
   }
+  const problems = results.flatMap(({ result }) => result.problems)
+  const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
+  const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
+  const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...outside]
   return {
     format,
     settings,
@@ -83,7 +88,7 @@ export async function compareSides<
     notCompared: [...differing, ...linesOf((result) => result.notCompared), ...harmless],
     uncomparedChanges: [...differing, ...linesOf((result) => result.uncomparedChanges ?? [])],
     hasUncomparedChanges: differing.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
-    problems: results.flatMap(({ result }) => result.problems),
+    problems: isRepaired ? [] : problems,
   }
 }
 

@@ -77,7 +77,7 @@ export async function readSides(args: readonly string[], values: SideValues, out
     const [old, now] = sides
     if (config === undefined || old === undefined || now === undefined) {
       const environment = config && chooseEnvironment(config, values.env)
-      return { pairs: [await readOnePair(sides, values, environment, output)], settings: config?.settings.diff }
+      return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff }
     }
     const declared = (side: Side, at: 0 | 1): DeclaredSide => ({
       side,
@@ -121,7 +121,7 @@ async function readOnePair(
   values: SideValues,
   environment: Environment | undefined,
   output: Output,
-): Promise<Pair> {
+): Promise<Sides> {
   const { values: valuesFiles = [] } = values
   const nowhere = valuesFiles.find((file) => sides.every(({ own }) => own(file) === undefined))
   if (nowhere !== undefined) throw new InputError(`the values file ${nowhere} is in neither revision`)
@@ -131,23 +131,24 @@ async function readOnePair(
     shared.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
   )
   const files: Input[] = []
-  for (const { path, own, read } of sides) {
+  for (const side of sides.toReversed()) {
+    const { path, own, read } = side
     const paths = { filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] }
-    files.push(
-      await read(() =>
-        readFiles(
-          {
-            ...values,
-            ...paths,
-            values: valuesFiles.flatMap((file) => own(file) ?? []),
-            ...(environment && { environment }),
-          },
-          output,
-        ),
-      ),
-    )
+    const source = {
+      ...values,
+      ...paths,
+      values: valuesFiles.flatMap((file) => own(file) ?? []),
+      ...(environment && { environment }),
+    }
+    try {
+      files.unshift(await read(() => readFiles(source, output)))
+    } catch (error) {
+      const isRendered = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
+      if (!isRendered || (files[0]?.problems.some(isUnreadable) ?? true)) throw error
+      return { pairs: [], rest: { differing: [repairOf(side, error)], harmless: [], paths: [] } }
+    }
   }
-  return pairOf(values.live ? await liveInputs(files, values, output) : files, values, environment)
+  return { pairs: [pairOf(values.live ? await liveInputs(files, values, output) : files, values, environment)] }
 }
 
 function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): Pair {
@@ -165,7 +166,7 @@ interface DeclaredSide {
   readonly isBorrowed: boolean
 }
 
-interface IndexedSide extends SideFiles {
+interface IndexedSide extends Omit<SideFiles, 'unread'> {
   readonly side: Side
   readonly index: FileIndex
   /** The commits of those that are not checked out. */
@@ -173,9 +174,10 @@ interface IndexedSide extends SideFiles {
   readonly byName: ReadonlyMap<string, Environment>
   /** Filled as the environments are rendered. */
   readonly templates: SideFiles['templates'][number][]
+  readonly readPaths: string[]
 }
 
-function indexSide({ side, config, isBorrowed }: DeclaredSide, chosenEnvironment: string): IndexedSide {
+function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
   const index = indexFiles(config)
   return {
     side,
@@ -183,7 +185,7 @@ function indexSide({ side, config, isBorrowed }: DeclaredSide, chosenEnvironment
     isBorrowed,
     submodules: side.absent.map(({ path, commit }) => `${relative(side.path, path)} ${commit}`).join(),
     byName: new Map(environmentsOf(config).map((one) => [one.name, one])),
-    unread: chosenEnvironment === '' ? index.unused() : [],
+    readPaths: [],
     templates: [],
   }
 }
@@ -194,7 +196,7 @@ async function readEnvironments(
   values: SideValues,
   output: Output,
 ): Promise<Sides> {
-  const sides = [indexSide(old, values.env), indexSide(now, values.env)] as const
+  const sides = [indexSide(old), indexSide(now)] as const
   const all = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
   const names =
     values.env === '' ? all : [all.includes(values.env) ? values.env : chooseEnvironment(now.config, values.env).name]
@@ -209,25 +211,47 @@ async function readEnvironments(
     `environments whose files differ: ${changed.length} of ${names.length}${changed.length > 0 ? ` (${changed.join(', ')})` : ''}`,
   ])
   const isExcluded = excludedBy(old.config, values.exclude)
+  const render = async ({ side, byName, templates, readPaths }: IndexedSide, name: string): Promise<Input> => {
+    const environment = byName.get(name)
+    // Another environment may render what this one does not.
+    const { templates: own = [], ...input } = await side.read(() =>
+      environment ? loadEnvironment(environment, environmentOptions(values)) : readManifests([]),
+    )
+    templates.push(...own.filter(({ id }) => !isExcluded(join(old.config.root, id))))
+    const comparedByValues = input.skipped?.flatMap(({ id, reason }) => (reason === 'not-manifest' && id) || [])
+    readPaths.push(...(input.readPaths ?? []), ...(comparedByValues ?? []))
+    return input
+  }
   const pairs: Pair[] = []
+  const repaired: string[] = []
   for (const name of changed) {
     output.progress?.(`rendering ${name}`, true)
-    const inputs: Input[] = []
-    for (const { side, byName, templates } of sides) {
-      const environment = byName.get(name)
-      // Another environment may render what this one does not.
-      const { templates: own = [], ...input } = await side.read(() =>
-        environment ? loadEnvironment(environment, environmentOptions(values)) : readManifests([]),
-      )
-      templates.push(...own.filter(({ id }) => !isExcluded(join(old.config.root, id))))
-      inputs.push(input)
+    const after = await render(sides[1], name)
+    try {
+      const before = await render(sides[0], name)
+      pairs.push(pairOf([before, after], values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
+    } catch (error) {
+      if (after.problems.some(isUnreadable)) throw error
+      repaired.push(repairOf(old.side, error))
+      sides[0].readPaths.push(...(after.readPaths ?? []))
     }
-    pairs.push(pairOf(inputs, values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
   }
+  // An environment that may read a changed file has been rendered, so the others need not be.
+  const differs = (id: string): boolean => sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
+  const filesOf = (one: IndexedSide): SideFiles => ({
+    ...one,
+    unread: values.env === '' ? one.index.unread(one.readPaths, differs) : [],
+  })
   const settings = old.config.settings.diff
-  const unread = unreadChanges(...sides, settings)
-  const rest = { ...unread, differing: [...changedSettings(old, now), ...unread.differing] }
+  const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
+  const rest = { ...unread, differing: [...repaired, ...changedSettings(old, now), ...unread.differing] }
   return { pairs, rest, settings }
+}
+
+/** A change that repairs the old side is no error, but has nothing to be compared with. */
+function repairOf(old: Side, error: unknown): string {
+  if (!(error instanceof InputError)) throw error
+  return `what only the new side renders: ${old.shown(error.message)}`
 }
 
 /** Other sources or exclusions could hide a change. */

@@ -1,4 +1,4 @@
-# Copy to .github/workflows/ of a repository with a kubewire.yaml (run `kubewire init`). No cluster, no root, a few seconds.
+# The workflow of this example; `kubewire init --ci` writes one for your repository. No cluster, no root, a few seconds.
 name: networking
 on: pull_request
 permissions:
@@ -7,9 +7,9 @@ jobs:
   networking:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with: { fetch-depth: 2 }
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with: { node-version: 22 }
       # Kubewire is a development dependency: see docs/install-tools.md.
       - run: npm ci && echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"

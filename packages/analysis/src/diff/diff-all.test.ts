@@ -280,15 +280,6 @@ describe('printDiff', () => {
     )
   })
 
-  it('folds the other changes in Markdown, unless they are all there is', () => {
-    const text = printDiff({ ...all, notCompared: ['charts'] }, 'markdown')
-    expect(text.match(/^### /gm)).toHaveLength(4)
-    expect(text).toMatch(
-      /\| d \|.*<details><summary>Other changes \(1\).*\| e \|.*<\/details>\n\nNot compared:\n\n- charts\n$/s,
-    )
-    expect(printDiff({ ...nothing, changes: one('e') }, 'markdown')).toMatch(/^### Other changes\n\n\| subject/)
-  })
-
   it('prints the whole result as JSON', () => {
     expect(JSON.parse(printDiff(all, 'json'))).toEqual(all)
   })

@@ -15,8 +15,9 @@ import { completeSides } from './answers/sides.ts'
 import { diffDns, diffProxy, ingressResult, policiesNotCompared } from './diff.ts'
 import { environmentPairs } from './environment-pairs.ts'
 import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
+import { onlyUnrendered } from './questions/workloads.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
-import { type NetworkDiff, sectionNames } from './report/print-diff.ts'
+import { type NetworkDiff, sectionNames } from './report/network-diff.ts'
 import { applicationChanges } from './uncompared/application-settings.ts'
 import { listed } from './uncompared/changed-values.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
@@ -76,15 +77,11 @@ function compare(
     diffDns(before, after, options.corefile),
   ]
   const unrendered = onlyUnrendered(after, before)
-  const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)].map((entry) =>
-    entry.section === 'cut' && entry.change.after === undefined && unrendered.length > 0
-      ? { section: 'doubtful' as const, change: withUnknownSide(entry.change, 'after', unrendered) }
-      : entry,
-  )
+  const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const ways = wayEntries(inputs, options)
   const entries = [...fromOutside, ...connections.entries, ...withoutToldUrls(ways.entries, fromOutside)]
-  const doubtful = inSection(entries, 'doubtful')
+  const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', unrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
   const doubts = [...unsimulated.differing]
   if (doubtful.length > 0) {
@@ -131,15 +128,6 @@ function withoutToldUrls(entries: readonly Entry[], told: readonly Entry[]): rea
   const placeOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
   const places = new Set(inSection(told, 'cut').flatMap((change) => placeOf(change) ?? []))
   return entries.filter(({ change }) => !places.has(placeOf(change) ?? ''))
-}
-
-/** The parts that may hold Services and routes, and that only `input` has without rendering them. */
-function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
-  const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
-  return skipped
-    .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
-    .map(({ name, id = name }) => id)
-    .filter((id) => !shared.has(id))
 }
 
 /** What a side seems to lack may be in its parts that were not rendered. */

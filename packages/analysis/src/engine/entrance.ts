@@ -1,8 +1,10 @@
 // What the Ingress and Gateway hops have in common: a request, the controller in front, and the way to a backend.
 
-import { type Ip, keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
+import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../input/pod-index.ts'
+import type { Credential } from './client.ts'
+import { servicesOf } from './controller-pods.ts'
 import { portOf, type Scene } from './scene.ts'
 
 /** A connection, with the HTTP request that it carries or may carry. `host` has no port. */
@@ -20,6 +22,8 @@ export interface WebRequest extends SimulatedRequest {
   readonly path: string
   /** `undefined` if the address that the controller sees is not known. */
   readonly clientIp: Ip | undefined
+  /** Absent if they are not known. */
+  readonly credentials?: readonly Credential[]
 }
 
 /** Whether a connection is taken to be HTTP even if no listener says so. */
@@ -45,21 +49,11 @@ export interface BackendReference {
 
 /** The Service through which clients reach these Pods on a port; one that is exposed comes first. */
 export function frontService(
-  { snapshot }: Scene,
+  scene: Scene,
   pods: readonly KnownPod[],
   port: number,
   protocol = 'TCP',
 ): Service | undefined {
-  const selecting = [...snapshot.services].filter((service) => {
-    const selector = Object.entries(service.spec?.selector ?? {})
-    const selects = ({ namespace, labels }: KnownPod): boolean =>
-      namespace === refOf(service).namespace && selector.every(([key, value]) => labels[key] === value)
-    return (
-      selector.length > 0 &&
-      pods.some(selects) &&
-      !/admission|webhook|metrics/.test(keyOf(service)) &&
-      portOf(service, port, protocol)
-    )
-  })
+  const selecting = servicesOf(scene, pods).filter((service) => portOf(service, port, protocol))
   return selecting.find(({ spec }) => spec?.type === 'LoadBalancer') ?? selecting[0]
 }

@@ -1,14 +1,6 @@
 // What stops a connection at a Gateway before any rule: listeners, attachment, reported status and vendor policies.
 
-import {
-  contains,
-  type KubeObject,
-  type ObjectRef,
-  parseCidrSloppy,
-  printRef,
-  refOf,
-  withDefaultNamespace,
-} from '@kubewire/kube-model'
+import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
   type Condition,
   type GatewayRoute,
@@ -20,10 +12,11 @@ import {
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { admitsAll, gatewayAccess } from '../input/access.ts'
-import { writtenRoute } from '../input/gateway-input.ts'
+import { attachedPolicies, writtenTarget } from '../input/attached-policies.ts'
 import { howToKnow } from '../input/knows.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
+import { isListed } from './client.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
 import { fails, type Hop, type Trouble, unknown } from './hop.ts'
 import { missing, type Scene } from './scene.ts'
@@ -167,16 +160,14 @@ export function sourceRangeHops(
     if (clientIp === undefined)
       return unknown('route', {
         ...place,
+        ranges,
         what: `${rule}, and the client's address is not known`,
         fix: 'pass it with --from ADDRESS',
       })
-    const isListed = ranges.some((text) => {
-      const range = parseCidrSloppy(text)
-      return range === undefined ? text === clientIp.text : contains(range, clientIp)
-    })
-    return isListed === isDeny
+    return isListed(ranges, clientIp.text) === isDeny
       ? (isCertain ? fails : unknown)('route', {
           ...place,
+          ranges,
           what: `${rule}, and the client is ${clientIp.text}`,
           fix: "allow the client's range",
         })
@@ -284,17 +275,11 @@ export function reportedFault(route: GatewayRoute | undefined, gateway: ObjectRe
 
 /** Policies that attach to these objects. Those that may deny make the verdict unknown; others are noted. */
 export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): readonly Hop[] {
-  const written = (ref: ObjectRef): KubeObject =>
-    (ref.kind === 'Gateway'
-      ? (scene.snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace)
-      : writtenRoute(scene.snapshot, ref)) ?? {}
-  const annotations = targets.map(written).flatMap(vendorAnnotations)
+  const annotations = targets.flatMap((ref) => vendorAnnotations(writtenTarget(scene.snapshot, ref)))
   if (annotations.length > 0) scene.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
-  return scene.input.objects
+  return [...new Set(targets.flatMap((ref) => attachedPolicies(scene.input, ref)))]
     .filter(isVendorNetworking)
-    .map(withDefaultNamespace)
-    .filter((policy) => targets.some((ref) => attachesTo(policy, ref, written(ref))))
-    .flatMap((policy: AttachedPolicy) => {
+    .flatMap((policy) => {
       const what = `not evaluated: ${printRef(refOf(policy))}`
       const mayDeny = [policy.kind, ...Object.keys(policy.spec ?? {})].some((word) =>
         /security|auth|access(?!log)|jwt|oidc|rbac/i.test(word ?? ''),
@@ -304,31 +289,4 @@ export function vendorPolicies(scene: Scene, targets: readonly ObjectRef[]): rea
       scene.notes.add(what)
       return []
     })
-}
-
-interface AttachedPolicy extends KubeObject {
-  readonly spec?: {
-    readonly targetRef?: ObjectRef
-    readonly targetRefs?: readonly ObjectRef[]
-    readonly targetSelectors?: readonly { readonly kind?: string; readonly matchLabels?: object }[]
-  }
-}
-
-/** By name or by labels. A selector's `matchExpressions` are taken to match. */
-function attachesTo(
-  { metadata, spec }: AttachedPolicy,
-  { kind, name, namespace }: ObjectRef,
-  target: KubeObject,
-): boolean {
-  const { labels = {} } = target.metadata ?? {}
-  const isNamed = [spec?.targetRef ?? [], spec?.targetRefs ?? []]
-    .flat()
-    .some((one) => one?.kind === kind && one.name === name)
-  const isSelected = [spec?.targetSelectors ?? []]
-    .flat()
-    .some(
-      (one) =>
-        one?.kind === kind && Object.entries(one.matchLabels ?? {}).every(([key, value]) => labels[key] === value),
-    )
-  return metadata?.namespace === namespace && (isNamed || isSelected)
 }

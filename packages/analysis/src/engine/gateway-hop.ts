@@ -1,6 +1,6 @@
 // The Gateways that claim a connection: as ingress-ts serves them for its classes, and by the specification for all others.
 
-import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
   anyHostname,
   coveringHostnames,
@@ -12,8 +12,10 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { isStreamKind, isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
+import { gatewayAccess } from '../input/access.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { gatewayOfService, nameLabels } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
 import { noListener, type Parent, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
@@ -24,17 +26,6 @@ import { throughStreamRoutes } from './stream-route-hop.ts'
 
 /** The rank of a Gateway that has no claim to the host, and gets the connection only at its own address. */
 export const unclaimed = 4
-
-/** The Gateway that a controller has created this Service for. */
-export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
-  const { labels = {}, namespace = '' } = metadata ?? {}
-  const name = nameLabels.map((key) => labels[key]).find(Boolean)
-  return name === undefined
-    ? undefined
-    : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
-}
-
-const nameLabels = ['gateway.networking.k8s.io/gateway-name', 'gateway.envoyproxy.io/owning-gateway-name']
 
 // ingress-ts keeps these labels if only its image was swapped in.
 const underUpstreamChart = {
@@ -111,10 +102,18 @@ function entranceOf(scene: Scene, parent: Parent, services: readonly Service[], 
         .flatMap(([, value]) => String(value).split(/[\s,]+/)),
     ],
     gateway: { ref: gateway.ref, services },
+    privacy: { ...gatewayAccess(snapshot, written ?? { metadata: gateway.ref }), object: gateway.ref },
     carries: port.carries,
     // After a redirect, the request is another one.
     route: (from, next) => {
-      const access = sourceRangeHops(scene, parent, next, services.length > 0)
+      // With credentials, the simulation of the request applies the lists of nginx.
+      const isSimulated = next.credentials !== undefined && port.carries === 'requests'
+      const access = sourceRangeHops(
+        scene,
+        isSimulated ? { ...parent, model: undefined } : parent,
+        next,
+        services.length > 0,
+      )
       const result = throughListener(scene, parent, from, atListener(next))
       return { ...result, hops: andThen(access, () => result.hops) }
     },

@@ -32,6 +32,10 @@ export interface Hop {
   readonly fix?: string
   /** For `unknown`: some endpoints, backends or clients certainly fail, and the others are not known. */
   readonly failsForSome?: boolean
+  /** It asks for a password, a session or a client certificate. */
+  readonly needsLogin?: boolean
+  /** The source ranges that deny the client, or may. */
+  readonly ranges?: readonly string[]
 }
 
 /** Where a connection may end. */
@@ -81,7 +85,7 @@ export function passes(
 }
 
 /** What is wrong at a hop. */
-export interface Trouble {
+export interface Trouble extends Pick<Hop, 'needsLogin' | 'ranges'> {
   readonly what: string
   readonly object?: ObjectRef | undefined
   readonly field?: string
@@ -98,9 +102,17 @@ export type UntriedHop = Hop & Pick<Trouble, 'edits'>
 
 /** A hop at which the connection ends. */
 export function fails(stage: Hop['stage'], trouble: Trouble): UntriedHop {
-  const { what, object, field = '', message = what, fix, edits = [], steps } = trouble
+  const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = trouble
   const cause = { ...(object === undefined ? {} : { object }), field, message }
-  return { ...passes(stage, what, object === undefined ? [] : [object], steps), verdict: 'fails', cause, fix, edits }
+  return {
+    ...passes(stage, what, object === undefined ? [] : [object], steps),
+    verdict: 'fails',
+    cause,
+    fix,
+    edits,
+    ...(needsLogin && { needsLogin }),
+    ...(ranges && { ranges }),
+  }
 }
 
 /** A hop that the input does not decide. */
@@ -124,6 +136,16 @@ export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
 /** The verdict of a path. */
 export function verdictOf(hops: readonly Hop[]): Verdict {
   return decidingHop(hops)?.verdict ?? 'reaches'
+}
+
+/** The Services to which an Ingress or route leads a request, as `svc/NAMESPACE/NAME`; also those that the input lacks. */
+export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
+  const behind = hops.slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1).flatMap(({ objects }) => objects)
+  const services = [
+    ...backends.flatMap(({ service }) => service ?? []),
+    ...behind.filter(({ kind }) => kind === 'Service'),
+  ]
+  return verdict === 'fails' ? [] : services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
 }
 
 /** Appends the rest of a path, unless it has ended. */

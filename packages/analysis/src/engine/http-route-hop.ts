@@ -1,15 +1,19 @@
 // A request through an HTTP or HTTPS listener and its routes.
 
-import { printRef } from '@kubewire/kube-model'
+import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
   coveringHostnames,
   type GatewayRoute,
   type RequestRedirect,
   type ResolvedRule,
+  type RouteRule,
 } from '@kubewire/kube-model/gateway'
+import { askController } from '@kubewire/nginx-gen/internal'
 import { weighted, writtenRoute } from '../input/gateway-input.ts'
 import { howToKnow } from '../input/knows.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { clientHops, loginHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
+import { accessOf, demandOf } from './demands.ts'
 import type { WebRequest } from './entrance.ts'
 import {
   authenticationHops,
@@ -20,7 +24,7 @@ import {
   reportedFault,
   vendorPolicies,
 } from './gateway-checks.ts'
-import { andThen, fails, passes, unknown } from './hop.ts'
+import { andThen, fails, type Hop, passes, shared, unknown } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { printBackendRefs, toRouteBackends } from './route-backends.ts'
@@ -76,9 +80,10 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
   const field = `spec.rules[${rule.index}]`
   const original = writtenRoute(scene.snapshot, route.ref)
   const written = original?.spec?.rules?.[rule.index] ?? {}
+  const admission = isRegex ? undefined : admissionHops(scene, parent, request, { object: route.ref, field }, written)
   const doubts = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...vendorFilters(written),
+    ...(admission ? [] : vendorFilters(written)),
   ].map((what) =>
     unknown('route', {
       what: `not evaluated: ${what}`,
@@ -109,11 +114,36 @@ export function throughHttpRoutes(scene: Scene, parent: Parent, from: Peer, requ
     [object, route.ref],
   )
   return {
-    hops: andThen([matched, ...checks, ...authenticationHops(scene, parent)], () =>
+    hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(scene, parent))], () =>
       references.length === 0 && doubts.length > 0 ? [] : toRouteBackends(scene, parent, from, route, [rule]),
     ),
     sends: (service) => sentByRule(rule, written, service, request),
   }
+}
+
+/** Whether the rule admits the client; `undefined` if its credentials or the meaning of a filter are not known. */
+function admissionHops(
+  scene: Scene,
+  { gateway, model }: Parent,
+  request: WebRequest,
+  place: { readonly object: ObjectRef; readonly field: string },
+  written: RouteRule,
+): readonly Hop[] | undefined {
+  if (model === undefined) {
+    const demands = (written.filters ?? []).flatMap((filter) => demandOf(filter, place.object))
+    const hops = loginHops({ demands }, request, () => place)
+    return request.credentials && (hops.length > 0 || vendorFilters(written).length === demands.length)
+      ? hops
+      : undefined
+  }
+  const answer = askController(...simulationOf(model, request), keyOf(gateway.object))
+  const paths = answer.branches.map((branch) => {
+    const access = accessOf(model, request, branch, answer.gateway)
+    noteReplacedAddress(scene, model, access, gateway.ref)
+    const hops = clientHops(access, branch.decision, request, () => place)
+    return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
+  })
+  return request.credentials && paths.every((hops) => hops !== undefined) ? shared(paths, 'backends') : undefined
 }
 
 /** Source: the field documentation of HTTPRequestRedirectFilter. Without a scheme, the port stays too. */

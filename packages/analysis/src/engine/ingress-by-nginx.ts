@@ -8,11 +8,12 @@ import { translateInput } from '../input/ingress-input.ts'
 import { oncePer } from '../input/knows.ts'
 import { explainAnswer } from '../layers/ask-request.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { simulationOf } from './client-hops.ts'
 import type { WebRequest } from './entrance.ts'
 import { missingTlsSecret } from './handshake.ts'
-import { decidingHop, fails, type Hop, passes, unknown } from './hop.ts'
+import { decidingHop, fails, type Hop, passes, unknown, verdictOf } from './hop.ts'
 import { hostRank, nginx, noPath, type Rule, rulesIn, toBackend } from './ingress-rules.ts'
-import { accessHop, problemHop } from './nginx-access.ts'
+import { accessHops, problemHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
 import type { Scene } from './scene.ts'
@@ -29,8 +30,9 @@ export function throughNginx(
 ): RouteResult {
   const { value: model, problems } = controller.translation
   // The controller's Service maps its ports to nginx's.
-  const { port: _, ...asked } = { ...request, clientAddress: request.clientIp?.text ?? '192.0.2.99' }
-  const { trace, decision } = askIngresses(model, asked, problems)
+  const [simulated, { port: _, ...asked }] = simulationOf(model, request)
+  const branch = askIngresses(simulated, asked, problems)
+  const { trace, decision } = branch
   const { targets, location } = decision
   const steps = explainAnswer(asked, trace, model).steps ?? []
   const owner = location?.route.ingress
@@ -56,12 +58,11 @@ export function throughNginx(
         },
       ],
     }
-  const access = accessHop(scene, model, ingress, decision, request)
-  if (access?.verdict === 'fails' || hasNoRule || targets.length === 0) {
-    const hop =
-      access ??
-      unknown('route', { what: 'the location has no backend', object, fix: 'see the steps of this hop with -v' })
-    return { hops: [{ ...hop, steps }] }
+  const access = accessHops(scene, model, ingress, branch, request)
+  if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
+    const fix = 'see the steps of this hop with -v'
+    const [hop = unknown('route', { what: 'the location has no backend', object, fix }), ...more] = access
+    return { hops: [{ ...hop, steps }, ...more] }
   }
   const isPassed = decision.kind === 'proxied' && decision.isPassthrough
   const missing = request.scheme === 'https' && !isPassed && missingTlsSecret(scene, ingress, request.host)
@@ -81,7 +82,7 @@ export function throughNginx(
   return {
     hops: [
       passes('route', what, [object], steps),
-      ...(access ? [access] : []),
+      ...access,
       split(
         shares.map(({ backend, rule }) => toTarget(scene, from, object, backend, rule)),
         'backends',

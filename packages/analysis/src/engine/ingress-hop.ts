@@ -3,10 +3,12 @@
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
+import { ingressPrivacy } from '../input/access.ts'
 import { type Controller, findController, nginxClasses } from '../input/find-controller.ts'
 import { oncePer } from '../input/knows.ts'
 import { type KnownPod, wordsOf } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
+import { controllerPods } from './controller-pods.ts'
 import { withField } from './edit.ts'
 import { fails, type Hop, unknown } from './hop.ts'
 import { throughNginx } from './ingress-by-nginx.ts'
@@ -26,12 +28,14 @@ export function ingressEntrances(scene: Scene, main: Controller, host: string): 
     const pods = controllerPods(scene, name, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
     const first = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
+    const mostPublic = ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? first
     return {
       name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
       isOther: name !== '' && controller !== main,
       isShared: controller === main,
       rank,
       pods,
+      privacy: { ...ingressPrivacy(mostPublic), object: refOf(mostPublic, 'Ingress') },
       carries: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
@@ -78,43 +82,6 @@ function nginxController(
   return name === '' && isAnnotated
     ? findController(scene.input, { ...scene.options.ingress, watchWithoutClass: true })
     : undefined
-}
-
-const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
-
-function isServing({ ref, labels }: KnownPod): boolean {
-  return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
-}
-
-const nginxPods = oncePer((pods: readonly KnownPod[]) =>
-  pods
-    .filter(isServing)
-    .filter(
-      (pod) =>
-        /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
-        wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
-    ),
-)
-
-function controllerPods({ pods, snapshot }: Scene, name: string, isNginx: boolean): readonly KnownPod[] {
-  if (!isNginx) {
-    const product = /traefik|haproxy|kong|apisix/.exec(
-      `${snapshot.ingressClasses.get(name)?.spec?.controller} ${name}`,
-    )?.[0]
-    return product === undefined
-      ? []
-      : pods.all.filter((pod) => isServing(pod) && new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
-  }
-  const controller = snapshot.ingressClasses.get(name)?.spec?.controller
-  const flag = (pod: KnownPod, prefix: string): string | undefined =>
-    wordsOf(pod)
-      .find((word) => word.startsWith(prefix))
-      ?.slice(prefix.length)
-  return nginxPods(pods.all).filter(
-    (pod) =>
-      (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
-      (flag(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
-  )
 }
 
 /** A hop if the cluster shows neither an address for the Ingress nor a controller that would give it one. */

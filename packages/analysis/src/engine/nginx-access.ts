@@ -2,59 +2,56 @@
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
-import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import type { Decision } from '@kubewire/nginx-gen/internal'
-import { admitsAll } from '../input/access.ts'
+import type { Branch, Decision } from '@kubewire/nginx-gen/internal'
+import { clientHops, noteReplacedAddress, type PlaceOf } from './client-hops.ts'
+import { accessOf } from './demands.ts'
 import { settingOf, type WebRequest } from './entrance.ts'
-import { decidingHop, fails, type Hop, type Trouble, unknown } from './hop.ts'
+import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginx } from './ingress-rules.ts'
 import { missing, type Scene } from './scene.ts'
 
-/** An annotation or a key of the ConfigMap. */
-interface Setting extends Pick<Trouble, 'object' | 'field'> {
-  readonly value: string
-}
-
-/** A hop unless the request goes on to the backends of its rule for every client. */
-export function accessHop(
+/** Empty if the request goes on to the backends of its rule. */
+export function accessHops(
   scene: Scene,
   model: Model,
   ingress: Ingress,
-  decision: Decision,
-  { clientIp }: WebRequest,
-): Hop | undefined {
+  branch: Branch,
+  request: WebRequest,
+): readonly Hop[] {
+  const { decision } = branch
   const object = refOf(ingress)
   const { status } = decision
   if (decision.kind === 'denied' && decision.by === 'problem') {
     const what = `the controller denies the request with ${status ?? 503}`
     const hops = decision.problems.map((problem) => problemHop(scene, model, problem, what))
-    return decidingHop(hops) ?? fails('route', { what, object, fix: 'see kubewire lint' })
+    return [decidingHop(hops) ?? fails('route', { what, object, fix: 'see kubewire lint' })]
   }
-  if (decision.kind === 'proxied' && decision.isPassthrough) return undefined
-  const ranges = sourceRanges(model, ingress, decision, clientIp)
-  if (ranges !== undefined && clientIp === undefined)
-    return unknown('route', {
-      ...ranges,
-      what: `access depends on the client's address (${ranges.value}), which is not known`,
-      fix: 'pass it with --from ADDRESS',
-    })
+  if (decision.kind === 'proxied' && decision.isPassthrough) return []
+  const access = accessOf(model, request, branch)
+  noteReplacedAddress(scene, model, access)
+  // Another location may take the request, so the login of this one proves nothing.
+  const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
+  const hops = isUncertain ? [] : clientHops(access, decision, request, placesIn(model, ingress))
+  if (hops.length > 0 || (decision.kind === 'needs-credentials' && request.credentials)) return hops
+  return [decisionHop(model, ingress, decision) ?? []].flat()
+}
+
+function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | undefined {
+  const object = refOf(ingress)
+  const { status } = decision
   const fix = 'see the steps of this hop with -v'
   switch (decision.kind) {
     case 'proxied':
     case 'redirected':
     case 'no-endpoints':
       return undefined
-    case 'needs-credentials': {
-      const isGlobal = decision.by === 'subrequest' && model.settings['global-auth-url']
-      const place =
-        annotationOf(ingress, credentialAnnotations[decision.by]) ??
-        (isGlobal ? settingOf(model, 'global-auth-url') : { object })
+    case 'needs-credentials':
       return unknown('route', {
-        ...place,
+        ...placesIn(model, ingress)(credentialKinds[decision.by]),
         what: "the client's credentials decide",
-        fix: 'try the request with credentials',
+        fix: 'ask with --credentials none or --credentials all',
+        needsLogin: true,
       })
-    }
     case 'unknown':
       if (decision.by === 'content')
         return fails('route', { what: 'the controller does not proxy the request', object, fix })
@@ -67,13 +64,6 @@ export function accessHop(
         fix,
       })
     case 'denied':
-      if (decision.by === 'address')
-        return fails('route', {
-          object,
-          ...ranges,
-          what: `the controller answers 403 to ${clientIp?.text ?? 'this client'}`,
-          fix: "allow the client's range",
-        })
       return fails('route', {
         what: status ? `the controller itself answers ${status}` : 'the controller refuses the connection',
         object,
@@ -82,7 +72,20 @@ export function accessHop(
   }
 }
 
-const credentialAnnotations = { password: 'auth-secret', subrequest: 'auth-url', certificate: 'auth-tls-secret' }
+const credentialKinds = {
+  password: 'basic authentication',
+  subrequest: 'external authentication',
+  certificate: 'client certificate',
+} as const
+
+/** The annotations that set each protection, and the keys of the ConfigMap that apply without them. */
+const sources = {
+  'basic authentication': { names: ['auth-secret'], keys: [] },
+  'external authentication': { names: ['auth-url'], keys: ['global-auth-url'] },
+  'client certificate': { names: ['auth-tls-secret'], keys: [] },
+  'allow list': { names: ['allowlist-source-range', 'whitelist-source-range'], keys: ['whitelist-source-range'] },
+  'deny list': { names: ['denylist-source-range'], keys: ['denylist-source-range', 'block-cidrs'] },
+} as const
 
 /** The hop for a problem that denies requests or rejects an Ingress. It is certain unless other files could cure it. */
 export function problemHop(scene: Scene, model: Model, problem: Problem, what: string): Hop {
@@ -101,33 +104,17 @@ export function problemHop(scene: Scene, model: Model, problem: Problem, what: s
   const mayBeStandIn =
     problem.effect === 'denies' &&
     !scene.knows('Secret', object.namespace) &&
-    Object.values(credentialAnnotations).some((name) => field === annotationField(name))
+    Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
   return (mayBeStandIn ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
 
-/** The first list of the location that keeps some clients out, and where it is set. */
-function sourceRanges(
-  model: Model,
-  ingress: Ingress,
-  { location }: Decision,
-  clientIp: WebRequest['clientIp'],
-): Setting | undefined {
-  const { allowed, denied } = protectionsOf(model, location?.features ?? model.plain, location?.route.rulePath ?? '')
-  if (allowed.length > 0 && !admitsAll(allowed, clientIp))
-    return {
-      ...(annotationOf(ingress, 'allowlist-source-range', 'whitelist-source-range') ??
-        settingOf(model, 'whitelist-source-range')),
-      value: allowed.join(','),
-    }
-  if (denied.length === 0) return undefined
-  const key = model.settings['denylist-source-range'].length > 0 ? 'denylist-source-range' : 'block-cidrs'
-  return { ...(annotationOf(ingress, 'denylist-source-range') ?? settingOf(model, key)), value: denied.join(',') }
+function placesIn(model: Model, ingress: Ingress): PlaceOf {
+  return (protection) => {
+    const name = sources[protection].names.find((one) => ingress.metadata?.annotations?.[nginx + one] !== undefined)
+    if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }
+    const key = sources[protection].keys.find((one) => String(model.settings[one] ?? '') !== '')
+    return key === undefined ? { object: refOf(ingress) } : settingOf(model, key)
+  }
 }
 
 const annotationField = (name: string): string => `metadata.annotations["${nginx}${name}"]`
-
-/** The first of these annotations that the Ingress has. */
-function annotationOf(ingress: Ingress, ...names: readonly string[]): Pick<Trouble, 'object' | 'field'> | undefined {
-  const name = names.find((one) => ingress.metadata?.annotations?.[nginx + one] !== undefined)
-  return name === undefined ? undefined : { object: refOf(ingress), field: annotationField(name) }
-}

@@ -1,6 +1,7 @@
 // What a hop returns: its findings, and where the connection goes next. Only the loop in hops.ts takes it there.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
+import type { Privacy } from '../input/access.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, Peer } from '../policy/network-policy.ts'
 import type { BackendReference, WebRequest } from './entrance.ts'
@@ -79,6 +80,8 @@ export interface Entrance {
   readonly addresses: readonly string[]
   /** The Gateway, and the Services that its controller has created for it. */
   readonly gateway?: { readonly ref: ObjectRef; readonly services: readonly Service[] }
+  /** Whether its load balancer is private, and the object that says so. */
+  readonly privacy?: Privacy & { readonly object: ObjectRef }
   /** What it does on the port; `undefined` if it has no listener there. */
   readonly carries: 'requests' | 'streams' | undefined
   /** The hops from the controller on. */

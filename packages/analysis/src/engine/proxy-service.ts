@@ -3,8 +3,9 @@
 import { printRef } from '@kubewire/kube-model'
 import { type KnownPod, wordsOf } from '../input/pod-index.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { gatewayOfService } from './controller-pods.ts'
 import { isHttp, type WebRequest } from './entrance.ts'
-import { gatewayOfService, unclaimed } from './gateway-hop.ts'
+import { unclaimed } from './gateway-hop.ts'
 import { fails, passes, verdictOf } from './hop.ts'
 import type { Entrance, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
@@ -25,6 +26,7 @@ export function requestTo(from: Peer, target: Target): WebRequest {
     port: Number(port),
     protocol,
     isOpaque: request === undefined,
+    ...(target.credentials && { credentials: target.credentials }),
     // A Pod's address may be replaced on the way through a load balancer.
     clientIp: from.kind === 'address' ? from.ip : undefined,
   }

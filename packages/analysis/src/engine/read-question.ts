@@ -7,6 +7,7 @@ import type { KnownPod } from '../input/pod-index.ts'
 import { requestOf } from '../layers/ask-request.ts'
 import { parsePlace } from '../layers/proxy-place.ts'
 import type { Peer } from '../policy/network-policy.ts'
+import { type Credential, parseCredentials } from './client.ts'
 import type { Hop } from './hop.ts'
 import { missing, peerAt, peerOf, type Scene } from './scene.ts'
 
@@ -20,6 +21,11 @@ export interface Question {
   readonly method?: string
   /** Each as `Name: value`. */
   readonly headers?: readonly string[]
+  /**
+   * What the client can prove: `['none']`, `['all']`, or some of `password`, `certificate` and `session`. Only the `auth-url` URL
+   * accepts `session=URL`. By default that is not known, and a login gives `unknown`.
+   */
+  readonly credentials?: readonly string[] | undefined
   /** `HOST:PORT:ADDRESS`, as for curl: the URL's host is at this address, whatever DNS says. */
   readonly resolve?: string
   /** The namespace of names that have none; default `default`. */
@@ -38,12 +44,13 @@ export interface Target {
   readonly hostHeader: string | undefined
   /** The host of an HTTPS URL, which a probe uses for TLS, as curl does. An address is verified, but not sent. */
   readonly serverName?: string
+  readonly credentials?: readonly Credential[]
   /** Set for a URL. */
   readonly request?: ReturnType<typeof requestOf>
 }
 
 /** @throws ArgumentError when the destination is malformed */
-export function readTarget({ to, method = 'GET', headers = [], resolve = '' }: Question): Target {
+export function readTarget({ to, method = 'GET', headers = [], resolve = '', credentials }: Question): Target {
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
     const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
@@ -57,8 +64,10 @@ export function readTarget({ to, method = 'GET', headers = [], resolve = '' }: Q
       hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
       ...(request.scheme === 'https' && { serverName: named.host.replace(/\.$/, '') }),
       request,
+      ...(credentials && { credentials: parseCredentials(credentials) }),
     }
   }
+  if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
   const [, place = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
   const [, service, name = ''] = /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(place) ?? []
@@ -105,7 +114,7 @@ const fullKinds = [...Object.values(kinds), 'Job', 'Rollout', 'DeploymentConfig'
  */
 export function readClients(
   scene: Scene,
-  { from = '', namespace: preferred }: Question,
+  { from = '', namespace: preferred, credentials }: Question,
   mostClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
@@ -118,7 +127,10 @@ export function readClients(
       throw new ArgumentError(
         `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
       )
-    return [peerAt(scene, parsePlace(from, scene.snapshot).ip)]
+    const { ip } = parsePlace(from, scene.snapshot)
+    const peer = peerAt(scene, ip)
+    // A question about a login is about a visitor, and not about some Pod that might have the address.
+    return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]
   }
   const named = scene.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]

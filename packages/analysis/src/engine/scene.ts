@@ -16,6 +16,7 @@ import type { Input } from '../input/input.ts'
 import { howToKnow, knows } from '../input/knows.ts'
 import { type KnownPod, type PodIndex, podIndex } from '../input/pod-index.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
+import { withAssumedSecrets } from '../input/referenced-secrets.ts'
 import { type Peer, privateNetworks } from '../policy/network-policy.ts'
 import { type PolicyIndex, policyIndex } from '../policy/policy-index.ts'
 import { type Arrival, fails, type Hop, type Trouble, unknown } from './hop.ts'
@@ -42,14 +43,21 @@ export interface Scene {
   readonly notes: Set<string>
   /** By note; see `assume`. */
   readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
+  /** A client outside also reaches internal Ingresses and Gateways. */
+  readonly isOnPrivateNetwork?: boolean
   /** Filled in as connections arrive. */
   readonly arrivals: Arrival[]
   knows(kind: string, namespace?: string): boolean
 }
 
 /** Builds the indexes. */
-export function sceneOf(input: Input, options: ExplainOptions): Scene {
+export function sceneOf(
+  given: Input,
+  options: ExplainOptions,
+  question: { readonly credentials?: unknown } = {},
+): Scene {
   const isComplete = options.isComplete === true
+  const input = question.credentials && !given.isCluster && !isComplete ? withAssumedSecrets(given) : given
   return {
     input,
     snapshot: input.snapshot,

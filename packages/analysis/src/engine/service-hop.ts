@@ -1,6 +1,7 @@
 // A connection to a Service: its port, its load balancer, kube-proxy's rules, and on to each endpoint.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
+import { neverReady } from '../input/never-ready.ts'
 import { slicesOf } from '../input/slices-of.ts'
 import { meshRouteFor } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
@@ -46,6 +47,12 @@ export function serviceHop(scene: Scene, call: ServiceCall): Plan {
       ...before,
       passes('service', `${printRef(object)} has port ${port.port}`, [object]),
       whyNoBackend(scene, service, port),
+    ]
+  const probe = scene.input.isCluster ? undefined : neverReady(scene.pods, service)
+  if (probe !== undefined)
+    return [
+      ...before,
+      fails('backend', { ...probe, object: probe.pod.ref, fix: 'name a port of that container, or give its number' }),
     ]
   const toEach = (reached: readonly Backend[], seenAs?: Peer): Plan => [
     split(

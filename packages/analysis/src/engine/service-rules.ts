@@ -70,7 +70,7 @@ export function throughRules(
   const ranges = isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
   if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
-    const trouble = { object, field: 'spec.loadBalancerSourceRanges', steps }
+    const trouble = { object, field: 'spec.loadBalancerSourceRanges', ranges, steps }
     if (source === undefined)
       return result(
         unknown('service', {

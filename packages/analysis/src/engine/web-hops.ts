@@ -16,7 +16,7 @@ import { fails, type Hop, unknown } from './hop.ts'
 import { ingressEntrances } from './ingress-hop.ts'
 import type { Entrance } from './plan.ts'
 import { after, type Fork, type Leg, type Legs, next, oneOf, type Plan, split } from './plan.ts'
-import { peerOf, portOf, type Scene } from './scene.ts'
+import { isOutsider, peerOf, portOf, type Scene } from './scene.ts'
 
 const controllerOf = oncePer(({ input, options }: Scene) => findController(input, options.ingress))
 
@@ -55,7 +55,15 @@ export function toRoutes(entrance: Entrance, pod: KnownPod | undefined, request:
 
 /** From a client that does not use the controller's own address: its load balancer, its Pods, and on. */
 export function entranceHop(scene: Scene, { from, entrance, request }: Legs['entrance']): Plan {
-  const { pods, name, gateway } = entrance
+  const { pods, name, gateway, privacy } = entrance
+  if (privacy?.isInternal && !scene.isOnPrivateNetwork && isOutsider(scene, from)) {
+    const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
+    const fix = 'connect from the private network, and ask with --from such an address'
+    // Stored assertions use the client without an address for any client outside, and a name proves none of them wrong.
+    if (privacy.isDeclared || from.ip !== undefined)
+      return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
+    scene.notes.add(`${what}; the client is taken to be on its network`)
+  }
   const flow = { from, port: request.port, protocol: request.protocol }
   const service = gateway?.services.length
     ? gateway.services.find((one) => portOf(one, request.port, request.protocol))

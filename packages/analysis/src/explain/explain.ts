@@ -35,10 +35,9 @@ export async function explainVerdict(
   source: Source,
   question: Question,
   options: ExplainOptions = {},
-): Promise<Pick<Diagnosis, 'verdict' | 'summary' | 'backends'>> {
+): Promise<Diagnosis> {
   const { scene, hops } = await followEverywhere(source, question, options)
-  const { verdict, summary, backends = [] } = conclude(scene, question, hops)
-  return { verdict, summary, backends }
+  return conclude(scene, question, hops)
 }
 
 function conclude(scene: Scene, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
@@ -52,11 +51,11 @@ async function followEverywhere(
   options: ExplainOptions,
 ): Promise<{ readonly scene: Scene; readonly deciding: Scene; readonly hops: readonly Hop[] }> {
   const { host, hostHeader } = readTarget(question)
-  const scene = sceneOf(toInput(source), options)
+  const scene = sceneOf(toInput(source), options, question)
   const first = await followQuestion(scene, question)
   const followed: { readonly scene: Scene; readonly hops: readonly Hop[] }[] = []
   for (const input of environmentsOf(scene, first, hostHeader ?? host)) {
-    const own = { ...sceneOf(input, options), notes: scene.notes, unobserved: scene.unobserved }
+    const own = { ...sceneOf(input, options, question), notes: scene.notes, unobserved: scene.unobserved }
     try {
       followed.push({ scene: own, hops: await followQuestion(own, question) })
     } catch (error) {

@@ -55,7 +55,7 @@ async function objectionTo(
   if (cut.length > 0) return `this would cut ${listed(cut)}`
   if (doubtful.length > 0) return `this may cut ${listed(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${listed(lostIsolation)}`
-  const hops = await followQuestion(sceneOf(changed, options), question)
+  const hops = await followQuestion(sceneOf(changed, options, question), question)
   // A fault further on is another one, and shows once this is fixed.
   const left = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
   if (left === undefined) return undefined

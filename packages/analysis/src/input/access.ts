@@ -1,7 +1,8 @@
 // Who can connect to a load balancer, class or Gateway, as far as names and annotations say.
 
-import type { Service } from '@kubewire/kube-model'
+import type { Ingress, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
 
 /** Whether the name of a class or Gateway says that it is not public. */
 export const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
@@ -21,6 +22,23 @@ export function isInternalBalancer({ metadata, spec }: Service): boolean {
   return isInternalName(spec?.loadBalancerClass) || hasInternalAnnotation(metadata?.annotations)
 }
 
+/** Whether a load balancer is on a private network. */
+export interface Privacy {
+  readonly isInternal: boolean
+  /** A setting says so, and not only a name or a default. */
+  readonly isDeclared: boolean
+}
+
+/** By the class and the annotations of an Ingress. */
+export function ingressPrivacy(ingress: Ingress): Privacy {
+  const annotations = ingress.metadata?.annotations ?? {}
+  const name = classOf(ingress)
+  const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
+  // Charts often carry the annotations of several controllers, and nginx has no load balancer for each Ingress.
+  const isDeclared = !name?.includes('nginx') && hasInternalAnnotation(annotations)
+  return { isInternal: isDeclared || isInternalName(name) || isPrivateAlb, isDeclared }
+}
+
 /** Whether an annotation or setting lists the clients that may connect. */
 export const isRangeKey = (key: string): boolean =>
   /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
@@ -30,8 +48,7 @@ export const admitsAll = (ranges: readonly string[], client: { readonly family: 
   ranges.includes(client?.family === 6 ? '::/0' : '0.0.0.0/0')
 
 /** Who can reach the routes of a Gateway. Empty lists bar nobody. */
-interface GatewayAccess {
-  readonly isInternal: boolean
+interface GatewayAccess extends Privacy {
   /** Those of its load balancer. */
   readonly ranges: readonly string[]
   /** The lists that nginx applies. */
@@ -59,11 +76,13 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
     ...own
   } = dataOf(parametersRef, metadata?.namespace)
   const parameters = { ...dataOf(ofClass, ofClass?.namespace), ...own }
+  const isDeclared = [metadata?.annotations, annotations].some(hasInternalAnnotation)
   return {
     isInternal:
+      isDeclared ||
       [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
-      [metadata?.annotations, annotations].some(hasInternalAnnotation) ||
       parameters['service-type'] === 'ClusterIP',
+    isDeclared,
     ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
       .filter(([key]) => isRangeKey(key))
       .flatMap(([, value]) => listOf(value)),

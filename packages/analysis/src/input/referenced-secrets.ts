@@ -1,6 +1,8 @@
 // The Secrets that the ingress controller would read, whatever their type.
 
-import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
+import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
+import type { Input } from './input.ts'
+import { oncePer } from './knows.ts'
 
 /** Identifies a Secret. */
 export interface SecretName {
@@ -37,3 +39,31 @@ function referencesOf(object: KubeObject): readonly (string | undefined)[] {
     ...Object.entries(metadata?.annotations ?? {}).flatMap(([key, value]) => (secretAnnotation.test(key) ? value : [])),
   ]
 }
+
+/** An empty ASN.1 sequence. It passes for a certificate, since nothing is verified offline. */
+const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
+
+/** Without its passwords or its CA, an Ingress or route would deny everything. */
+export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
+  return inputs
+    .flatMap(({ snapshot }): readonly ConfigMap[] => [...snapshot.ingresses, ...snapshot.configMaps])
+    .flatMap(({ metadata, data }) =>
+      Object.entries(data ?? metadata?.annotations ?? {})
+        .filter(([key]) => /(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key))
+        .flatMap(([key, value]) => {
+          const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
+          if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) return []
+          const content = key.endsWith('auth-secret')
+            ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
+            : { 'ca.crt': btoa(assumedAuthority) }
+          return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content }
+        }),
+    )
+}
+
+/** Repositories seldom hold passwords, so a question about a login takes them to exist. */
+export const withAssumedSecrets: (input: Input) => Input = oncePer((input: Input) => {
+  const assumed = assumedSecrets([input])
+  const { secrets } = snapshotOf([...input.snapshot.secrets, ...assumed])
+  return assumed.length === 0 ? input : { ...input, snapshot: { ...input.snapshot, secrets } }
+})

@@ -5,6 +5,7 @@ import { annotationRefused } from './rules/annotation-refused.ts'
 import { annotationUnknown } from './rules/annotation-unknown.ts'
 import { canaryReachesElsewhere } from './rules/canary-reaches-elsewhere.ts'
 import { canaryWithoutMain } from './rules/canary-without-main.ts'
+import { clientAddressLost } from './rules/client-address-lost.ts'
 import { defaultBackendOfHosts } from './rules/default-backend-of-hosts.ts'
 import { duplicateClusterIp } from './rules/duplicate-cluster-ip.ts'
 import { duplicateNodePort } from './rules/duplicate-node-port.ts'
@@ -27,7 +28,9 @@ import { plainHttpDespiteTls } from './rules/plain-http-despite-tls.ts'
 import { policyBlocksDns } from './rules/policy-blocks-dns.ts'
 import { policyNamesServicePort } from './rules/policy-names-service-port.ts'
 import { policySelectsNothing } from './rules/policy-selects-nothing.ts'
+import { policyTargetMissing } from './rules/policy-target-missing.ts'
 import { portNameMismatch } from './rules/port-name-mismatch.ts'
+import { probePortUndeclared } from './rules/probe-port-undeclared.ts'
 import { proxyRefuses } from './rules/proxy-refuses.ts'
 import { redirectLoop } from './rules/redirect-loop.ts'
 import { regexSpreadsOverHost } from './rules/regex-spreads-over-host.ts'
@@ -53,6 +56,7 @@ export const lintRules: readonly LintRule[] = [
   annotationUnknown,
   canaryReachesElsewhere,
   canaryWithoutMain,
+  clientAddressLost,
   defaultBackendOfHosts,
   duplicateClusterIp,
   duplicateNodePort,
@@ -75,7 +79,9 @@ export const lintRules: readonly LintRule[] = [
   policyBlocksDns,
   policyNamesServicePort,
   policySelectsNothing,
+  policyTargetMissing,
   portNameMismatch,
+  probePortUndeclared,
   proxyRefuses,
   redirectLoop,
   regexSpreadsOverHost,

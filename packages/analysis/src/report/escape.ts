@@ -16,7 +16,7 @@ export function jsonValue(_key: string, value: unknown): unknown {
 }
 
 /** Text as it must be written inside a Markdown line or table cell. */
-function escapeMarkdown(text: string): string {
+export function escapeMarkdown(text: string): string {
   // Code hosts turn URLs, `@team` and `#12` into links and notifications, except in code spans.
   return escapeLine(text)
     .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]+)/i)
@@ -30,6 +30,12 @@ function escapePunctuation(text: string): string {
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
+}
+
+/** One code span, whatever backticks the text has. */
+export function markdownCode(text: string): string {
+  const fence = '`'.repeat(1 + Math.max(0, ...(text.match(/`+/g) ?? []).map(({ length }) => length)))
+  return [fence, escapeLine(text), fence].join(text.includes('`') ? ' ' : '')
 }
 
 /** A row of a Markdown table. */

@@ -45,13 +45,17 @@ function toServe(front: IngressUnderTest, asked: string | SimulatedRequest, answ
         !code.startsWith('CLI_ASSUMED') &&
         (!name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)),
     )
+    // A rejected Ingress has no location, so the trace cannot name it.
+    const rejections = (front.problems ?? []).filter(({ effect }) => effect === 'rejects')
     return [
       `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map((names) => (names[0] === '404' ? names[0] : names.slice(0, 2).at(-1))).join('; ')}\n`,
       ...steps
         .filter(({ kind }) => kind !== 'detail')
         .slice(-4)
         .map((step) => printExplanation(step, 1)),
-      ...problems.slice(0, 3).map((problem) => `  ${printProblem(problem)}\n`),
+      ...[...new Set([...rejections.slice(0, 10), ...problems.slice(0, 3)])].map(
+        (problem) => `  ${printProblem(problem)}\n`,
+      ),
     ]
       .join('')
       .trimEnd()

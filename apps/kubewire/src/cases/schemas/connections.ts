@@ -1,14 +1,15 @@
-// Scenarios of `connections` and `isolated`.
+// Scenarios of `connections`, `requireLogin` and `isolated`.
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { fileKeys } from './common.ts'
 import { flag, settings, settingsByName, text } from './values.ts'
 
-const expected = mapping(
-  { verdict: v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown') },
-  { cause: text },
-  { rejectsNull: true },
+const verdict = v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown')
+const expected = v.pipe(
+  mapping({}, { verdict, cause: text, backend: text }, { rejectsNull: true }),
+  v.check((one) => (one.verdict ?? one.backend) !== undefined, 'a verdict or a backend'),
 )
+const request = { note: v.unknown(), from: text, method: text, headers: settingsByName }
 
 /** A file. */
 export const connectionsSchema = settings(
@@ -16,15 +17,11 @@ export const connectionsSchema = settings(
   {
     ...fileKeys,
     complete: flag,
-    connections: sequenceOf(
-      settings(
-        { to: text, expect: expected },
-        { note: v.unknown(), from: text, method: text, headers: settingsByName },
-      ),
-    ),
+    connections: sequenceOf(settings({ to: text, expect: expected }, { ...request, credentials: sequenceOf(text) })),
+    requireLogin: sequenceOf(mapping({ to: text }, request, { rejectsNull: true })),
     isolated: sequenceOf(mapping({ to: text }, { note: v.unknown(), from: text }, { rejectsNull: true })),
   },
-  { assertions: ['connections', 'isolated'] },
+  { assertions: ['connections', 'isolated', 'requireLogin'] },
 )
 
 /** Its content. */

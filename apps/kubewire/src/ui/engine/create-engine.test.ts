@@ -263,3 +263,25 @@ describe('with a Gateway', () => {
     expect(answer).not.toContain('@class-')
   })
 })
+
+test.each([
+  [{ 'auth-url': 'http://sso.test/' }, 'login'],
+  [{ 'allowlist-source-range': '10.0.0.0/8' }, 'unknown'],
+])('the map marks a way with %j as %s', async (given, verdict) => {
+  const annotations = Object.fromEntries(
+    Object.entries(given).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+  )
+  const engine = createEngine(
+    document({
+      objects: objects.map((one) =>
+        one.kind === 'Ingress' ? { ...one, metadata: { ...one.metadata, annotations } } : one,
+      ),
+    }),
+  )
+  const url = 'http://shop.example.org/tea'
+  const { verdicts } = await engine.survey({
+    ref: { kind: 'Service', namespace: 'shop', name: 'tea' },
+    ways: [{ url }],
+  })
+  expect(verdicts[url].verdict).toBe(verdict)
+})

@@ -8,6 +8,7 @@ import {
   type ClusterDns,
   callersOfServices,
   corefileOf,
+  explainLogin,
   explainOtherController,
   explainVerdict,
   findController,
@@ -19,6 +20,7 @@ import {
   plainListener,
   podIndex,
   proxyOptionsOf,
+  readTarget,
   requestOf,
   resolveOtherGateways,
   resolvePlace,
@@ -179,8 +181,12 @@ export function createEngine(document: ClusterDocument): Engine {
     },
     ask: async (question) => withoutAddresses(await answer(question), assumed),
     survey: async (service) => {
-      const fromOutside = (to: string): ReturnType<typeof explainVerdict> =>
-        explainVerdict(input, { from: '', to }, options)
+      const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
+        const found = await explainVerdict(input, { from: '', to }, options)
+        const asked =
+          found.verdict === 'unknown' && readTarget({ to }).request ? explainLogin(input, { to }, options) : undefined
+        return asked?.login === 'required' ? { ...asked.diagnosis, verdict: 'login' } : found
+      }
       return withoutAddresses(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
     },
     problems: () => uniqueProblems([...read, ...generatorProblems(snapshot, flags, dns, ingress)]),

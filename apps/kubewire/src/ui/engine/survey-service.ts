@@ -5,13 +5,16 @@ import type { ServiceCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from './summarize-cluster.ts'
 
+/** `login` means that a client gets no further without credentials. */
+export type WayVerdict = Diagnosis['verdict'] | 'login'
+
 /** Who may call a Service, and which of its ways from outside work. */
 export interface ServiceSurvey extends ServiceCallers {
   /** By `MapWay.url`. */
-  readonly verdicts: { readonly [url: string]: Pick<Diagnosis, 'verdict' | 'summary'> }
+  readonly verdicts: { readonly [url: string]: { readonly verdict: WayVerdict; readonly summary: string } }
 }
 
-type Conclusion = Pick<Diagnosis, 'verdict' | 'summary' | 'backends'>
+type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
 
 /** A way that cannot be asked about is `unknown`. */
 export async function surveyService(

@@ -18,7 +18,7 @@ export interface MapRow {
 type Open = (ref: ObjectRef) => void
 
 /** A sign for each verdict. */
-export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?' } as const
+export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙' } as const
 const shownAtFirst = 5
 
 /** Makes a row. */
@@ -80,6 +80,7 @@ function drawWay({ host, path, url, isCanary }: MapWay, survey: ServiceSurvey | 
     ),
     host === '' ? 'any host' : host,
     h('span', { class: 'way-path' }, path),
+    verdict === 'login' && h('span', { class: 'way-tag' }, 'needs a login'),
     isCanary && h('span', { class: 'way-tag' }, 'canary'),
   )
 }

@@ -39,7 +39,7 @@ export function hopPath(
       id: `hop-${at}`,
       isHop: true,
       kind: isPassed ? kind : 'outcome',
-      label: isPassed ? label : `${label}: ${words[hop.verdict].toLowerCase()}`,
+      label: isPassed ? label : `${label}: ${hop.needsLogin ? 'needs a login' : words[hop.verdict].toLowerCase()}`,
       title: object === undefined ? '' : printRef(object),
       note: hop.what,
       tone: isPassed && (at < hops.length - 1 || verdict !== 'reaches') ? 'plain' : tones[hop.verdict],

@@ -1,9 +1,8 @@
 // The map as boxes and arrows. An arrow means that NetworkPolicy allows a call, or that there is a way from outside.
-import type { Verdict } from '@kubewire/analysis'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { clientName, serviceAddress } from '../engine/question.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
-import type { ServiceSurvey } from '../engine/survey-service.ts'
+import type { ServiceSurvey, WayVerdict } from '../engine/survey-service.ts'
 
 /** A connection to explain. */
 export interface Connection {
@@ -16,7 +15,7 @@ export interface BoxLine {
   readonly text: string
   readonly connection?: Connection | undefined
   /** Set for a way from outside. */
-  readonly verdict?: Verdict
+  readonly verdict?: WayVerdict
 }
 
 /** Clients, Services that are alike, or a folded namespace. */
@@ -32,7 +31,7 @@ export interface Arrow {
   readonly from: string
   readonly to: string
   /** That of the most open one. */
-  readonly verdict: Verdict
+  readonly verdict: WayVerdict
   readonly connection: Connection | undefined
 }
 
@@ -50,13 +49,13 @@ interface Call {
   readonly client: Box
   /** The `printRef` of the client, if it is one workload. */
   readonly workload?: string | undefined
-  readonly verdict: Verdict
+  readonly verdict: WayVerdict
   readonly connection: Connection | undefined
 }
 
 const mostLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
-const mostOpenFirst: readonly Verdict[] = ['reaches', 'partly', 'unknown', 'fails']
+const mostOpenFirst: readonly WayVerdict[] = ['reaches', 'partly', 'unknown', 'login', 'fails']
 
 /** Services of a namespace share a box if they have the same callers, and their Pods may call the same Services. */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {

@@ -51,7 +51,7 @@ export function serviceEntries(
     if (isSelf || isVague || isAssumed(was) !== isAssumed(callee)) return []
     return judge(old, now, { kind: 'policy' }).map(({ section }) => ({ section, key, callee, name, old, now }))
   })
-  const groups = groupBy(judged, ({ key, old, now }) => `${key} ${old.text} ${now.text}`)
+  const groups = groupBy(judged, ({ key, old, now }) => `${key} ${old.outcome} ${now.outcome}`)
   const entries = [...groups.values()].flatMap(([first, ...more]) => {
     if (first === undefined) return []
     const { section, key, callee, name, old, now } = first

@@ -6,7 +6,9 @@ import { controllerSettings, secret } from '../../testing/changes.ts'
 import {
   app,
   configMap,
+  controller,
   deployment,
+  front,
   gateway,
   ingress,
   object,
@@ -208,6 +210,75 @@ it.each([
   expect(failing(before, after)).toBe(sections)
 })
 
+describe('on a host with a rule for /', () => {
+  const paths = (...more) => site({}, {}, '/ Prefix web', ...more)
+  const rules = (match) => [
+    gateway('edge'),
+    route('x', [to('web'), to('admin', { path: { value: '/api' }, ...match })]),
+  ]
+  const listeners = [
+    { name: 'http', protocol: 'HTTP', port: 80 },
+    { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'tls' }] } },
+  ]
+  const on = (sectionName, rule = to('web'), name = 'x') => [
+    gateway('edge', { listeners }),
+    route(name, [rule], { parentRefs: [{ name: 'edge', sectionName }] }),
+  ]
+  const redirected = [
+    ...on('https'),
+    ...on('http', { filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }] }, 'y'),
+  ]
+  const login = (target) =>
+    object('gateway.envoyproxy.io/v1alpha1 SecurityPolicy', 'p', { targetRefs: [target], oidc: {} })
+  const renamed = (target) => ['x', 'y'].map((name) => [...on('https', to('web'), name), login(target)])
+  const behind = (annotations, settings = {}) =>
+    ['Local', 'Cluster'].map((externalTrafficPolicy) => [
+      site(annotations),
+      controllerSettings(settings),
+      controller('ingress-nginx'),
+      front('ingress-nginx', { externalTrafficPolicy }),
+    ])
+  const nodePorts = (...numbers) =>
+    numbers.map((nodePort) => [
+      site(),
+      service('web', { type: 'NodePort', ports: [{ port: 80, targetPort: 8080, nodePort }] }),
+    ])
+  const ofTraefik = (path) => [site(), ingress('y', [path], {}, { ingressClassName: 'traefik' })]
+
+  it.each([
+    ['the only rule to a Service is deleted', paths('/api Prefix admin'), paths(), 'exposed cut'],
+    ['a redundant rule is deleted', paths('/api Prefix web'), paths(), ''],
+    ['a rule that hides a path is deleted', paths('/metrics Prefix web 1'), paths(), 'exposed'],
+    ['Exact becomes Prefix', paths('/api Exact admin'), paths('/api Prefix admin'), 'exposed'],
+    ['a rule loses its method', rules({ method: 'GET' }), rules(), 'exposed'],
+    ['a rule needs a header', rules(), rules({ headers: [{ name: 'a', value: 'b' }] }), 'exposed cut'],
+    ['the rule of another class is deleted', ofTraefik('/api Prefix web'), site(), 'cut'],
+    ['its twin in another class is deleted', ofTraefik('/ Prefix web'), site(), ''],
+    ['HTTP gets 404', on(), on('https'), 'cut'],
+    ['HTTP gets a redirect', on(), redirected, ''],
+    ['the redirect to HTTPS is lost', redirected, on('https'), 'cut'],
+    ['a redirect to another site is lost', site({ 'permanent-redirect': 'https://new.test/' }), [], 'cut'],
+    ['HTTPS comes to lead elsewhere', on('http'), [...on('http'), ...on('https', to('admin'), 'y')], 'exposed'],
+    ['HTTPS comes to lead to the same', on('http'), on(), ''],
+    ['a route leaves its policy', ...renamed({ kind: 'HTTPRoute', name: 'x' }), 'lostProtections'],
+    ["a renamed route keeps its Gateway's policy", ...renamed({ kind: 'Gateway', name: 'edge' }), ''],
+    ["an allow list loses the client's address", ...behind(office), 'lostProtections'],
+    ['the PROXY protocol keeps it', ...behind(office, { 'use-proxy-protocol': 'true' }), ''],
+    ['nothing needs it', ...behind({}), ''],
+    [
+      'an internal host gets a wrong port',
+      ...['80', '81'].map((port) =>
+        site({ 'alb.ingress.kubernetes.io/scheme': 'internal' }, { ingressClassName: 'alb' }, `/ Prefix web ${port}`),
+      ),
+      'cut',
+    ],
+    ['a node port moves', ...nodePorts(30080, 30081), 'cut'],
+    ['a node port is written down', ...nodePorts(undefined, 30081), ''],
+  ])('if %s', (_, before, after, sections) => {
+    expect(failing(before, after)).toBe(sections)
+  })
+})
+
 describe('a NetworkPolicy', () => {
   const admitting = (rule, selected = 'job') => policy('p', selected, { ingress: [rule] })
   const outTo = (ipBlock) => policy('p', 'job', { policyTypes: ['Egress'], egress: [{ to: [{ ipBlock }] }] })
@@ -272,7 +343,7 @@ describe('a witness', () => {
       before: 'is refused by http://sso.test/',
       after: 'goes to default/web:80 as GET /',
       fields: ['Ingress default/x metadata.annotations["nginx.ingress.kubernetes.io/satisfy"]'],
-      command: 'kubewire explain http://shop.test/ --from 10.0.0.1',
+      command: 'kubewire explain http://shop.test/ --from 10.0.0.1 --credentials none',
     })
   })
 

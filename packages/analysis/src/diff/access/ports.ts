@@ -1,15 +1,17 @@
 // Connections from outside that pass no Ingress: to load balancers, node ports, host ports and stream listeners.
 
-import { groupBy } from '@kubewire/kube-model'
-import { printClient } from '../../engine/client.ts'
-import { type Answer, answerFor } from '../answers/answer.ts'
+import { groupBy, printRef } from '@kubewire/kube-model'
+import { isPrivateAddress, printClient } from '../../engine/client.ts'
+import { publicationsOf } from '../../engine/publications.ts'
+import { type Answer, answerFor, mayGetIn } from '../answers/answer.ts'
 import { portsOfWorkloads } from '../answers/backends.ts'
 import { type PortWay, portWays } from '../answers/port-ways.ts'
 import type { Side } from '../answers/sides.ts'
 import { judge } from '../judgement/judge.ts'
 import { addressesFor, clientsAt } from '../judgement/judge-requests.ts'
-import { witnessOf } from '../judgement/witness.ts'
+import { addressToExplain, witnessOf } from '../judgement/witness.ts'
 import { firstOfEach } from '../questions/clients.ts'
+import { onlyUnrendered } from '../questions/workloads.ts'
 import type { Entry } from './entry.ts'
 
 const closed: Answer = { outcome: 'out', text: 'is not open' }
@@ -20,7 +22,17 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
   const byPort = (side: Side): ReadonlyMap<string, readonly PortWay[]> =>
     groupBy(portWays(side), ({ subject, what }) => `${subject} ${what}`)
   const [oldPorts, newPorts] = [byPort(before), byPort(after)]
-  const circumstances = { kind: 'entry', oldWorkloads: () => portsOfWorkloads(before.input) } as const
+  const circumstances = {
+    kind: 'entry',
+    oldWorkloads: () => portsOfWorkloads(before.input),
+    mayBeServedUnseen: () => onlyUnrendered(after.input, before.input).length > 0,
+  } as const
+  // For `svc/…`, `explain` takes any way to the Service, from a private address even its cluster IP.
+  const hasOtherWay = (subject: string, what: string, target: string, address: string): boolean =>
+    target.startsWith('svc/') &&
+    (isPrivateAddress(address) ||
+      inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject) ||
+      [...oldPorts.values(), ...newPorts.values()].flat().some((way) => way.target === target && way.what !== what))
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])].flatMap((key) => {
     const [was = [], is = []] = [oldPorts.get(key), newPorts.get(key)]
     const ways = [...is, ...was]
@@ -37,7 +49,10 @@ export function portEntries([before, after]: readonly [Side, Side]): readonly En
         const { section, protection } = finding
         const isPlace = protection === undefined && old.rule?.how !== now.rule?.how
         const [from, to] = isPlace ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
-        const explain = target === undefined ? undefined : [target, '--from', client.address]
+        const address = addressToExplain(client, ways)
+        const canAsk =
+          target && address && !(section === 'cut' && mayGetIn(now)) && !hasOtherWay(subject, what, target, address)
+        const explain = canAsk ? [target, '--from', address] : undefined
         const change = {
           subject,
           question: protection === undefined ? what : `${what}: ${protection}`,

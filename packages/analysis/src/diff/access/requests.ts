@@ -3,7 +3,7 @@
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
-import { outsideAddress, printClient } from '../../engine/client.ts'
+import { printClient, printCredentials } from '../../engine/client.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import { closerClaimHop, vendorHop } from '../../engine/web-hops.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
@@ -11,7 +11,7 @@ import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import type { Answer } from '../answers/answer.ts'
-import { portsOfWorkloads } from '../answers/backends.ts'
+import { portsOfWorkloads, printBackend } from '../answers/backends.ts'
 import {
   type AskRequest,
   createAsker,
@@ -22,7 +22,7 @@ import {
 } from '../answers/entrances.ts'
 import { isConversion, type Side } from '../answers/sides.ts'
 import { type JudgedRequest, judgeHost } from '../judgement/judge-requests.ts'
-import { printRequest, witnessOf } from '../judgement/witness.ts'
+import { addressToExplain, printRequest, witnessOf } from '../judgement/witness.ts'
 import { changedHostnames, type Hosts, hasPatternName } from '../questions/changed-hosts.ts'
 import { firstOfEach } from '../questions/clients.ts'
 import {
@@ -34,7 +34,7 @@ import {
   serverSamples,
   writtenSamples,
 } from '../questions/sample-requests.ts'
-import { differingObjects, workloadsOf } from '../questions/workloads.ts'
+import { differingObjects, onlyUnrendered, workloadsOf } from '../questions/workloads.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 import type { Entry } from './entry.ts'
 import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
@@ -79,14 +79,31 @@ export function judgeRequests(sides: Sides, { hasAllControllers }: Pick<Scope, '
       return entrances
     }
   const askers = [recording(createAsker(old, now, scope)), recording(createAsker(now, old, scope))] as const
-  const findings = sampleRequests(samples, isAsked).flatMap((questions) =>
-    firstOfEach(judgeHost(questions, askers, { oldWorkloads: () => portsOfWorkloads(old.input) }), (judged) => {
-      const { section, protection, before, after } = judged.finding
-      const texts = `${before} ${after}`.replaceAll(/ as \w+ \S+|:\/\/\S+/g, '')
-      return [section, protection, judged.old.rule?.source, judged.now.rule?.source, texts, isPreflight(judged)]
-    }),
-  )
+  const findings = sampleRequests(samples, isAsked).flatMap((questions) => {
+    const host = questions.requests[0]?.host ?? ''
+    let isClaimed: boolean | undefined
+    const mayBeServedUnseen = (): boolean => {
+      const { scene } = workloadsOf(now.input)
+      isClaimed ??=
+        onlyUnrendered(now.input, old.input).length > 0 ||
+        (vendorHop(scene, host) ?? closerClaimHop(scene, host)) !== undefined
+      return isClaimed
+    }
+    return firstOfEach(
+      judgeHost(questions, askers, { oldWorkloads: () => portsOfWorkloads(old.input), mayBeServedUnseen }),
+      traitsOf,
+    )
+  })
   return { findings, reachedRules }
+}
+
+/** Findings with the same traits differ only in the request that shows them. */
+function traitsOf(judged: JudgedRequest): unknown {
+  const { section, protection, about } = judged.finding
+  const answers = [judged.old, judged.now].map(({ rule, barrier, status, redirect, backends }) =>
+    about ? rule?.source : [rule?.source, barrier, status, redirect, backends?.map(printBackend)],
+  )
+  return [section, protection, about, answers, isPreflight(judged)]
 }
 
 function hostsOf({ input, model, otherControllers }: Side): Hosts {
@@ -117,7 +134,6 @@ function isPreflight({ request }: JudgedRequest): boolean {
 
 /** The entries of `diff`: one for each rule that is exposed or cut, and for each protection that it loses. */
 export function requestEntries(inputs: readonly [Input, Input], all: readonly JudgedRequest[]): readonly Entry[] {
-  const { scene } = workloadsOf(inputs[1])
   const converts = isConversion(inputs)
   const lostProtections = (judged: JudgedRequest): readonly EffectChange[] => {
     const witness = requestWitness(inputs, judged)
@@ -132,9 +148,8 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Ju
     const subject = `host ${hostname}`
     if (section === 'lostProtections') return lostProtections(judged).map((change) => ({ section, change }))
     const path = pathOf(section === 'exposed' ? now.rule : old.rule)
-    const isSameRule = old.rule?.how === now.rule?.how
-    const sideText = (answer: typeof old): string | undefined => (isSameRule ? answer.text : answer.rule?.how)
-    const [before, after] = protection === undefined ? [sideText(old), sideText(now)] : [finding.before, finding.after]
+    const isOtherObject = protection === undefined && old.rule?.how !== now.rule?.how
+    const [before, after] = isOtherObject ? [old.rule?.how, now.rule?.how] : [finding.before, finding.after]
     const change = {
       subject,
       question: protection === undefined ? path : `${path}: ${protection}`,
@@ -143,10 +158,7 @@ export function requestEntries(inputs: readonly [Input, Input], all: readonly Ju
       url: printRequest(request).url,
       witness: requestWitness(inputs, judged),
     }
-    const mayBeElsewhere = (): boolean =>
-      (vendorHop(scene, request.host) ?? closerClaimHop(scene, request.host)) !== undefined
-    const isDoubtful = section === 'cut' && now.rule === undefined && mayBeElsewhere()
-    return [{ section: isDoubtful ? 'doubtful' : section, change }]
+    return [{ section, change }]
   })
   return firstOfEach(entries, ({ section, change }) => [section, change.subject, change.question, change.because])
 }
@@ -195,12 +207,17 @@ const ingressesByHostname = oncePer(({ snapshot }: Input) =>
 
 function requestWitness(
   inputs: readonly [Input, Input],
-  { hostname, request, client, old, now }: JudgedRequest,
+  { hostname, request, client, old, now, finding, ways, isAtOneAddress }: JudgedRequest,
 ): Witness {
   const printed = printRequest(request)
-  const { address, isOnPrivateNetwork } = client
-  const from = isOnPrivateNetwork && address === outsideAddress ? '10.0.0.1' : address
-  const explain = needsAssumptions(inputs[1], now) ? undefined : [...printed.explain, '--from', from]
+  const from = addressToExplain(client, ways)
+  // `explain` takes a password to be valid everywhere.
+  const hasWrongPassword = client.credentials.some(
+    ({ kind }) => kind === 'basic authentication' && [old.barrier, now.barrier].includes(kind),
+  )
+  const credentials = printCredentials(client.credentials).flatMap((word) => ['--credentials', word])
+  const canAsk = from !== undefined && !isAtOneAddress && !hasWrongPassword && !needsAssumptions(inputs[1], now)
+  const explain = canAsk ? [...printed.explain, '--from', from, ...credentials] : undefined
   const asked = { client: printClient(client), request: printed.request, explain }
   // Another Ingress may decide for the whole host, and a Secret or a workload for one rule.
   const suspects = (): readonly ObjectRef[] => {
@@ -209,7 +226,8 @@ function requestWitness(
     const nearby = [...differingObjects(inputs).values()].filter(({ metadata }) => namespaces.has(metadata?.namespace))
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
-  return witnessOf(inputs, asked, old, now, suspects)
+  const witness = witnessOf(inputs, asked, old, now, suspects)
+  return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 
 /** `explain` assumes neither a Service that is not in the files, nor a controller that admits snippets. */

@@ -65,6 +65,8 @@ it('spends its budget on the changed Ingress, and says what is left', () => {
 
 it('lets no text become a link or a mention in Markdown', () => {
   const result = { ...diff(base, base), notCompared: ['http://a.test/_ @team #12 `', '"http://b.test"'] }
-  expect(printDiff(result, 'markdown')).toContain('"`http://b.test`"')
-  expect(printDiff(result, 'markdown')).toContain('`http://a.test/_` `@team` `#12` \\`')
+  expect(printDiff({ ...result, hasUncomparedChanges: true }, 'markdown')).toContain('"`http://b.test`"')
+  expect(printDiff({ ...result, hasUncomparedChanges: true }, 'markdown')).toContain(
+    '`http://a.test/_` `@team` `#12` \\`',
+  )
 })

@@ -3,7 +3,7 @@
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Publication, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
-import { type ExplainOptions, sceneOf } from '../../engine/scene.ts'
+import { type ExplainOptions, type Scene, sceneOf } from '../../engine/scene.ts'
 import type { Input } from '../../input/input.ts'
 import type { Answer } from '../answers/answer.ts'
 import { endpointsAnswer, hopsAnswer } from '../answers/way-answers.ts'
@@ -21,9 +21,13 @@ type Question = Asked & Pick<EffectChange, 'subject' | 'question' | 'url'>
 export function wayEntries(inputs: Inputs, options: ExplainOptions, urlBudget = 300): Compared {
   const [before, after] = [sceneOf(inputs[0], options), sceneOf(inputs[1], options)]
   const { questions, omittedUrls } = wayQuestions(inputs, urlBudget)
-  const followed = questions.flatMap((one) =>
-    entriesOf(inputs, one, hopsAnswer(one.follow(before)), hopsAnswer(one.follow(after))),
-  )
+  const followed = questions.flatMap((one) => {
+    const answerIn = (scene: Scene): Answer => hopsAnswer(one.follow({ ...scene, isOnPrivateNetwork: true }))
+    const [old, now] = [answerIn(before), answerIn(after)]
+    // The command has a client on the internet.
+    const isInternal = old.outcome !== now.outcome && hopsAnswer(one.follow(before)).outcome !== old.outcome
+    return entriesOf(inputs, isInternal ? { ...one, explain: undefined } : one, old, now)
+  })
   return {
     entries: [...lostEndpoints(inputs), ...followed, ...uncheckedPorts(inputs)],
     notCompared: omittedUrls === 0 ? [] : [`the verdicts of ${omittedUrls} more URLs in the changed namespaces`],

@@ -2,7 +2,7 @@
 // and for manifests as for the configuration of a running program.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import { type Client, type Demand, isListed, meets } from '../../engine/client.ts'
+import { type Client, isListed, type Login, printDemand, unmetDemand } from '../../engine/client.ts'
 
 /** Whether one client gets in, and to what. */
 export interface Answer {
@@ -12,6 +12,12 @@ export interface Answer {
   readonly text: string
   /** For `out`: the protection that refuses the client. Absent if there is just nothing for it. */
   readonly barrier?: string | undefined
+  /** For `out`: the status, if the controller answers by itself. */
+  readonly status?: number
+  /** For `out`: where the client is sent. `https` is the same host and path with TLS. */
+  readonly redirect?: 'https' | 'elsewhere'
+  /** The number of a node port, if the Service fixes it. */
+  readonly nodePort?: number | undefined
   /** For `unknown`: what is in doubt. A doubt that only the new side has may be a cut. */
   readonly doubts?: readonly string[]
   /** The addresses that its way admits, such as `10.0.0.0/8` or `any client`. */
@@ -34,7 +40,11 @@ export interface AnsweringRule {
   readonly how: string
   /** Such as `HTTPRoute shop/web spec.rules[0]`. */
   readonly source?: string
+  /** How many things it requires besides the start of the path: the exact path, a method, headers and query parameters. */
+  readonly conditions?: number
   readonly isRoute?: boolean
+  /** Its Gateway is not in the input, so nothing says what happens to plain HTTP. */
+  readonly isOnAssumedGateway?: boolean
   /** For a route: its position in `spec.rules`. */
   readonly index?: number
   /** It serves HTTPS only with the controller's default certificate, which nobody has asked for. */
@@ -79,7 +89,7 @@ export interface Guard {
 }
 
 /** One way that a request or connection from a given address may take. */
-export interface Way {
+export interface Way extends Login {
   /** For a client that passes everything below. */
   readonly answer: Answer
   /** Its share of the requests; default 1. */
@@ -89,9 +99,6 @@ export interface Way {
   readonly filters?: readonly AddressFilter[]
   /** One that a simulation has applied already. It only says which other addresses are worth trying. */
   readonly simulatedFilter?: AddressFilter
-  readonly demands?: readonly Demand[]
-  /** A password or a session suffices where both are demanded. A certificate is still needed. */
-  readonly satisfiesAny?: boolean
 }
 
 /** Lists of addresses and CIDRs. An empty `allowed` admits everybody. */
@@ -171,14 +178,6 @@ function answerOn({ answer, isInternal, filters = [], demands = [], satisfiesAny
     if (allowed.length > 0 && !isListed(allowed, client.address))
       return refused(`admits only ${allowed.join(', ')}`, 'source ranges')
   }
-  const unmet = demands.filter((demand) => !client.credentials.some((credential) => meets(credential, demand)))
-  const isLogin = ({ kind }: Demand): boolean => kind !== 'client certificate'
-  const isLoggedIn = satisfiesAny && unmet.filter(isLogin).length < demands.filter(isLogin).length
-  const missing = unmet.find((demand) => !(isLoggedIn && isLogin(demand)))
+  const missing = unmetDemand({ demands, satisfiesAny }, client.credentials)
   return missing === undefined ? answer : refused(printDemand(missing), missing.kind)
-}
-
-function printDemand({ kind, accepts }: Demand): string {
-  if (kind === 'external authentication') return `is refused by ${accepts.join(' and ')}`
-  return kind === 'basic authentication' ? 'answers 401 without a valid password' : 'requires a client certificate'
 }

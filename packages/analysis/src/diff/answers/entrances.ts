@@ -6,6 +6,7 @@ import { classOf } from '@kubewire/kube-model/infer'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { askController, askIngresses, type ControllerAnswer } from '@kubewire/nginx-gen/internal'
+import { forSimulation, withPassword } from '../../engine/demands.ts'
 import { hostRank, nginx, type Rule, rulesIn } from '../../engine/ingress-rules.ts'
 import type { Controller } from '../../input/find-controller.ts'
 import { routesOf } from '../../input/gateway-input.ts'
@@ -13,7 +14,7 @@ import { oncePer } from '../../input/knows.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { Way } from './answer.ts'
 import type { Side } from './sides.ts'
-import { forSimulation, simulatedWays } from './simulated-ways.ts'
+import { simulatedWays } from './simulated-ways.ts'
 import { ingressPlace, ingressWays, routeWay } from './specified-ways.ts'
 
 /** The ways of a request, by the name of the Ingress class or Gateway that they go through. */
@@ -108,11 +109,6 @@ export function createAsker(side: Side, otherSide: Side, { isWanted, hasAllContr
 
 function classEntrance({ options }: Model): string {
   return `class ${options.ingressClass}`
-}
-
-/** The simulation stops at a missing password. Whether the client has a valid one is decided later. */
-function withPassword(request: SimulatedRequest): SimulatedRequest {
-  return { ...request, headers: { authorization: 'Basic x', ...request.headers } }
 }
 
 const unclaimed = 3

@@ -2,12 +2,14 @@
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { hasInternalAnnotation, isInternalName } from '../../input/access.ts'
+import { portOf } from '../../engine/scene.ts'
+import { isInternalBalancer } from '../../input/access.ts'
 import { routesOf, servedStreams } from '../../input/gateway-input.ts'
 import { hostPortsOf } from '../../input/host-ports.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
+import { objectsByName } from '../questions/workloads.ts'
 import type { Answer, Way } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 import type { Side } from './sides.ts'
@@ -33,19 +35,21 @@ export function portWays(side: Side): readonly PortWay[] {
   ]
 }
 
-function open(how: string, more: Pick<Answer, 'backends' | 'guards' | 'objects'>): Answer {
+function open(how: string, more: Pick<Answer, 'backends' | 'guards' | 'objects' | 'nodePort'>): Answer {
   const text = more.backends?.length ? `goes to ${more.backends.map(printBackend).join(' or ')}` : 'connects'
   return { outcome: 'in', text, rule: { path: '', how }, ...more }
 }
 
 function serviceWays(input: Input, service: Service): readonly PortWay[] {
-  const { type, ports = [], externalIPs = [], loadBalancerClass, allocateLoadBalancerNodePorts } = service.spec ?? {}
+  const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const ref = refOf(service, 'Service')
   const subject = printRef(ref)
   const ways: PortWay[] = []
   if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return ways
-  const isInternal = hasInternalAnnotation(service.metadata?.annotations) || isInternalName(loadBalancerClass)
+  const isInternal = isInternalBalancer(service)
   const { guards } = annotatedProtections(service)
+  // The snapshot has an assumed node port where none is written.
+  const written: Service = objectsByName(input).get(subject) ?? {}
   for (const { port, nodePort, protocol = 'TCP' } of ports) {
     const name = `port ${port}/${protocol}`
     const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
@@ -65,7 +69,7 @@ function serviceWays(input: Input, service: Service): readonly PortWay[] {
         subject,
         what: `${name} on a node port`,
         target: type === 'NodePort' ? target : undefined,
-        answer: open('every node', behind),
+        answer: open('every node', { ...behind, nodePort: portOf(written, port, protocol)?.nodePort || undefined }),
       })
     for (const ip of externalIPs)
       ways.push({

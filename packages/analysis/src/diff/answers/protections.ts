@@ -1,35 +1,9 @@
-// The protections of a simulated request: what it demands of a client, and what guards it once it is in.
+// The protections of a simulated request: what guards it once the client is in.
 
+import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import type { Protections } from '@kubewire/nginx-gen/gateway'
-import type { Demand } from '../../engine/client.ts'
-import type { Guard, Way } from './answer.ts'
-
-/** What a host or listener asks of client certificates. */
-export interface ClientCertificates {
-  /** As nginx's `ssl_verify_client`. */
-  readonly mode: string
-  readonly demandsName?: boolean
-}
-
-/** The credentials that a client from the simulated address needs. */
-export function accessOf(
-  { passwords, authUrl, allowed, denied, satisfiesAny }: Protections,
-  { mode, demandsName }: ClientCertificates,
-  { scheme }: SimulatedRequest,
-  { steps }: Trace,
-): Pick<Way, 'demands' | 'satisfiesAny' | 'simulatedFilter'> {
-  const needsMore = steps.some(({ fact }) => fact === 'needs-password' || fact === 'needs-subrequest')
-  const hasAddressSufficed = satisfiesAny && allowed.length > 0 && !needsMore
-  const demands: Demand[] = []
-  // nginx verifies a certificate only on a TLS connection, but compares its name on any.
-  if (demandsName || (mode === 'on' && scheme === 'https'))
-    demands.push({ kind: 'client certificate', accepts: ['a certificate'] })
-  if (passwords !== undefined && !hasAddressSufficed) demands.push({ kind: 'basic authentication', accepts: passwords })
-  if (authUrl !== undefined && !hasAddressSufficed)
-    demands.push({ kind: 'external authentication', accepts: [authUrl] })
-  return { demands, satisfiesAny, simulatedFilter: { allowed, denied } }
-}
+import type { Guard } from './answer.ts'
 
 /** A request that has reached a backend. */
 interface Proxied {
@@ -37,14 +11,21 @@ interface Proxied {
   readonly request: SimulatedRequest
   readonly trace: Trace
   readonly protections: Protections
-  readonly certificates: ClientCertificates
+  readonly certificateMode: string
   readonly hasDefaultBodyLimit?: boolean
 }
 
 /** The guards that the controller applies. */
-export function guardsOf({ model, request, trace, protections, certificates, hasDefaultBodyLimit }: Proxied): Guard[] {
+export function guardsOf({
+  model,
+  request,
+  trace,
+  protections,
+  certificateMode,
+  hasDefaultBodyLimit,
+}: Proxied): Guard[] {
   const guards: Guard[] = []
-  const certificateLevel = ['on', 'optional'].indexOf(certificates.mode)
+  const certificateLevel = ['on', 'optional'].indexOf(certificateMode)
   if (certificateLevel >= 0) {
     const text = certificateLevel === 0 ? 'is required' : 'is verified if the client sends one'
     guards.push({ name: 'client certificate', level: certificateLevel, text })
@@ -76,6 +57,15 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
   return isVerified
     ? [encrypted, { name: "verification of the backend's certificate", partOf: encrypted.name }]
     : [encrypted]
+}
+
+/** Source ranges protect only while nginx sees the client's own address. */
+export function clientAddressGuard(replacing: readonly Service[]): Guard {
+  const text =
+    replacing.length === 0
+      ? "the source ranges see the client's address"
+      : `the source ranges see a node's address, behind Service ${replacing.map(keyOf).join(' and ')}`
+  return { name: 'client address', level: replacing.length, text, isImplicit: true }
 }
 
 /** Programs select this loss by its name, so it stands beside those of the clients that it lets in. */

@@ -8,7 +8,6 @@ import {
   type KubeObject,
   objectKey,
   printRef,
-  type Secret,
   type Service,
 } from '@kubewire/kube-model'
 import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
@@ -22,6 +21,7 @@ import { type Controller, controllerConfigMaps, findController, nginxClasses } f
 import { routesOf } from '../../input/gateway-input.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
+import { assumedSecrets } from '../../input/referenced-secrets.ts'
 import { toInput } from '../../input/to-input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 
@@ -146,25 +146,4 @@ function assumedServices(inputs: readonly Input[]): readonly Service[] {
       spec: { clusterIP: 'None', ports: [...ports.values()] },
     }
   })
-}
-
-/** An empty ASN.1 sequence. It passes for a certificate, since nothing is verified offline. */
-const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
-
-/** Without its passwords or its CA, an Ingress or route would deny everything. */
-function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
-  return inputs
-    .flatMap(({ snapshot }): readonly ConfigMap[] => [...snapshot.ingresses, ...snapshot.configMaps])
-    .flatMap(({ metadata, data }) =>
-      Object.entries(data ?? metadata?.annotations ?? {})
-        .filter(([key]) => /(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key))
-        .flatMap(([key, value]) => {
-          const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
-          if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) return []
-          const content = key.endsWith('auth-secret')
-            ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
-            : { 'ca.crt': btoa(assumedAuthority) }
-          return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content }
-        }),
-    )
 }

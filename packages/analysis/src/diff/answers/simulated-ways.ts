@@ -11,16 +11,19 @@ import {
 } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
-import { type GatewayTrace, protectionsOf } from '@kubewire/nginx-gen/gateway'
+import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { Branch, ControllerAnswer } from '@kubewire/nginx-gen/internal'
+import { frontServices, replacingAddress } from '../../engine/client-address.ts'
+import { accessOf } from '../../engine/demands.ts'
+import { isInternalBalancer } from '../../input/access.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
 import { flattenValue } from '../report/flatten-value.ts'
 import { type Answer, type AnsweringRule, type Guard, notServed, type Way } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
-import { accessOf, type ClientCertificates, guardsOf } from './protections.ts'
+import { clientAddressGuard, guardsOf } from './protections.ts'
 import { unknownPortsLabel } from './sides.ts'
-import { gatewayPlace, ingressPlace, type Place, vendorFilterGuards } from './specified-ways.ts'
+import { gatewayPlace, ingressPlace, type Place, policyGuards, vendorFilterGuards } from './specified-ways.ts'
 
 /** One request, and the controller that got it. */
 export interface Asked {
@@ -36,7 +39,6 @@ export interface Asked {
 /** What is the same for all shares of a request. */
 interface Taken extends Place {
   readonly rule: AnsweringRule | undefined
-  readonly certificates: ClientCertificates
   readonly guards: readonly Guard[]
   readonly details: NonNullable<Answer['details']>
   readonly hasDefaultBodyLimit?: boolean
@@ -46,19 +48,18 @@ interface Taken extends Place {
 export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAnswer): readonly Way[] {
   const { input, snapshot, model, request } = asked
   const taken = gateway === undefined ? byIngress(asked, branches[0]) : byRoute(asked, gateway)
-  const { rule, isInternal, filters } = taken
-  return branches.flatMap(({ probability, trace, decision, features = model.plain, target }): readonly Way[] => {
-    // `no-auth-locations` goes by the path of the location. For the prefix `/a`, that is `/a` or `/a/`.
-    const locationPath = gateway
-      ? trace.variables['location_path']
-      : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
-    const protections = protectionsOf(model, features, locationPath ?? '', target)
+  const { rule, filters } = taken
+  const front = asked.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
+  const isInternal = taken.isInternal || (front.length > 0 && front.every(isInternalBalancer))
+  return branches.flatMap((branch): readonly Way[] => {
+    const { probability, trace, decision, features = model.plain, target } = branch
+    const { protections, certificateMode, ...login } = accessOf(model, request, branch, gateway)
     const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
-    const access = isPassthrough ? {} : accessOf(protections, taken.certificates, request, trace)
-    const common = { ...access, isInternal, filters }
+    const common = { ...login, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
     const objects = [
       ...taken.objects,
       ...settingsObjects(model),
+      ...front.map((one) => refOf(one, 'Service')),
       ...(target?.filters.extensions ?? []).map(extensionOf),
     ]
     const served = (isPassthrough ? decision.targets : decision.backends).filter(
@@ -72,7 +73,8 @@ export function simulatedWays(asked: Asked, { gateway, branches }: ControllerAns
     const { outcome } = trace
     const guards = [
       ...taken.guards,
-      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, ...taken })),
+      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...taken })),
+      ...(hasRanges && front.length > 0 ? [clientAddressGuard(replacingAddress(front, model))] : []),
     ]
     const details = { ...changedSettings(model)(features), ...taken.details, ...proxyDetails(trace) }
     return served.map((share) => {
@@ -113,14 +115,23 @@ export function ownAnswer(
   const { status, location } = outcome
   if (location === undefined) {
     const isDenial = [401, 403, 444, 503].includes(status) && !has('no-endpoints')
-    return { outcome: 'out', text: printOutcome(outcome), barrier: isDenial ? 'denial' : undefined }
+    return { outcome: 'out', text: printOutcome(outcome), status, barrier: isDenial ? 'denial' : undefined }
   }
   // ingress-nginx drops a trailing slash from this redirect.
   const withoutSlash = (url: string): string => url.replace(/\/(?=\?|$)/, '')
   if (scheme === 'http' && withoutSlash(location) === withoutSlash(`https://${host}${path}`))
-    return { outcome: 'out', text: `answers ${status} to the same URL with https`, barrier: 'HTTPS redirect' }
+    return {
+      outcome: 'out',
+      text: `answers ${status} to the same URL with https`,
+      status,
+      redirect: 'https',
+      barrier: 'HTTPS redirect',
+    }
+  const isToTlsPort = scheme === 'http' && location.replace(/:\d+\//, '/') === `https://${host}${path}`
   return {
     outcome: 'out',
+    status,
+    redirect: isToTlsPort ? 'https' : 'elsewhere',
     text: printOutcome({ ...outcome, location: location.replace(/^https?:\/\/[^/?]+$/, '$&/') }),
   }
 }
@@ -134,7 +145,6 @@ function byIngress({ input, model, request }: Asked, { decision }: Branch): Take
   const annotations = Object.keys(ingress.metadata?.annotations ?? {}).map((key) => key.replace(prefix, ''))
   const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
   const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => names.includes(host)))
-  const clientAuth = server?.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
   const path = location?.route.rulePath ?? ''
   const guards: Guard[] = annotations
     .filter((key) => key.endsWith('-snippet'))
@@ -151,12 +161,9 @@ function byIngress({ input, model, request }: Asked, { decision }: Branch): Take
       path,
       how: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${place.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
+      conditions: Number(location?.route.pathType === 'Exact'),
       lacksCertificate: request.scheme === 'https' && !hasCertificate,
       isUncertain: decision.kind === 'unknown' && decision.by === 'regex',
-    },
-    certificates: {
-      mode: clientAuth?.verifyClient ?? 'off',
-      demandsName: clientAuth?.matchCn !== undefined,
     },
     guards,
     details: { 'TLS Secret': request.scheme === 'https' ? tls?.secretName : undefined },
@@ -172,7 +179,6 @@ function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Ta
   const hasRivalRegex = rules.length > 1 && rules.some(({ match }) => match.pattern)
   const isUnsupported = branches.some((one) => one.target?.isUnsupported)
   const isSecure = request.scheme === 'https'
-  const validation = port.clientValidation
   return {
     ...place,
     objects: [...place.objects, ...(winner ? [winner.route] : [])],
@@ -180,14 +186,17 @@ function byRoute({ input, request, isForeign }: Asked, traced: GatewayTrace): Ta
       path: winner.match.exact ?? winner.match.pattern ?? (winner.match.prefix || '/'),
       how: `${printRef(winner.route)} on ${printRef(port.gateway)}${place.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(winner.route)} spec.rules[${winner.rule.index}]`,
+      conditions: [winner.match.exact, winner.match.method, winner.match.headers, winner.match.query].flatMap(
+        (one): unknown => one ?? [],
+      ).length,
       isRoute: true,
       index: winner.rule.index,
       isUncertain: traced.isUncertain || (isForeign && (hasRivalRegex || isUnsupported)),
     },
-    certificates: { mode: validation === undefined ? 'off' : validation.isOptional ? 'optional_no_ca' : 'on' },
     guards: [
       ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),
       ...(isForeign && winner ? vendorFilterGuards(input, winner.route, winner.rule.index) : []),
+      ...(isForeign && winner ? policyGuards(input, port.gateway, listener, winner.route, winner.rule.index) : []),
     ],
     details: {
       'TLS Secret': isSecure ? listener.object.tls?.certificateRefs?.map(({ name }) => name).join() : undefined,
@@ -233,21 +242,4 @@ function proxyDetails({ outcome, responseHeaders }: Trace): Answer['details'] {
       if (!omittedHeader.test(name)) details[`${label} header ${name}`] = value
   details['protocol'] = { proxy_pass: 'HTTP/1.1', grpc_pass: 'HTTP/2' }[outcome.by] ?? 'FastCGI'
   return details
-}
-
-/** It also matches the simulated client, which has no certificate. */
-const anyName = '.*'
-
-/**
- * A model in which a simulated client can get to the backend: every Service has an endpoint, and the name that a
- * certificate must have is `anyName`. It keeps only the servers that `isWanted`, since they are all rendered.
- */
-export function forSimulation(model: Model, isWanted: (server: Model['servers'][number]) => boolean): Model {
-  const endpoints = [{ address: '192.0.2.1', port: 80 }]
-  const servers = model.servers.filter(isWanted).map((server) => {
-    if (server.clientAuth?.kind !== 'verify' || server.clientAuth.matchCn === undefined) return server
-    return { ...server, clientAuth: { ...server.clientAuth, matchCn: anyName } }
-  })
-  const backends = model.backends.map((one) => (one.service === undefined ? one : { ...one, endpoints }))
-  return { ...model, servers, backends }
 }

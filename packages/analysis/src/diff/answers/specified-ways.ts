@@ -11,11 +11,12 @@ import type {
 } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import type { Demand } from '../../engine/client.ts'
+import { demandOf } from '../../engine/demands.ts'
 import { chooseRule } from '../../engine/http-route-match.ts'
 import { matchingRules } from '../../engine/ingress-by-spec.ts'
 import { hostRank, type Rule } from '../../engine/ingress-rules.ts'
-import { gatewayAccess, hasInternalAnnotation, isInternalName, isRangeKey } from '../../input/access.ts'
+import { gatewayAccess, ingressPrivacy, isRangeKey } from '../../input/access.ts'
+import { attachedPolicies, isAccessPolicy } from '../../input/attached-policies.ts'
 import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { oncePer } from '../../input/knows.ts'
@@ -59,16 +60,11 @@ export const annotatedProtections: (object: KubeObject) => AnnotatedProtections 
 })
 
 /** By the class and the annotations of an Ingress. */
-export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingress) => {
-  const annotations = ingress.metadata?.annotations ?? {}
-  const name = classOf(ingress)
-  const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
-  return {
-    isInternal: isInternalName(name) || hasInternalAnnotation(annotations) || isPrivateAlb,
-    filters: [{ allowed: annotatedProtections(ingress).ranges }],
-    objects: [refOf(ingress, 'Ingress')],
-  }
-})
+export const ingressPlace: (ingress: Ingress) => Place = oncePer((ingress: Ingress) => ({
+  isInternal: ingressPrivacy(ingress).isInternal,
+  filters: [{ allowed: annotatedProtections(ingress).ranges }],
+  objects: [refOf(ingress, 'Ingress')],
+}))
 
 /** By the name, the annotations and the parameters of a Gateway, which may not be in the input. */
 export function gatewayPlace({ snapshot }: Input, ref: ObjectRef): Place & ReturnType<typeof gatewayAccess> {
@@ -86,7 +82,7 @@ export function ingressWays(input: Input, rules: readonly Rule[], request: Simul
   const matchOf = (rule: Rule | undefined): string => `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
   return matching
     .filter((rule) => matchOf(rule) === matchOf(matching[0]))
-    .map(({ ingress, backend, path: rulePath }) => {
+    .map(({ ingress, backend, path: rulePath, pathType }) => {
       const place = ingressPlace(ingress)
       const ref = refOf(ingress, 'Ingress')
       const { name, port } = backend?.service ?? {}
@@ -103,6 +99,7 @@ export function ingressWays(input: Input, rules: readonly Rule[], request: Simul
           rule: {
             path: rulePath || '/',
             how,
+            conditions: Number(pathType === 'Exact'),
             source: `${printRef(ref)} ${rulePath || '/'}`,
             lacksCertificate: request.scheme === 'https' && !hasTls,
             isBySpecification: true,
@@ -117,7 +114,7 @@ const tls: Guard = { name: 'TLS', text: 'configured' }
 /** The way through these listeners of a Gateway; `undefined` if no rule matches. */
 export function routeWay(
   input: Input,
-  gateway: ResolvedGateway,
+  gateway: ResolvedGateway & { readonly isAssumed: boolean },
   listeners: readonly ResolvedListener[],
   request: SimulatedRequest,
 ): (Way & { readonly route: ObjectRef }) | undefined {
@@ -129,8 +126,12 @@ export function routeWay(
   const { index, matches, targets } = winner.rule
   const { allowed, denied, authentication, ...place } = gatewayPlace(input, gateway.ref)
   const objects = [...place.objects, route]
+  const match = matches.find((one) => path.startsWith(one.path)) ?? matches[0]
   const rule = {
-    path: (matches.find((one) => path.startsWith(one.path)) ?? matches[0])?.path || '/',
+    path: match?.path || '/',
+    conditions: [match?.pathType === 'Exact', match?.method, match?.headers, match?.queryParams].flat().filter(Boolean)
+      .length,
+    isOnAssumedGateway: gateway.isAssumed,
     how: `${printRef(route)} on ${printRef(gateway.ref)}${place.isInternal ? ' (internal)' : ''}`,
     source: `${printRef(route)} spec.rules[${index}]`,
     isRoute: true,
@@ -141,7 +142,17 @@ export function routeWay(
   const redirect = targets[0]?.filters.redirect
   if (redirect !== undefined) {
     const barrier = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined
-    return { ...common, answer: { outcome: 'out', text: 'answers with a redirect', barrier, rule, objects } }
+    return {
+      ...common,
+      answer: {
+        outcome: 'out',
+        text: 'answers with a redirect',
+        redirect: barrier ? 'https' : 'elsewhere',
+        barrier,
+        rule,
+        objects,
+      },
+    }
   }
   const backends = weighted(writtenRoute(input.snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(
     ({ reference: { name, namespace = route.namespace ?? '', port: number } }) =>
@@ -153,6 +164,7 @@ export function routeWay(
     return { ...common, answer: { outcome: 'out', text: 'answers with an error, as it has no backend', rule, objects } }
   const guards = [
     ...vendorGuards,
+    ...listeners.flatMap((listener) => policyGuards(input, gateway.ref, listener, route, index)),
     ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
     ...(scheme === 'https' ? [tls] : []),
   ]
@@ -161,6 +173,22 @@ export function routeWay(
     demands: filtersOf(input, route, index).flatMap((filter) => demandOf(filter, route)),
     answer: { ...leadsTo(backends, objects), guards, rule },
   }
+}
+
+/** The access policies of other products on a rule, its route, its listener or its Gateway. */
+export function policyGuards(
+  input: Input,
+  gateway: ObjectRef,
+  listener: ResolvedListener,
+  route: ObjectRef,
+  index: number,
+): readonly Guard[] {
+  const ruleName = writtenRoute(input.snapshot, route)?.spec?.rules?.[index]?.name ?? ''
+  return [...attachedPolicies(input, route, ruleName), ...attachedPolicies(input, gateway, listener.object.name)]
+    .filter(
+      (policy) => isAccessPolicy(policy) || /"(?:access|rateLimit|clientValidation)"/.test(JSON.stringify(policy)),
+    )
+    .map((policy) => ({ name: printRef(refOf(policy)) }))
 }
 
 /** A filter of another product may be a protection. */
@@ -179,13 +207,6 @@ export function filterGuards(input: Input, route: ObjectRef, index: number): rea
 function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {
   const { filters = [], backendRefs = [] } = writtenRoute(snapshot, route)?.spec?.rules?.[index] ?? {}
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
-}
-
-function demandOf({ externalAuth }: RouteFilter, route: ObjectRef): readonly Demand[] {
-  if (externalAuth === undefined) return []
-  const { name, namespace = route.namespace, port } = externalAuth.backendRef ?? {}
-  const url = `http://${name}.${namespace}.svc:${port}${externalAuth.http?.path ?? ''}`
-  return [{ kind: 'external authentication', accepts: [url] }]
 }
 
 function leadsTo(backends: readonly Backend[], objects: readonly ObjectRef[]): Answer {

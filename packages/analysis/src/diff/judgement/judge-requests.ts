@@ -2,8 +2,7 @@
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
-import { type Answer, answerFor, filtersOf, mayGetIn, type Way } from '../answers/answer.ts'
-import { printBackend } from '../answers/backends.ts'
+import { type Answer, answerFor, filtersOf, type Way } from '../answers/answer.ts'
 import type { AskRequest, Entrances } from '../answers/entrances.ts'
 import { addressesAround, credentialSets } from '../questions/clients.ts'
 import type { HostQuestions } from '../questions/sample-requests.ts'
@@ -17,6 +16,10 @@ export interface JudgedRequest {
   readonly old: Answer
   readonly now: Answer
   readonly finding: Finding
+  /** Another class or Gateway also serves the URL by a rule of its own, so the answers hold only at one address. */
+  readonly isAtOneAddress: boolean
+  /** Those of both sides. */
+  readonly ways: readonly Way[]
 }
 
 /** One request on one socket, with what each side makes of it. */
@@ -30,7 +33,7 @@ interface Sent {
 export function judgeHost(
   { hostname, sockets, requests }: HostQuestions,
   [askOld, askNew]: readonly [AskRequest, AskRequest],
-  known: Pick<Circumstances, 'oldWorkloads' | 'isExact'>,
+  known: Pick<Circumstances, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly JudgedRequest[] {
   const rounds = requests.flatMap((shape) => {
     const send = (clientAddress: string): readonly Sent[] =>
@@ -44,16 +47,7 @@ export function judgeHost(
       sent: address === outsideAddress ? first : send(address),
     }))
   })
-  const published = new Set(
-    rounds
-      .flatMap(({ sent }) => sent.flatMap(({ old }) => waysOf(old)))
-      .flatMap(({ answer: { rule, backends = [] } }) => backends.map((one) => `${rule?.path} ${printBackend(one)}`)),
-  )
-  const past: Circumstances = {
-    kind: 'entry',
-    hasLedTo: (path, backend) => published.has(`${path} ${printBackend(backend)}`),
-    ...known,
-  }
+  const past: Circumstances = { kind: 'entry', ...known }
   return rounds.flatMap(({ address, sent }) =>
     clientsAt(address, sent.flatMap(waysOfBoth)).flatMap((client) =>
       sent.flatMap((one) => judgeRequest(one, sent, client, past).map((judged) => ({ hostname, client, ...judged }))),
@@ -85,18 +79,40 @@ function judgeRequest(
   past: Circumstances,
 ): readonly Omit<JudgedRequest, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
-  const isOpen = (entrances: Entrances): boolean => mayGetIn(answerFor(waysOf(entrances), client))
-  const schemes = {
-    isSecure: request.scheme === 'https',
-    wasOtherOpen: ofOtherScheme.some((one) => isOpen(one.old)),
-    isOtherOpen: ofOtherScheme.some((one) => isOpen(one.now)),
-  }
+  const otherAnswer = (side: 'old' | 'now'): Answer =>
+    answerFor(
+      ofOtherScheme.flatMap((one) => waysOf(one[side])),
+      client,
+    )
+  const schemes = { isSecure: request.scheme === 'https', oldOther: otherAnswer('old'), newOther: otherAnswer('now') }
   // A client can choose its entrance, so each one counts, and an open one must not hide what happens at another.
   const kept = [...old.keys()].filter((name) => now.has(name))
   const pairs = kept.map((name) => [old.get(name) ?? [], now.get(name) ?? []])
   if (kept.length < old.size || kept.length < now.size) pairs.push([waysOf(old), waysOf(now)])
-  return pairs.flatMap(([was = [], is = []]) => {
+  const judged = (was: readonly Way[], is: readonly Way[], isEntranceGone = false): ReturnType<typeof judgeRequest> => {
     const answers = { old: answerFor(was, client), now: answerFor(is, client) }
-    return judge(answers.old, answers.now, { ...past, schemes }).map((finding) => ({ request, ...answers, finding }))
+    const findings = judge(answers.old, answers.now, { ...past, schemes, isEntranceGone })
+    if (findings.length === 0) return []
+    const ways = [...was, ...is]
+    const sources = new Set(ways.map(({ answer }) => answer.rule?.source))
+    const isAtOneAddress = waysOfBoth({ request, old, now }).some(
+      ({ answer: { rule } }) => rule && !sources.has(rule.source),
+    )
+    return findings.map((finding) => ({ request, ...answers, finding, ways, isAtOneAddress }))
+  }
+  const gone = [...old].filter(
+    ([name, ways]) => kept.length === now.size && !now.has(name) && !waysOf(now).some((way) => takesOver(way, ways)),
+  )
+  return [
+    ...pairs.flatMap(([was = [], is = []]) => judged(was, is)),
+    ...gone.flatMap(([, was]) => judged(was, waysOf(now), true)),
+  ]
+}
+
+/** Another entrance has another address. It replaces a deleted rule only if it was written to, as in a migration. */
+function takesOver({ answer }: Way, deleted: readonly Way[]): boolean {
+  return deleted.some(({ answer: { rule, backends } }) => {
+    const hasService = backends?.some(({ service }) => answer.backends?.some((one) => one.service === service) ?? true)
+    return (answer.rule?.isRoute || answer.rule?.path === rule?.path) && hasService !== false
   })
 }

@@ -15,6 +15,8 @@ export interface Finding {
   readonly isGone?: boolean
   /** Only headers, settings or new guards differ. */
   readonly isDetail?: boolean
+  /** Tells the findings of one rule apart: the guard and its level, or the names of the details. */
+  readonly about?: readonly unknown[]
   readonly show?: Guard['show']
 }
 
@@ -29,10 +31,12 @@ export interface Circumstances {
   readonly isUnwelcome?: boolean
   /** Two refusals that differ are a change, although the client stays out. */
   readonly isExact?: boolean
-  /** For a request: its scheme, and whether the same client gets in with the other one, before and after. */
-  readonly schemes?: { readonly isSecure: boolean; readonly wasOtherOpen: boolean; readonly isOtherOpen: boolean }
-  /** Whether a rule of the old side with this path has led some request of the host to this backend. */
-  readonly hasLedTo?: (path: string, backend: Backend) => boolean
+  /** For a request: its scheme, and what the same client gets with the other one, before and after. */
+  readonly schemes?: { readonly isSecure: boolean; readonly oldOther: Answer; readonly newOther: Answer }
+  /** Whether something of the new side that is not rendered or evaluated may take what no rule takes. */
+  readonly mayBeServedUnseen?: () => boolean
+  /** The new answer is that of another class or Gateway, which does not replace the old one. */
+  readonly isEntranceGone?: boolean
   /** The workloads of the old side, with their ports. */
   readonly oldWorkloads?: () => ReadonlyMap<string, ReadonlySet<number>>
 }
@@ -46,42 +50,68 @@ export function judge(old: Answer, now: Answer, circumstances: Circumstances): r
       ? { section, protection, before, after }
       : { section, protection, before: old.text, after: now.text }
   }
-  const { kind, schemes, isUnwelcome, isExact } = circumstances
+  const { kind, schemes, isUnwelcome, isExact, mayBeServedUnseen } = circumstances
+  const cut = (): readonly Finding[] => {
+    if (schemes && hasMovedToTls(now, schemes)) return [finding('changes', now.barrier)]
+    return [finding(now.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut', now.barrier)]
+  }
   if (schemes && isOnlyDefaultCertificate(old, now, schemes)) return []
+  if (circumstances.isEntranceGone) return mayGetIn(old) || hasLostRedirect(old, now) ? cut() : []
   if (mayGetIn(old) && now.doubts?.some((doubt) => !old.doubts?.includes(doubt))) return [finding('doubtful')]
   if (old.outcome === now.outcome) {
     if (kind !== 'entry') return []
     if (mayGetIn(now)) return judgeAdmitted(old, now, circumstances)
+    if (hasLostRedirect(old, now)) return cut()
     const isSameRefusal = old.text === now.text || (!isExact && (old.barrier ?? now.barrier) !== undefined)
     return isSameRefusal ? [] : [finding('changes')]
   }
 
-  if (now.outcome === 'out' || (now.outcome === 'partly' && old.outcome !== 'out')) {
-    const hasMovedToTls = schemes !== undefined && !schemes.isSecure && schemes.isOtherOpen
-    return [finding(hasMovedToTls ? 'changes' : 'cut', now.barrier)]
-  }
+  if (now.outcome === 'out' || (now.outcome === 'partly' && old.outcome !== 'out')) return cut()
   if (kind === 'function' || old.outcome === 'in') return [finding('changes')]
   if (kind === 'policy')
     return isUnwelcome && now.outcome !== 'unknown'
       ? [finding('opened'), finding('lostProtections')]
       : [finding('opened')]
   if (old.barrier !== undefined) return [finding('lostProtections', old.barrier)]
-  if (schemes?.wasOtherOpen) return [schemes.isSecure ? finding('changes') : finding('lostProtections', 'TLS')]
-  return [finding('exposed')]
+  if (schemes === undefined || !mayGetIn(schemes.oldOther)) return [finding('exposed')]
+  if (!schemes.isSecure) return [finding('lostProtections', 'TLS')]
+  const hasOnlyGainedTls = old.rule === undefined && !reachesMore(schemes.oldOther, now, circumstances)
+  return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
+}
+
+/** A client of plain HTTP still gets in by a redirect, or may by that of a Gateway which is not in the input. */
+function hasMovedToTls(now: Answer, { isSecure, newOther }: NonNullable<Circumstances['schemes']>): boolean {
+  if (isSecure) return false
+  if (now.redirect === 'https') return mayGetIn(newOther)
+  return now.rule === undefined && newOther.rule?.isOnAssumedGateway === true
+}
+
+/** A redirect to HTTPS is not missed if it led to no rule, or if a protection refuses the client under both schemes. */
+function hasLostRedirect(old: Answer, now: Answer): boolean {
+  if (old.redirect === undefined || now.redirect !== undefined) return false
+  return old.redirect === 'elsewhere' || (old.rule !== undefined && now.barrier === undefined)
 }
 
 /** An Ingress without a `tls` section also answers HTTPS, and a listener for HTTP does not. Nobody relies on that. */
 function isOnlyDefaultCertificate(old: Answer, now: Answer, schemes: NonNullable<Circumstances['schemes']>): boolean {
-  if (now.rule === undefined) return old.rule?.lacksCertificate === true && (schemes.wasOtherOpen || !mayGetIn(old))
-  return old.rule === undefined && now.rule.lacksCertificate === true && (schemes.isOtherOpen || !mayGetIn(now))
+  if (now.rule === undefined)
+    return old.rule?.lacksCertificate === true && (mayGetIn(schemes.oldOther) || !mayGetIn(old))
+  return old.rule === undefined && now.rule.lacksCertificate === true && (mayGetIn(schemes.newOther) || !mayGetIn(now))
 }
 
 /** The client gets in on both sides. */
 function judgeAdmitted(old: Answer, now: Answer, circumstances: Circumstances): readonly Finding[] {
   const texts = { before: old.text, after: now.text }
   const lost = weakenedGuards(old, now).map((one): Finding => ({ section: 'lostProtections', ...one }))
-  if (now.backends?.some((backend) => !backend.isAbsent && reachesMore(backend, old, now, circumstances)))
-    return [...lost, { section: 'exposed', ...texts }]
+  if (old.nodePort !== undefined && now.nodePort !== undefined && old.nodePort !== now.nodePort)
+    lost.push({ section: 'cut', before: `node port ${old.nodePort}`, after: `node port ${now.nodePort}` })
+  const sections: Finding['section'][] = []
+  if (isBroader(now.rule, old.rule) && reachesMore(now, old, {})) sections.push('cut')
+  if (reachesMore(old, now, circumstances)) sections.push('exposed')
+  if (sections.length > 0) {
+    const shown = old.text === now.text ? { before: printWithPods(old), after: printWithPods(now) } : texts
+    return [...lost, ...sections.map((section) => ({ section, ...shown }))]
+  }
   if (old.text !== now.text) return [...lost, { section: 'changes', ...texts }]
   return [...lost, ...changedDetails(old, now)]
 }
@@ -99,24 +129,42 @@ function weakenedGuards(old: Answer, now: Answer): readonly Omit<Finding, 'secti
     before: guard.text ?? 'applies',
     after: guardLike(guard, now)?.text ?? 'does not apply',
     isGone: guardLike(guard, now) === undefined,
+    about: [guard.id, guard.level, guardLike(guard, now)?.level],
     show: guard.show,
   }))
 }
 
-/** Whether a backend is a Service, a workload, a port or a path of one that this request did not reach. */
-function reachesMore(backend: Backend, old: Answer, now: Answer, { hasLedTo, oldWorkloads }: Circumstances): boolean {
-  const { backends = [] } = old
+/** Of two rules with the same path and conditions, that of another object was hidden, such as one for a wildcard host. */
+function isBroader(rule: Answer['rule'], than: Answer['rule']): boolean {
+  if (rule?.source === undefined || than === undefined) return false
+  const difference = than.path.length - rule.path.length || (than.conditions ?? 0) - (rule.conditions ?? 0)
+  return difference === 0 ? rule.how !== than.how : difference > 0
+}
+
+function printWithPods({ text, backends = [] }: Answer): string {
+  const ends = new Set(backends.flatMap((one) => one.ends).map(({ workload, port }) => `port ${port} of ${workload}`))
+  return `${text}, on ${[...ends].join(' or ') || 'no Pod'}`
+}
+
+/** Whether the second answer has a Pod, a port or a forwarded path that the first lacks. */
+function reachesMore(first: Answer, second: Answer, { oldWorkloads }: Pick<Circumstances, 'oldWorkloads'>): boolean {
+  const present = ({ backends = [] }: Answer): readonly Backend[] => backends.filter(({ isAbsent }) => !isAbsent)
+  return present(second).some((backend) => isOtherBackend(backend, present(first), oldWorkloads))
+}
+
+function isOtherBackend(
+  backend: Backend,
+  backends: readonly Backend[],
+  oldWorkloads: Circumstances['oldWorkloads'],
+): boolean {
   const oldEnds = backends.flatMap(({ ends }) => ends)
   const newEnds = backend.ends.filter(
     ({ workload, port }) => !oldEnds.some((one) => one.workload === workload && one.port === port),
   )
   // A Service that is renamed still leads to the same Pods.
   const same = backends.filter((one) => isSamePort(one, backend) || (backend.ends.length > 0 && newEnds.length === 0))
-  const isOtherRule = old.rule?.path !== now.rule?.path
-  const wasPublished = hasLedTo?.(now.rule?.path ?? '', backend) ?? false
-  if (same.length === 0) return !wasPublished
   const isOtherPath = ({ path }: Backend): boolean => path !== undefined && (backend.path ?? path) !== path
-  if (same.every(isOtherPath) && !(isOtherRule && wasPublished)) return true
+  if (same.every(isOtherPath)) return true
   // A workload that is renamed, or that moves to another port, was not there before.
   return newEnds.some(({ workload, port }) => {
     const ports = oldWorkloads?.().get(workload)
@@ -148,5 +196,13 @@ function changedDetails(old: Answer, now: Answer): readonly Finding[] {
       ...gained.map((one) => `${one.protection}: ${one[side]}`),
     ].join('; ')
   // `gained` was found by comparing backwards.
-  return [{ section: 'changes', isDetail: true, before: print(was, 'after'), after: print(is, 'before') }]
+  return [
+    {
+      section: 'changes',
+      isDetail: true,
+      about: [names, gained.map(({ protection }) => protection)],
+      before: print(was, 'after'),
+      after: print(is, 'before'),
+    },
+  ]
 }

@@ -3,10 +3,11 @@
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
+import { type Client, isListed, isPrivateAddress, privateAddresses } from '../../engine/client.ts'
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
-import type { Answer } from '../answers/answer.ts'
+import { type Answer, filtersOf, type Way } from '../answers/answer.ts'
 import { differingObjects, objectsByName } from '../questions/workloads.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
@@ -57,6 +58,17 @@ export function printRequest({ scheme, host, port, path, method = 'GET', headers
     curl: ['curl -i', ...flags, quoted(url)].join(' '),
     explain: [...otherMethod, url, ...lines.flatMap((line) => ['-H', line])],
   }
+}
+
+/** `explain` tells the private network by the address. `undefined` if no address that it takes so fares as the client does. */
+export function addressToExplain({ address, isOnPrivateNetwork }: Client, ways: readonly Way[]): string | undefined {
+  if (!ways.some(({ isInternal }) => isInternal)) return address
+  const lists = ways.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
+  return [address, ...privateAddresses].find(
+    (one) =>
+      isPrivateAddress(one) === isOnPrivateNetwork &&
+      lists.every((list) => isListed(list, one) === isListed(list, address)),
+  )
 }
 
 /** A workload as `--from` names it. */

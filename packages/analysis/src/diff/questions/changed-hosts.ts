@@ -2,6 +2,7 @@
 
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
+import { frontServices, replacingAddress } from '../../engine/client-address.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
 import { hostnameOf } from './sample-requests.ts'
@@ -15,7 +16,8 @@ export interface Hosts {
 
 /** The hostnames whose own facts differ. It is `*` alone if something differs that applies to all hosts. */
 export function changedHostnames(old: Hosts, now: Hosts): ReadonlySet<string> {
-  if (!deepEqual(old.models.map(globalFacts), now.models.map(globalFacts))) return new Set([hostnameOf('')])
+  const [oldFacts, newFacts] = [old, now].map(({ input, models }) => models.map((model) => globalFacts(input, model)))
+  if (!deepEqual(oldFacts, newFacts)) return new Set([hostnameOf('')])
   const [was, is] = [factsByHostname(old), factsByHostname(now)]
   return new Set([...was.keys(), ...is.keys()].filter((name) => !deepEqual(was.get(name), is.get(name))))
 }
@@ -27,10 +29,11 @@ export function hasPatternName({ host, aliases }: Server): boolean {
 
 const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
 
-function globalFacts(model: Model): unknown {
+function globalFacts(input: Input, model: Model): unknown {
   const { keyMatches: _code, gateway: _byItsObjects, configMap: _byItsKeys, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
-  return [flags, values, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
+  const replacing = replacingAddress(frontServices(input, model), model)
+  return [flags, values, replacing.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
 }
 
 function factsByHostname({ input, models }: Hosts): ReadonlyMap<string, readonly unknown[]> {

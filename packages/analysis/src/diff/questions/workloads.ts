@@ -47,3 +47,12 @@ const changedBetween = oncePer((before: Input) =>
 export function differingObjects([before, after]: readonly [Input, Input]): ReadonlyMap<string, KubeObject> {
   return changedBetween(before)(after)
 }
+
+/** The parts that may hold Services and routes, and that only `input` has without rendering them. */
+export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
+  const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
+  return skipped
+    .filter(({ reason, digest }) => digest !== undefined && !['encrypted', 'not-manifest', 'field'].includes(reason))
+    .map(({ name, id = name }) => id)
+    .filter((id) => !shared.has(id))
+}

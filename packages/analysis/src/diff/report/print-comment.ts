@@ -1,0 +1,120 @@
+// The result of `diff` as a pull request comment: the verdict, one sentence for each change of access, and the rest folded.
+
+import { groupBy, printProblem } from '@kubewire/kube-model'
+import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
+import { type EffectChange, printChanges } from './effect.ts'
+import { failingSections, type NetworkDiff } from './network-diff.ts'
+
+const labels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
+const reasons: { readonly [section: string]: string } = {
+  exposed: 'something is newly reachable from outside',
+  lostProtections: 'a protection is lost',
+  cut: 'a connection is cut',
+  opened: 'a NetworkPolicy admits more',
+  changes: 'routes, rules or records differ',
+  notCompared: 'a change could not be compared',
+}
+const mostSentences = 10
+const mostCharacters = 250
+
+type Labelled = EffectChange & { readonly label: string }
+
+/** Markdown for GitHub and GitLab. */
+export function printComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
+  const { changes, notCompared, uncomparedChanges = [], uncomparedValues = [], problems } = result
+  const entries = (Object.keys(labels) as (keyof typeof labels)[]).flatMap((section) =>
+    result[section].map((change) => ({ ...change, label: labels[section] })),
+  )
+  const sentences = [
+    ...new Set(problems.map((problem) => `- **Cannot be read:** ${shortened(printProblem(problem))}\n`)),
+    ...sentencesOf(entries),
+    ...uncomparedChanges.map((line) => `- **Not compared:** ${shortened(line)}\n`),
+  ]
+  const hidden = sentences.splice(mostSentences)
+  const details = [
+    hidden.join(''),
+    entries.length === 0 ? '' : `\nWitnesses:\n\n${[...new Set(entries.map(printWitness))].join('')}`,
+    markdownList(
+      'If these values cannot affect access, first merge them under `diff.harmlessValues` of kubewire.yaml:',
+      uncomparedValues,
+    ),
+    changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(acrossEnvironments(changes), 'markdown')}`,
+    markdownList('Not compared:', notCompared),
+  ]
+  const folded = (summary: string): string =>
+    `<details><summary>${summary}</summary>\n\n${details.join('').trim()}\n\n</details>\n`
+  const failing = [
+    ...(problems.length > 0 ? ['a file cannot be read'] : []),
+    ...failingSections(result, failOn).map((name) => reasons[name]),
+  ]
+  if (failing.length + sentences.length === 0) {
+    const line = `Kubewire passes: no change of access${notCompared.length > 0 ? ' in what was compared' : ''}.`
+    return changes.length === 0 ? `${line}\n` : folded(line)
+  }
+  const verdict =
+    failing.length > 0
+      ? `**Kubewire fails:** ${failing.join('; ')}.`
+      : '**Kubewire passes:** the gate allows these changes.'
+  return `${verdict}\n\n${sentences.join('')}\n${folded(hidden.length > 0 ? `${hidden.length} more, and details` : 'Details')}`
+}
+
+/** One edit shows in several sections, and in each environment under its own host and namespace. */
+function sentencesOf(entries: readonly Labelled[]): readonly string[] {
+  const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
+    JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
+  )
+  const distinct = [...ofOneRequest.values()].flatMap((alike) => alike.slice(0, 1))
+  const ofOneEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
+    const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
+    return JSON.stringify([label, question, fields || [subject, before, after]])
+  })
+  return [...ofOneEdit.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return []
+    const environments = environmentsOf([first, ...others])
+    const hosts = new Set([first, ...others].map(({ subject }) => subject)).size - 1
+    const likewise = hosts === 0 ? '' : `; likewise on ${hosts} more ${hosts === 1 ? 'host' : 'hosts'}`
+    return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describe(first))}${likewise}.\n`
+  })
+}
+
+function describe({
+  subject,
+  verdict,
+  question,
+  url,
+  before = 'closed',
+  after = 'closed',
+  witness,
+}: EffectChange): string {
+  if (url === undefined || witness === undefined || witness.before === witness.after)
+    return `${verdict === 'lost-protection' ? '' : `${subject}, `}${question} (before: ${before}; now: ${after})`
+  return `${witness.request} from ${witness.client} now ${witness.after} (before: ${witness.before})`
+}
+
+function printWitness(change: Labelled): string {
+  const { label, environment, witness: { fields = [], command } = {}, curl } = change
+  const parts = [
+    ...fields.map((field) => `changed: ${escapeMarkdown(field)}`),
+    ...[command && environment ? `${command} --env ${environment}` : command, curl].flatMap((line) =>
+      line ? markdownCode(line) : [],
+    ),
+  ]
+  const head = escapeMarkdown(`${label}${environment ? ` in ${environment}` : ''}: ${describe(change)}`)
+  return `- ${head}\n${parts.map((part) => `  - ${part}\n`).join('')}`
+}
+
+function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
+  const plain = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
+  const groups = groupBy(plain, ({ environment: _, ...change }) => JSON.stringify(change))
+  return [...groups.values()].flatMap((alike) =>
+    alike.slice(0, 1).map((one) => (one.environment ? { ...one, environment: environmentsOf(alike) } : one)),
+  )
+}
+
+function environmentsOf(changes: readonly EffectChange[]): string {
+  return [...new Set(changes.flatMap(({ environment }) => environment ?? []))].join(', ')
+}
+
+function shortened(text: string): string {
+  return escapeMarkdown(text.length > mostCharacters ? `${text.slice(0, mostCharacters)} …` : text)
+}

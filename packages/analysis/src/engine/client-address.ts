@@ -1,0 +1,47 @@
+// Which address nginx sees: the client's own, or that of the node which forwards its connection.
+// Source: "Using Source IP" in the Kubernetes documentation.
+
+import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import type { Model } from '@kubewire/nginx-gen'
+import type { Input } from '../input/input.ts'
+import { oncePer } from '../input/knows.ts'
+import { podIndex } from '../input/pod-index.ts'
+import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.ts'
+
+type Objects = Pick<Input, 'snapshot' | 'objects'>
+
+const servicesByGateway = oncePer(({ snapshot, objects }: Objects) =>
+  oncePer(({ ingressClass }: Model['options']) => {
+    const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
+    const own = servicesOf({ snapshot }, pods)
+    const exposed = [...snapshot.services].filter(
+      ({ spec }) => spec?.type === 'LoadBalancer' || spec?.type === 'NodePort',
+    )
+    return groupBy(exposed, (service) => {
+      const gateway = gatewayOfService(service)
+      if (gateway !== undefined) return printRef(gateway)
+      return own.includes(service) ? 'controller' : 'other'
+    })
+  }),
+)
+
+/** The load balancers and node ports in front of a controller, or of one of its Gateways. */
+export function frontServices(input: Objects, { options }: Model, gateway?: ObjectRef): readonly Service[] {
+  const services = servicesByGateway(input)(options)
+  return (gateway && services.get(printRef(gateway))) ?? services.get('controller') ?? []
+}
+
+/** Those behind which nginx sees a node's address. A load balancer that connects straight to Pods passes kube-proxy by. */
+export function replacingAddress(services: readonly Service[], { settings }: Model): readonly Service[] {
+  if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []
+  return services.filter(
+    ({ spec, metadata }) =>
+      spec?.externalTrafficPolicy !== 'Local' &&
+      metadata?.annotations?.['service.beta.kubernetes.io/aws-load-balancer-nlb-target-type'] !== 'ip',
+  )
+}
+
+/** Only a doubt, since some network plugins keep the address. */
+export function printAddressDoubt(service: Service): string {
+  return `source ranges may see a node's address in place of the client's, since Service ${keyOf(service)} has externalTrafficPolicy: Cluster`
+}

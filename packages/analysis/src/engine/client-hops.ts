@@ -1,0 +1,72 @@
+// Whether nginx admits a client, by its address and its credentials. It is the same for an Ingress and a route.
+
+import type { ObjectRef } from '@kubewire/kube-model'
+import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
+import type { Decision } from '@kubewire/nginx-gen/internal'
+import { admitsAll } from '../input/access.ts'
+import { oncePer } from '../input/knows.ts'
+import { type Credential, type Login, outsideAddress, printDemand, unmetDemand } from './client.ts'
+import { frontServices, printAddressDoubt, replacingAddress } from './client-address.ts'
+import { type Access, forSimulation, withPassword } from './demands.ts'
+import type { WebRequest } from './entrance.ts'
+import { fails, type Hop, type Trouble, unknown } from './hop.ts'
+import type { Scene } from './scene.ts'
+
+/** The field that sets a protection. */
+export type PlaceOf = (protection: Credential['kind'] | 'allow list' | 'deny list') => Pick<Trouble, 'object' | 'field'>
+
+const withEveryBackend = oncePer((model: Model) =>
+  forSimulation(
+    model,
+    () => true,
+    ({ name }) => name !== defaultBackendName,
+  ),
+)
+
+/** What to simulate. With credentials, it gets to every check: nginx would answer 503 first for a backend without endpoints. */
+export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
+  const asked = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
+  return request.credentials ? [withEveryBackend(model), withPassword(asked)] : [model, asked]
+}
+
+/** A hop for the source ranges and one for the login, where they keep the client out or may. */
+export function clientHops(access: Access, decision: Decision, request: WebRequest, placeOf: PlaceOf): readonly Hop[] {
+  const { clientIp, credentials } = request
+  const { allowed, denied } = access.protections
+  const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
+  const ranges = hasAllowList ? allowed : denied
+  const place = { ...placeOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
+  const login = loginHops(access, request, placeOf)
+  if (ranges.length > 0 && clientIp === undefined) {
+    const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
+    const doubt = unknown('route', { ...place, what, fix: 'pass it with --from ADDRESS' })
+    const missing = credentials && unmetDemand(access, credentials)
+    const mayBeExempt = access.satisfiesAny && allowed.length > 0 && missing?.kind !== 'client certificate'
+    return mayBeExempt && credentials ? [{ ...doubt, needsLogin: true }] : [doubt, ...login]
+  }
+  if (decision.kind !== 'denied' || decision.by !== 'address') return login
+  const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
+  return [fails('route', { ...place, what, fix: "allow the client's range" }), ...login]
+}
+
+/** A hop if the client is known to lack a credential. */
+export function loginHops(login: Login, { credentials }: WebRequest, placeOf: PlaceOf): readonly Hop[] {
+  const missing = credentials && unmetDemand(login, credentials)
+  if (missing === undefined) return []
+  const what = `the URL needs a login: it ${printDemand(missing)}`
+  return [
+    fails('route', { ...placeOf(missing.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
+  ]
+}
+
+/** A note if source ranges apply to an address that may not be the client's. */
+export function noteReplacedAddress(
+  { input, notes }: Scene,
+  model: Model,
+  { protections }: Access,
+  gateway?: ObjectRef,
+): void {
+  if (protections.allowed.length + protections.denied.length === 0) return
+  for (const service of replacingAddress(frontServices(input, model, gateway), model))
+    notes.add(printAddressDoubt(service))
+}

@@ -1,0 +1,73 @@
+// The Pods and Services of an ingress controller, as far as the input has them.
+
+import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
+import { oncePer } from '../input/knows.ts'
+import { type KnownPod, wordsOf } from '../input/pod-index.ts'
+import type { Scene } from './scene.ts'
+
+const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
+
+function isServing({ ref, labels }: KnownPod): boolean {
+  return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
+}
+
+const nginxPods = oncePer((pods: readonly KnownPod[]) =>
+  pods
+    .filter(isServing)
+    .filter(
+      (pod) =>
+        /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
+        wordsOf(pod).some((word) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(word)),
+    ),
+)
+
+/** @param name - that of its class */
+export function controllerPods(
+  { pods, snapshot }: Pick<Scene, 'pods' | 'snapshot'>,
+  name: string,
+  isNginx: boolean,
+): readonly KnownPod[] {
+  if (!isNginx) {
+    const product = /traefik|haproxy|kong|apisix/.exec(
+      `${snapshot.ingressClasses.get(name)?.spec?.controller} ${name}`,
+    )?.[0]
+    return product === undefined
+      ? []
+      : pods.all.filter((pod) => isServing(pod) && new RegExp(`^${product}(?:-ingress)?$`).test(appOf(pod)))
+  }
+  const controller = snapshot.ingressClasses.get(name)?.spec?.controller
+  const flag = (pod: KnownPod, prefix: string): string | undefined =>
+    wordsOf(pod)
+      .find((word) => word.startsWith(prefix))
+      ?.slice(prefix.length)
+  return nginxPods(pods.all).filter(
+    (pod) =>
+      (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
+      (flag(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
+  )
+}
+
+/** The Services that take clients to a controller's Pods. */
+export function servicesOf({ snapshot }: Pick<Scene, 'snapshot'>, pods: readonly KnownPod[]): readonly Service[] {
+  return [...snapshot.services].filter((service) => {
+    const selector = Object.entries(service.spec?.selector ?? {})
+    const selects = ({ namespace, labels }: KnownPod): boolean =>
+      namespace === refOf(service).namespace && selector.every(([key, value]) => labels[key] === value)
+    return selector.length > 0 && pods.some(selects) && !/admission|webhook|metrics/.test(keyOf(service))
+  })
+}
+
+/** The Gateway that a controller has created this Service for. */
+export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
+  const { labels = {}, namespace = '' } = metadata ?? {}
+  const name = nameLabels.map((key) => labels[key]).find(Boolean)
+  return name === undefined
+    ? undefined
+    : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
+}
+
+/** The labels that name the Gateway of a Service or Pod. */
+export const nameLabels: readonly string[] = [
+  'gateway.networking.k8s.io/gateway-name',
+  'gateway.envoyproxy.io/owning-gateway-name',
+]

@@ -1,0 +1,59 @@
+// Whether a URL needs a login. The matcher, scenarios, the starter and the map all ask here.
+
+import { printRef } from '@kubewire/kube-model'
+import { atAnyAge } from '../engine/any-age.ts'
+import { diagnosisOf, withUnread } from '../engine/diagnosis.ts'
+import { type Diagnosis, type Hop, unknown, verdictOf } from '../engine/hop.ts'
+import { follow } from '../engine/hops.ts'
+import { next, split } from '../engine/plan.ts'
+import { type Question, readClients, readTarget } from '../engine/read-question.ts'
+import { type ExplainOptions, sceneOf } from '../engine/scene.ts'
+import { ArgumentError } from '../errors.ts'
+import { repeatedNames } from '../input/environments.ts'
+import { type Source, toInput } from '../input/to-input.ts'
+
+/** The answer, and what becomes of the request without credentials. */
+export interface LoginAnswer {
+  readonly login: 'required' | 'absent' | 'unknown'
+  readonly diagnosis: Diagnosis
+}
+
+/** @throws ArgumentError when the question is malformed, or its client is not in the input */
+export function explainLogin(source: Source, asked: Question, options: ExplainOptions = {}): LoginAnswer {
+  const question = { ...asked, credentials: ['none'] }
+  const target = readTarget(question)
+  const scene = sceneOf(toInput(source), options, question)
+  const clients = readClients(scene, question)
+  if ('stage' in clients) throw new ArgumentError(clients.what)
+  const plan = [
+    split(
+      clients.map((from) => [next('publicName', { from, target, name: target.host })]),
+      'client Pods',
+    ),
+  ]
+  const path = withUnread(
+    scene.input,
+    atAnyAge(scene, target.host, 'verdict', (one) => follow(one, plan)),
+  )
+  const repeated = path
+    .filter(({ stage }) => stage === 'route')
+    .flatMap(({ objects }) => objects.map(printRef))
+    .find((name) => repeatedNames(scene.input).has(name))
+  const hops = repeated
+    ? [unknown('route', { what: `${repeated} has several definitions`, fix: 'name one environment' })]
+    : path
+  return {
+    login: loginOf(hops),
+    diagnosis: diagnosisOf(scene, `${asked.from || 'a client outside'} → ${asked.to}`, hops),
+  }
+}
+
+/** What the path of a client without credentials says about a login. A doubt behind the controller does not count. */
+function loginOf(hops: readonly Hop[]): LoginAnswer['login'] {
+  const atController = hops.filter(({ stage }) => stage === 'route')
+  if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'
+  if (verdictOf(hops) === 'reaches') return 'absent'
+  const isDecided = ({ verdict, ranges, needsLogin }: Hop): boolean =>
+    verdict !== 'unknown' || (ranges !== undefined && !needsLogin)
+  return atController.length > 0 && atController.every(isDecided) ? 'absent' : 'unknown'
+}

@@ -1,0 +1,47 @@
+// A readiness or startup probe on a port name that its container lacks never passes.
+// Source: kubelet's ResolveContainerPort, which looks only at the ports of the probed container.
+
+import { printRef, type Service } from '@kubewire/kube-model'
+import type { KnownPod, PodIndex } from './pod-index.ts'
+
+/** Such a probe. */
+export interface BrokenProbe {
+  readonly pod: KnownPod
+  readonly field: string
+  readonly what: string
+}
+
+type Probes = {
+  readonly [probe in 'readinessProbe' | 'startupProbe']?: {
+    readonly [action: string]: { readonly port?: unknown } | undefined
+  }
+}
+
+/** One of them, if every Pod of the Service has one, so that it never gets an endpoint. */
+export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
+  const { selector = {}, publishNotReadyAddresses } = spec
+  if (publishNotReadyAddresses || Object.keys(selector).length === 0) return undefined
+  const probes = pods.select(metadata?.namespace, { matchLabels: selector }).map(brokenProbe)
+  return probes.includes(undefined) ? undefined : probes[0]
+}
+
+function brokenProbe(pod: KnownPod): BrokenProbe | undefined {
+  for (const [at, container] of (pod.spec.containers ?? []).entries())
+    for (const name of ['readinessProbe', 'startupProbe'] as const) {
+      const probe = (container as Probes)[name]
+      const port = (probe?.['httpGet'] ?? probe?.['tcpSocket'])?.port
+      if (
+        typeof port !== 'string' ||
+        !/^[a-z][a-z\d-]*$/.test(port) ||
+        container.ports?.some((one) => one.name === port)
+      )
+        continue
+      const field = `${pod.ref.kind === 'Pod' ? '' : 'spec.template.'}spec.containers[${at}].${name}`
+      return {
+        pod,
+        field,
+        what: `${printRef(pod.ref)} never becomes ready: its ${name} names the port "${port}", which its container does not declare`,
+      }
+    }
+  return undefined
+}

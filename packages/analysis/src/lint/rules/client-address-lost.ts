@@ -1,0 +1,39 @@
+// Source ranges behind a Service that replaces the client's address.
+
+import { protectionsOf } from '@kubewire/nginx-gen/gateway'
+import { frontServices, printAddressDoubt, replacingAddress } from '../../engine/client-address.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+import { translationOf } from '../translation-of.ts'
+
+/** The rule. */
+export const clientAddressLost: LintRule = {
+  id: 'client-address-lost',
+  severity: 'note',
+  summary: "source ranges apply behind a Service that replaces the client's address",
+  docs: 'An allow list then admits everybody if it has the nodes, and otherwise nobody. Set `externalTrafficPolicy: Local`, or use the PROXY protocol.',
+  example: `apiVersion: v1
+kind: Pod
+metadata: {name: nginx, labels: {app: ingress-nginx}}
+spec: {containers: [{name: nginx, image: nginx}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: nginx}
+spec: {type: LoadBalancer, selector: {app: ingress-nginx}, ports: [{port: 80}]}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: ingress-nginx-controller}
+data: {whitelist-source-range: 10.0.0.0/8}
+`,
+  check: (snapshot, objects = []) => {
+    const { value: model } = translationOf(snapshot)
+    const replacing = replacingAddress(frontServices({ snapshot, objects }, model), model)
+    if (replacing.length === 0) return []
+    const ofIngresses = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
+    const hasRanges = [model.plain, ...ofIngresses, ...Object.values(model.gateway?.features ?? {})]
+      .map((features) => protectionsOf(model, features, ''))
+      .some(({ allowed, denied }) => allowed.length + denied.length > 0)
+    return hasRanges ? replacing.map((one) => finding(one, 'spec.externalTrafficPolicy', printAddressDoubt(one))) : []
+  },
+}

@@ -1,0 +1,28 @@
+// An access policy of a Gateway API implementation that names a route or Gateway which is not there.
+
+import { printRef } from '@kubewire/kube-model'
+import { isAccessPolicy, targetsOf } from '../../input/attached-policies.ts'
+import { nameOfObject } from '../../input/environments.ts'
+import { finding, type LintRule } from '../lint-rule.ts'
+
+/** The rule. */
+export const policyTargetMissing: LintRule = {
+  id: 'policy-target-missing',
+  severity: 'note',
+  summary: 'an authentication policy names a route or Gateway that is not in the input',
+  docs: 'If the target was renamed, it is now served without the policy.',
+  example: `apiVersion: gateway.envoyproxy.io/v1alpha1
+kind: SecurityPolicy
+metadata: {name: staff}
+spec: {targetRefs: [{kind: HTTPRoute, name: front}], basicAuth: {users: {name: staff}}}
+`,
+  check: (_snapshot, objects = []) =>
+    objects.filter(isAccessPolicy).flatMap((policy) =>
+      targetsOf(policy)
+        .flatMap(({ kind = '', name, namespace = policy.metadata?.namespace ?? 'default' }) =>
+          name && /Route$|^Gateway$/.test(kind) ? printRef({ kind, namespace, name }) : [],
+        )
+        .filter((target) => !objects.some((one) => nameOfObject(one) === target))
+        .map((target) => finding(policy, 'spec', `its target ${target} is not in the input`)),
+    ),
+}
