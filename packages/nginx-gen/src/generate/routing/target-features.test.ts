@@ -339,3 +339,10 @@ it.each([
   const { model } = serve({ rule: { filters }, settings: { 'forwarded-for-header': 'CF-Connecting-IP' } })
   expect(Object.values(renderRouted(model).table).join()).toContain(`"changesBefore":${count}`)
 })
+
+it.each([
+  ['session-cookie-hash', 200],
+  ['global-rate-limit', 500],
+])('an ExtensionRef with the retired key %s answers %i', (key, status) => {
+  expect(serve({ extension: { affinity: 'cookie', [key]: '1' } }).answer).toBe(status)
+})

@@ -55,7 +55,7 @@ export interface RouteExtension {
 
 const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
 
-/** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no key may be skipped. */
+/** Reads the ConfigMaps. Whatever an Ingress would only be warned about is a fault here: no setting may be lost. */
 export function readExtension(
   context: ReadContext,
   reader: IngressReader,
@@ -76,6 +76,8 @@ export function readExtension(
     const entries = Object.entries(configMap.data ?? {})
     if (entries.length === 0) return invalid(`${label} has no data`)
     for (const [key, value] of entries) {
+      // Many Ingresses still have this retired key beside their other cookie keys. It never protected anything.
+      if (key === 'session-cookie-hash') continue
       if (!extensionAnnotations.includes(key))
         return invalid(`${label}: the key ${quoteFound(key)} is not supported in an ExtensionRef`)
       if (values.has(key)) return invalid(`${label}: another ExtensionRef of the rule sets ${key} too`)
