@@ -98,6 +98,23 @@ it.each([
   expect(causes(compare(servers).different)).toContain(cause)
 })
 
+it.each([
+  ['/index.php?a=b&c=d', 'before 1.12, annotation values are not validated'],
+  ['/index.php', undefined],
+])('blames the version for a rewrite to %s only if validation drops it', (target, known) => {
+  const input = objects({ 'rewrite-target': target })
+  const today = site('set $namespace "shop"; set $ingress_name "front"; rewrite "(?i)/" /index.php?a=b&c=d break;')
+  const { different } = compare(today, input, { runningVersion: '1.11' })
+  expect(different.find(({ cause }) => cause === 'another rewrite').known).toBe(known)
+})
+
+it.each([
+  ['gzip on;', 'check use-gzip'],
+  ['proxy_intercept_errors on;', 'check custom-http-errors'],
+])('names the key behind %s', (directive, fix) => {
+  expect(compare(site(directive)).different).toContainEqual(expect.objectContaining({ fix }))
+})
+
 it('tells two refusals apart', () => {
   const { different } = compare(site('return 403;'), objects({ 'permanent-redirect': 'https://example.org/' }))
   expect(causes(different)).toEqual(['another redirect or refusal'])

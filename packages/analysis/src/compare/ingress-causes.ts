@@ -53,7 +53,7 @@ export function requestVerdict(judged: JudgedRequest, owner: ObjectRef | undefin
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && old.text === now.text.replace(/:\d+/, ''))
     return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
-  return { verdict: 'different', cause: causeOf(judged), witness }
+  return { verdict: 'different', cause: causeOf(judged), ...knownAs(neededBy(owner, known.changes)), witness }
 }
 
 function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Controller): boolean {
@@ -85,15 +85,20 @@ function rejectionOf(
   )
 }
 
+/** The settings without which an Ingress or one of its values is not accepted. The webhook's changes no answer. */
+function neededBy(ingress: ObjectRef | undefined, changes: Circumstances['changes']): readonly VersionChange[] {
+  return [...changes.keys()].filter(
+    (one) =>
+      ingress && changes.get(one)?.includes(printRef(ingress)) && one.setting?.[0] !== 'strict-validate-path-type',
+  )
+}
+
 function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Circumstances): Compared {
   const ingress = printRef(problem.object)
   const witness = { ...plain, kubewire: `${plain.kubewire}: ${ingress} ${problem.path}: ${problem.message}` }
   if (problem.missing?.kind === 'Secret' && !input.objects.some(({ kind }) => kind === 'Secret'))
     return { verdict: 'not compared', cause: 'the input has no Secrets; read the cluster with --context', witness }
-  // The webhook's setting brings no host back.
-  const lifting = [...changes.keys()].filter(
-    (one) => changes.get(one)?.includes(ingress) && one.setting?.[0] !== 'strict-validate-path-type',
-  )
+  const lifting = neededBy(problem.object, changes)
   const cause =
     lifting.length > 0
       ? { cause: 'ingress-ts refuses an Ingress by default', ...knownAs(lifting) }
@@ -116,6 +121,7 @@ const keyOfDirective = new Map([
   ['listen', 'use-proxy-protocol, --http-port and --https-port'],
   ['real_ip_header', 'use-forwarded-headers and use-proxy-protocol'],
   ['set_real_ip_from', 'proxy-real-ip-cidr'],
+  ['proxy_intercept_errors', 'custom-http-errors'],
   ['limit_req', 'limit-rps and limit-rpm'],
 ])
 
@@ -129,7 +135,8 @@ export function directiveVerdict(
   const witness = { ...asked, ...values }
   if (theirs && isImprovement(name, theirs, known))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvements, witness }
-  const key = keyOfDirective.get(name) ?? [name.replaceAll('_', '-')].find((one) => Object.hasOwn(settings, one))
+  const spellings = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
+  const key = keyOfDirective.get(name) ?? spellings.find((one) => Object.hasOwn(settings, one))
   return {
     verdict: 'different',
     cause: `${name} differs`,
