@@ -8,7 +8,7 @@ import { classOf } from '@kubewire/kube-model/infer'
 export const isInternalName = (name = ''): boolean => /internal|private|tailscale|rilb/.test(name)
 
 /** Whether a cloud's annotation asks for a load balancer on the private network. */
-export function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
+function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
   return Object.entries(annotations).some(
     ([key, value]) =>
       (/internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/.test(key) && value !== 'false') ||
