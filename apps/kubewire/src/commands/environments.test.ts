@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { isInstalled } from '@kubewire/manifests/internal'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
 const hasGit = isInstalled('git')
@@ -216,6 +216,8 @@ describe.skipIf(!hasGit)('the removal of what no environment deployed', () => {
 it.skipIf(!hasGit).each([
   ['livenessProbe: {timeoutSeconds: 5}, tolerations: [{key: a}]', /^0 /],
   ['readinessProbe: {httpGet: {port: 81}}', /^1 /],
+  ['prometheusSpec: {probeSelector: {matchLabels: {a: b}}}', /^0 /],
+  ['prometheusSpec: {hostNetwork: true}', /^1 /],
 ])('the file of init decides on the new values %s', async (values, output) => {
   commit({ 'k8s/s.yaml': service, ...release('') })
   await run('init')
@@ -485,4 +487,13 @@ describe.skipIf(!hasGit || !hasHelm || !isInstalled('kubectl'))('only what was r
     expect(await run('diff HEAD .', { [file]: whole })).toMatch(/^1.*fails because of: notCompared/s)
     expect(await run('diff . HEAD')).toMatch(/^3/)
   })
+})
+
+it.skipIf(!hasGit)('diff says why a word is no revision, and compares paths without git', async () => {
+  commit({ 's.yaml': service })
+  expect(await run('diff HEAD~1 HEAD')).toMatch(/^3 .*HEAD~1.*no such revision/)
+  vi.stubEnv('PATH', process.cwd())
+  onTestFinished(() => vi.unstubAllEnvs())
+  expect(await run('diff HEAD .')).toMatch(/^3 .*git is not on PATH/)
+  expect(await run('diff . .')).toMatch(/^0 /)
 })

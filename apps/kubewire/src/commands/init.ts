@@ -77,6 +77,7 @@ diff:
     - retention
     - retentionSize
     - serviceMonitor.interval
+    - prometheusSpec.*Selector*
     - values.defaultRules.*
     # A new version of a chart or remote base that is not rendered may change its networking, so it fails. To trust new versions:
     # - chart.version

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import type { Input, Skipped } from '@kubewire/analysis'
-import { isDirectory } from '@kubewire/manifests/internal'
+import { isDirectory, isInstalled } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
 function runGit(args: readonly string[], cwd?: string, env: object = {}): SpawnSyncReturns<string> {
@@ -104,13 +104,16 @@ function openPath(word: string): Side {
 /**
  * Opens a path, or that path of a revision. PATH counts from the current directory.
  *
- * @throws InputError when the revision cannot be unpacked or lacks the path
+ * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
  */
 export function openSide(word: string): Side {
   if (word.startsWith('-') || existsSync(word)) return openPath(word)
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(word) ?? []
   const commit = git(['rev-parse', '--verify', '--quiet', `${revision}^{commit}`])
-  if (commit === undefined) return openPath(word)
+  if (commit === undefined) {
+    const why = isInstalled('git') ? 'git has no such revision here (a shallow clone lacks most)' : 'git is not on PATH'
+    throw new InputError(`expected a path or a git revision at ${word}: it does not exist as a path, and ${why}`)
+  }
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   const root = join(scratch, 'tree')
   const close = (): void => rmSync(scratch, { recursive: true, force: true })
