@@ -27,3 +27,12 @@ it.each([
 ])('a new %s with %j that nothing reads may matter: %s', (id, text, matters) => {
   expect(changedTemplates([], [{ id, text, hasOutput: false }])[matters ? 'differing' : 'harmless']).toEqual([id])
 })
+
+it.each([
+  ['c/templates/s.yaml', '{{/*kind: Service*/}}\r\n{{/*  name: {{ .Values.name }}*/}}', false],
+  ['templates/s.yaml', '{{- /*\nkind: Service\n*/ -}}', false],
+  ['templates/s.yaml', '{{/* a */}}kind: Service\n{{/* b */}}', true],
+  ['k8s/s.yaml', 'a: |\n  {{/*\nkind: Service\nb: |\n  */}}', true],
+])('deleting %s with the comments of Helm in %j may matter: %s', (id, text, matters) => {
+  expect(changedTemplates([{ id, text, hasOutput: false }], [])[matters ? 'differing' : 'harmless']).toEqual([id])
+})

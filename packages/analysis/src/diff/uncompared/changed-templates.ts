@@ -7,6 +7,7 @@ import { proxies, proxyDirective } from './known-proxies.ts'
 
 const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
+const helmComment = /^ *\{\{(?:- )?\/\*(?:(?!\*\/).)*\*\/(?: -)?\}\} *$/gms
 
 /** The kinds of the objects in a manifest or template that may affect networking. */
 export function networkingKindsIn(text: string): readonly string[] {
@@ -36,14 +37,15 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
     if (was === is || uses.some(({ hasOutput }) => hasOutput)) continue
     const both = `${was}\n---\n${is}`
     const isProxyFile = proxies.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(both)
-    const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && essenceOf(was) !== essenceOf(is)
+    const isChanged = essenceOf(id, was) !== essenceOf(id, is)
+    const mayMatter = (isProxyFile || networkingKindsIn(both).length > 0) && isChanged
     result[mayMatter ? 'differing' : 'harmless'].push(id)
   }
   return result
 }
 
-function essenceOf(template = ''): string {
-  return template
+function essenceOf(id: string, text = ''): string {
+  return (id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text)
     .split('\n')
     .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))
     .join('\n')
