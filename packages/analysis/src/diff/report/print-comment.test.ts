@@ -29,7 +29,7 @@ it('a new path in six environments is one short sentence', () => {
 
 it.each([
   ['Protection lost', shop('a', [], { 'auth-url': 'http://sso.test/' })],
-  ['Cut', shop('a', ['/api Prefix api'])],
+  ['Cut, Exposed', shop('a', ['/api Prefix api'])],
 ])('one edit is one sentence: %s', (label, before) => {
   expect(visible(diff(before, shop('a'))).match(/^- .*/gm)).toEqual([expect.stringContaining(label)])
 })

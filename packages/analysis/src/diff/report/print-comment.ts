@@ -63,7 +63,9 @@ function sentencesOf(entries: readonly Labelled[]): readonly string[] {
   const ofOneRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
     JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
   )
-  const distinct = [...ofOneRequest.values()].flatMap((alike) => alike.slice(0, 1))
+  const distinct = [...ofOneRequest.values()].flatMap((alike) =>
+    alike.slice(0, 1).map((one) => ({ ...one, label: [...new Set(alike.map(({ label }) => label))].join(', ') })),
+  )
   const ofOneEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
     const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
     return JSON.stringify([label, question, fields || [subject, before, after]])
