@@ -48,7 +48,7 @@ export function victimChecks(lab: Lab) {
 }
 
 function start(lab: Lab) {
-  const [pair, client] = ['tls.victim.test', 'clients.victim.test'].map(makePair)
+  const [pair, client] = ['tls.victim.test', 'clients.victim.test'].map((name) => makePair(name))
   createTlsServer({ ...pair, requestCert: true, rejectUnauthorized: false }, ({ socket }, response) =>
     response.end(`client ${(socket as TLSSocket).getPeerCertificate().subject?.CN ?? 'unknown'}`),
   ).listen(8443, addresses.victim)
