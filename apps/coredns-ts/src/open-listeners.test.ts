@@ -1,6 +1,6 @@
 // The sockets of a Corefile on loopback: whom they admit, how many, and for how long.
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -21,13 +21,15 @@ import {
   queryOf,
   rrType,
 } from '@kubewire/dns-core'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { InFlight } from './in-flight.ts'
 import { planCorefile } from './instance.ts'
 import { createRequestCounter } from './metrics/count-requests.ts'
 import { createMetricStore } from './metrics/metric-store.ts'
 import { checkAddresses, createOpenListeners } from './open-listeners.ts'
 import { chooseUdpBackend } from './udp/choose-udp-backend.ts'
+
+const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
 // Below the ephemeral range.
 const port = 24_000 + (process.pid % 500)

@@ -1,6 +1,6 @@
 // The file of `prometheus { tls FILE }`, on a server on loopback.
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,10 +8,12 @@ import http from 'node:http'
 import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { createDaemonLog } from '../daemon-log.ts'
 import { serve } from '../serve.ts'
 import { readWebConfig } from './web-config.ts'
+
+const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
 // Below the ephemeral range.
 const [dnsPort, port] = [0, 1].map((at) => 17_000 + (process.pid % 500) * 2 + at)

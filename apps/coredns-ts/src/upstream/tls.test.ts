@@ -1,6 +1,6 @@
 // Whom the server trusts over TLS, on real sockets: its upstream is a second server.
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createSecureServer } from 'node:http2'
@@ -9,10 +9,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { divideMemory, emptyReply, encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import { checkName } from '@kubewire/informer/internal'
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
 import { createUpstreamClient } from './upstream.ts'
 import { UpstreamTls } from './upstream-tls.ts'
+
+const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
 // Below the ephemeral range.
 const port = 14_000 + (process.pid % 500)

@@ -1,13 +1,15 @@
 // Certificates that Go accepts and OpenSSL does not, beside their nearest neighbours that both must refuse.
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { createDial } from './dial.ts'
+
+const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
 const any = 'extendedKeyUsage=anyExtendedKeyUsage'
 const damaged = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'
