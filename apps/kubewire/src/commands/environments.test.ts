@@ -422,14 +422,17 @@ it.skipIf(!hasGit)("init does not give a chart the values of a neighbour's remot
   expect(await run('init --dry-run', { 'd/Chart.yaml': chart['c/Chart.yaml'] })).not.toContain('- wiki/values.yaml')
 })
 
-it.skipIf(!hasGit)('init gives no environment to an Application that a kustomization elsewhere deploys', async () => {
-  const application =
-    'apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: web}}'
-  commit({ 'web/a.yaml': application, 'web/s.yaml': service })
-  expect(await run('init --dry-run')).toContain('directory: web')
-  const proposal = await run('init --dry-run', { 'kustomization.yaml': 'resources: [web/a.yaml]' })
-  expect(proposal.match(/- (?:directory|kustomization|file): .*/g)).toEqual(['- kustomization: .'])
-})
+it.skipIf(!hasGit || !isInstalled('kubectl'))(
+  'init gives no environment to an Application that a kustomization elsewhere deploys',
+  async () => {
+    const application =
+      'apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: {path: web}}'
+    commit({ 'web/a.yaml': application, 'web/s.yaml': service })
+    expect(await run('init --dry-run')).toContain('directory: web')
+    const proposal = await run('init --dry-run', { 'kustomization.yaml': 'resources: [web/a.yaml]' })
+    expect(proposal.match(/- (?:directory|kustomization|file): .*/g)).toEqual(['- kustomization: .'])
+  },
+)
 
 describe.skipIf(!hasGit || !hasHelm || !isInstalled('kubectl'))('only what was rendered counts as compared', () => {
   const application = (path) =>
