@@ -19,7 +19,10 @@ end
 -- Whether the request's cookie names this backend.
 function _M.names(backend)
   local _, backend_key = _M.read(backend)
-  for i = 1, backend_key and #backend.keys or 0 do
+  if not backend_key then
+    return false
+  end
+  for i = 1, #backend.keys do
     if backend.keys[i] == backend_key then
       return true
     end
