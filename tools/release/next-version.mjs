@@ -1,7 +1,7 @@
 // `pnpm next-version VERSION`: sets the version everywhere, gives it the "Unreleased" section of CHANGELOG.md, and adds
 // today's names to the record of what no later release may remove. It commits and publishes nothing.
 
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../setup/set-up.mjs'
@@ -21,8 +21,11 @@ function main(version) {
   const texts = withVersion(version, today, (path) => readFileSync(join(root, path), 'utf8'))
   for (const [path, text] of texts) writeFileSync(join(root, path), text)
 
-  for (const step of ['run docs', 'run bundle', 'exec tsx tools/check/released-surface.ts --record']) {
+  const steps = ['run docs', 'run bundle', 'exec tsx tools/check/released-surface.ts --record']
+  for (const [at, step] of steps.entries()) {
     const { program, args } = pnpmCommand(step.split(' '))
-    execFileSync(program, args, { cwd: root, stdio: 'inherit' })
+    if (spawnSync(program, args, { cwd: root, stdio: 'inherit' }).status === 0) continue
+    const remaining = steps.slice(at).map((one) => `pnpm ${one}`)
+    throw new Error(`the version is set, but "pnpm ${step}" failed; mend that, then run: ${remaining.join(' && ')}`)
   }
 }
