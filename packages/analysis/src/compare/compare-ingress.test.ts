@@ -371,3 +371,23 @@ it.each([
   )
   expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
 })
+
+it.each([
+  ['http://login.example', 'http://login.example', true],
+  ['http://login.example/check', 'http://login.example/check/', false],
+  ['http://other.example', 'http://login.example', false],
+])('excuses a login at %s against the auth-url %s: %s', (running, url, isIntended) => {
+  const { different } = compare(site('auth_request /_external-auth-a;', login(running)), objects({ 'auth-url': url }))
+  expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
+})
+
+it.each([
+  [308, 'redirect port differs'],
+  [301, 'another redirect or refusal'],
+])('names the cause for a %i from www that lacks our port', (status, cause) => {
+  const servers = site() + upstreamServer(`www.${host}`, `return ${status} $scheme://${host}$request_uri;`)
+  const flags = { httpPort: 8080, httpsPort: 8443 }
+  const { different } = compare(servers, objects({ 'from-to-www-redirect': 'true' }), { flags })
+  expect(causes(different)).toContain(cause)
+  expect(causes(different).includes('redirect port differs')).toBe(status === 308)
+})

@@ -145,7 +145,7 @@ function compareHost(questions: HostQuestions, askers: Askers, known: Circumstan
     const witness = { subject, question, running, kubewire }
     if (cause !== undefined) return { verdict: 'not compared', cause, witness }
     const [first] = findings.get(question) ?? []
-    if (first !== undefined) return requestVerdict(first, theirs.owner, known)
+    if (first !== undefined) return requestVerdict(first, theirs, ours, known)
     const places = theirs.place + ours.place
     const differences =
       differencesAt.get(places) ??

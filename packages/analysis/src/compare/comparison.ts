@@ -31,9 +31,14 @@ export interface Cause {
 }
 
 /** The verdict on one question. */
-export type Compared =
-  | { readonly verdict: 'same' }
-  | (Cause & { readonly verdict: 'different' | 'not compared'; readonly witness: Witness })
+export type Compared = { readonly verdict: 'same' } | Disagreement
+
+interface Disagreement extends Cause {
+  readonly verdict: 'different' | 'not compared'
+  readonly witness: Witness
+  /** The changes that `known` describes. */
+  readonly explainedBy?: readonly VersionChange[]
+}
 
 /** The questions that share a cause. */
 export interface CauseGroup extends Cause {
@@ -59,10 +64,14 @@ export interface Comparison {
 export const same: Compared = { verdict: 'same' }
 
 /** Names a difference as one between versions, if there are changes that explain it. */
-export function knownAs(changes: readonly VersionChange[]): Pick<Cause, 'known' | 'fix'> {
+export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
   const advice = changes.map((change) => adviceOf(change))
   if (advice.length === 0) return {}
-  return { known: advice.map(({ change }) => change).join('; '), fix: advice.map(({ fix }) => fix).join('; ') }
+  return {
+    known: advice.map(({ change }) => change).join('; '),
+    fix: advice.map(({ fix }) => fix).join('; '),
+    explainedBy: changes,
+  }
 }
 
 const usualFixes = {
@@ -88,7 +97,7 @@ export function comparisonOf(
   const grouped = (some: ReturnType<typeof having>): readonly CauseGroup[] =>
     [...groupBy(some, ({ cause, known }) => `${cause} ${known}`).values()]
       .flatMap((group) =>
-        group.slice(0, 1).map(({ verdict: _, witness: __, ...cause }) => ({
+        group.slice(0, 1).map(({ verdict: _, witness: __, explainedBy: ___, ...cause }) => ({
           ...cause,
           witnesses: group.map(({ witness }) => witness),
         })),
@@ -96,7 +105,7 @@ export function comparisonOf(
       .sort((a, b) => b.witnesses.length - a.witnesses.length)
   const [different, notCompared] = [having('different'), having('not compared')]
   const matters = (change: VersionChange): boolean =>
-    !change.shows || different.some(({ known }) => known === knownAs([change]).known)
+    !change.shows || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {
     unit,
     counts: {

@@ -22,6 +22,7 @@ import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 /** The way of one request, and why it may not be the true one. */
 export interface ConfigWay {
   readonly way: Way
+  readonly outcome: Trace['outcome']
   readonly doubt: string | undefined
   /** The Ingress of its location. */
   readonly owner: ObjectRef | undefined
@@ -72,6 +73,7 @@ export function configAsker(written: readonly SourceNode[], lua: LuaPort): (requ
     const owner = name ? { kind: 'Ingress', namespace, name } : undefined
     return {
       way,
+      outcome: trace.outcome,
       doubt: doubtOf(trace, levels),
       owner,
       place: JSON.stringify([

@@ -23,8 +23,14 @@ export interface Circumstances extends Controller {
 const stricter = 'docs/compat/ingress-nginx.md#stricter'
 const improvements = 'docs/compat/ingress-nginx.md#improvements'
 
-/** @param owner - the Ingress that serves the request today, if nginx.conf names it */
-export function requestVerdict(judged: JudgedRequest, owner: ObjectRef | undefined, known: Circumstances): Compared {
+/** The verdict on a request whose answers differ. */
+export function requestVerdict(
+  judged: JudgedRequest,
+  theirs: ConfigWay,
+  ours: ConfigWay,
+  known: Circumstances,
+): Compared {
+  const { owner } = theirs
   const { hostname, request, client, old, now, finding } = judged
   const { value: model, problems } = known.translation
   const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
@@ -38,22 +44,41 @@ export function requestVerdict(judged: JudgedRequest, owner: ObjectRef | undefin
   if (problem !== undefined) return refusalVerdict(problem, witness, known)
   if (now.barrier === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
     return { verdict: 'different', cause: 'block-cidrs also applies beside source ranges', intended: stricter, witness }
-  if (isCanary(owner, known) || (old.text === notServed.text && decision.targets[0]?.backend.canary !== undefined))
+  const isNotFoundToday = theirs.way.answer === notServed || old.status === 404
+  if (isCanary(owner, known) || (isNotFoundToday && decision.targets[0]?.backend.canary !== undefined))
     return {
       verdict: 'different',
       cause: 'a canary shares its Service with another Ingress',
       intended: improvements,
       witness,
     }
-  if (
-    now.barrier === 'external authentication' &&
-    old.text === now.text.replace(/(?<=:\/\/[^/]+)\/$/, '') &&
-    old.text !== now.text
-  )
+  if (now.barrier === 'external authentication' && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
-  if (model.wwwRedirects.some(({ from }) => from === hostname) && old.text === now.text.replace(/:\d+/, ''))
+  if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
     return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
-  return { verdict: 'different', cause: causeOf(judged), ...knownAs(neededBy(owner, known.changes)), witness }
+  return {
+    verdict: 'different',
+    cause: causeOf(judged, theirs, ours),
+    ...knownAs(neededBy(owner, known.changes)),
+    witness,
+  }
+}
+
+function authUrlOf({ way }: ConfigWay): string | undefined {
+  return way.demands?.find(({ kind }) => kind === 'external authentication')?.accepts[0]
+}
+
+function onlyAddsRootPath(theirs: string | undefined, ours: string | undefined): boolean {
+  return theirs !== undefined && /:\/\/[^/]+$/.test(theirs) && ours === `${theirs}/`
+}
+
+function differInRedirectPort({ outcome: theirs }: ConfigWay, { outcome: ours }: ConfigWay): boolean {
+  if (theirs.kind !== 'answer' || ours.kind !== 'answer' || theirs.status !== ours.status) return false
+  return theirs.location === ours.location?.replace(/:\d+/, '')
+}
+
+function upstreamOf({ outcome }: ConfigWay): string | undefined {
+  return outcome.kind === 'proxy' ? outcome.upstream : undefined
 }
 
 function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Controller): boolean {
@@ -106,14 +131,18 @@ function refusalVerdict(problem: Problem, plain: Witness, { input, changes }: Ci
   return { verdict: 'different', ...cause, witness }
 }
 
-function causeOf({ old, now, finding: { section, protection, isDetail } }: JudgedRequest): string {
+function causeOf(
+  { old, now, finding: { section, protection, isDetail } }: JudgedRequest,
+  theirs: ConfigWay,
+  ours: ConfigWay,
+): string {
   if (protection !== undefined)
     return `${protection}: ${section === 'lostProtections' ? 'ingress-nginx' : 'ingress-ts'} is stricter`
   if (old.outcome !== now.outcome)
     return `only ${old.outcome === 'in' ? 'ingress-nginx' : 'ingress-ts'} leads to a backend`
   if (old.outcome === 'out') return 'another redirect or refusal'
   if (isDetail) return 'another setting'
-  return old.text.split(' as ')[0] === now.text.split(' as ')[0] ? 'another rewrite' : 'another backend'
+  return upstreamOf(theirs) === upstreamOf(ours) ? 'another rewrite' : 'another backend'
 }
 
 const keyOfDirective = new Map([
