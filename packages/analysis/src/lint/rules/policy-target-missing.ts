@@ -16,13 +16,15 @@ kind: SecurityPolicy
 metadata: {name: staff}
 spec: {targetRefs: [{kind: HTTPRoute, name: front}], basicAuth: {users: {name: staff}}}
 `,
-  check: (_snapshot, objects = []) =>
-    objects.filter(isAccessPolicy).flatMap((policy) =>
+  check: (_snapshot, objects = []) => {
+    const names = new Set(objects.map(nameOfObject))
+    return objects.filter(isAccessPolicy).flatMap((policy) =>
       targetsOf(policy)
         .flatMap(({ kind = '', name, namespace = policy.metadata?.namespace ?? 'default' }) =>
           name && /Route$|^Gateway$/.test(kind) ? printRef({ kind, namespace, name }) : [],
         )
-        .filter((target) => !objects.some((one) => nameOfObject(one) === target))
+        .filter((target) => !names.has(target))
         .map((target) => finding(policy, 'spec', `its target ${target} is not in the input`)),
-    ),
+    )
+  },
 }
