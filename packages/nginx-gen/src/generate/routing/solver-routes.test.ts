@@ -1,8 +1,9 @@
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { withFullTranslation } from '../../testing/sync-checks.ts'
 import { Cluster } from '../../testing/sync-cluster.ts'
-import { around, httpRoute, settings, site, withSnippets } from '../../testing/sync-objects.ts'
+import { around, gateway, httpRoute, settings, site, withSnippets } from '../../testing/sync-objects.ts'
 
 const host = 'a.example.org'
 const token = '/.well-known/acme-challenge/a_B-9'
@@ -47,4 +48,27 @@ it.each([
 ])('beside the server snippet "%s" the solver is %s', (snippet, wanted) => {
   const objects = [...around, settings(withSnippets), site('a', { 'server-snippet': snippet }), solver('shop')]
   expect(answering(new Cluster(objects))).toBe(wanted)
+})
+
+it('agrees with a whole translation while solvers, Ingresses and listeners come and go', () => {
+  const objects = [
+    site('team/a'),
+    site('team/a', { 'ssl-ciphers': 'HIGH' }),
+    site('team/a', {}, { host: '*.example.org' }),
+    site('shop/b', { 'server-alias': host }),
+    moved,
+    ...['shop', 'team', 'third'].map((namespace) => solver(namespace)),
+    solver('team', 2, [rule(`${token}2`)]),
+    solver('team', 2, [rule(token), rule('/b')]),
+    gateway('shop/edge', [{}]),
+    gateway('shop/edge', [{ hostname: 'other.example' }]),
+  ]
+  const change = fc.tuple(fc.constantFrom('put', 'put', 'remove'), fc.constantFrom(...objects))
+  const answers = new Set()
+  const property = fc.property(fc.array(change, { minLength: 12, maxLength: 12 }), (changes) => {
+    const cluster = new Cluster(around)
+    for (const [verb, object] of changes) answers.add(answering(cluster[verb](object)))
+  })
+  fc.assert(property, { seed: Number(process.env.KUBEWIRE_SEED ?? 1), numRuns: process.env.KUBEWIRE_THOROUGH ? 10 : 3 })
+  expect(answers.size).toBeGreaterThan(1)
 })
