@@ -91,6 +91,6 @@ function refill(reserve: string): void {
   try {
     appendFileSync(reserve, Buffer.alloc(reserveBytes - sizeOf(reserve)))
   } catch {
-    // It has taken back what the replaced tables have freed.
+    // The tables are written, so a reserve that stays short is no failure. The next write fills it further.
   }
 }
