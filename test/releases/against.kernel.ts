@@ -1,16 +1,36 @@
 // The last two releases referee today's code. The nightly workflow runs more seeds, and every case.
 
 import { spawnSync } from 'node:child_process'
-import { expect, it } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
 import { whyNoOriginals } from '../harness/api-server.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { hasHistory, root } from '../packages/released-files.ts'
 
 const canRun = hasHistory() && (whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver')) === undefined
 
-it.runIf(canRun)('every difference from them is listed', { timeout: 900_000 }, () => {
-  const words = ['--import', 'tsx', '--conditions=@kubewire/source', 'test/releases/main.ts']
-  const { stdout, stderr } = spawnSync(process.execPath, words, { cwd: root, encoding: 'utf8' })
+function against(...args) {
+  const words = ['--import', 'tsx', '--conditions=@kubewire/source', 'test/releases/main.ts', ...args]
+  return spawnSync(process.execPath, words, { cwd: root, encoding: 'utf8' })
+}
+
+it.runIf(canRun)('every difference from them is corrected', { timeout: 900_000 }, () => {
+  const { status, stdout, stderr } = against()
   expect(stdout.match(/→ today: \d+ of \d{4,} results differ/g), stderr).toHaveLength(2)
-  expect(stdout).not.toMatch(/^unlisted/m)
+  expect(status, stdout).toBe(0)
 })
+
+it.runIf(canRun)(
+  'an empty directory fails the run, and one with only a Corefile or JSON does not',
+  { timeout: 300_000 },
+  () => {
+    const [empty, dns, json] = [1, 2, 3].map(() => mkdtempSync(join(tmpdir(), 'kwtest-against-')))
+    for (const directory of [empty, dns, json]) onTestFinished(() => rmSync(directory, { recursive: true }))
+    writeFileSync(join(dns, 'Corefile'), 'example.org {\n  whoami\n}\n')
+    writeFileSync(join(json, 'a.json'), '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}')
+    const { status, stdout } = against('--no-examples', '--seeds=0', '--release=5ae877ea', empty, dns, json)
+    expect([status, stdout.match(/(?<=^not compared: )\S+/gm)]).toEqual([1, [empty]])
+  },
+)

@@ -18,19 +18,25 @@ export function printDocuments(documents: readonly Document[]): string {
   return documents.map(({ text }) => `---\n${text}`).join('')
 }
 
-export function yamlFilesIn(directory: string): readonly string[] {
+export function filesIn(directory: string, pattern: RegExp): readonly string[] {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.ya?ml$/.test(name) && !name.includes('node_modules'))
+    .filter((name) => pattern.test(name) && !name.includes('node_modules'))
     .sort()
     .map((name) => join(directory, name))
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
 }
 
-/** The objects in a directory and its subdirectories. Templates and other YAML are skipped. */
+/** The objects in a directory and its subdirectories, and a ConfigMap for each Corefile. Templates and other files are skipped. */
 export function documentsIn(directory: string): readonly Document[] {
-  return yamlFilesIn(directory)
+  const manifests = filesIn(directory, /\.(?:ya?ml|json)$/)
     .flatMap((path) => `${readFileSync(path, 'utf8')}\n`.split(/^---(?:[ \t\r].*)?\r?\n/m))
     .flatMap(readDocument)
+  return [...manifests, ...filesIn(directory, /Corefile$/).map(corefileDocument)]
+}
+
+function corefileDocument(path: string, index: number): Document {
+  const metadata = { name: `corefile-${index + 1}` }
+  return documentOf({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { Corefile: readFileSync(path, 'utf8') } })
 }
 
 function readDocument(text: string): readonly Document[] {

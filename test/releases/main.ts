@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { whyNoOriginals } from '../harness/api-server.ts'
 import { whyNoNetns } from '../harness/netns.ts'
@@ -22,10 +22,11 @@ const usage = `usage: pnpm against [flags] [DIRECTORY…]
   --seeds N       the number of seeded clusters (default 10)
   --all-cases     run every conformance case, not a sample
   --no-examples   skip the release's examples and cases
-Exits with 1 if a difference is unlisted or open.`
+a60a79a9 is version 0.2.0, and 5ae877ea is 0.3.0.
+Exits with 1 if a difference is not in corrected-results.ts, if it is open (listed as wrong today), or if a directory has nothing to compare.`
 const savedInputs = join(root, 'node_modules/.cache/against')
 
-const { values, positionals: directories } = readArguments()
+const { values, directories } = readArguments()
 const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => Number(values.seed) + index)
 const obstacle = whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver')
 if (obstacle !== undefined) refuse(`kube-apiserver cannot run here: ${obstacle}`)
@@ -43,7 +44,8 @@ try {
       hasAllCases: values['all-cases'],
     })
     report(pair, run)
-    if (run.findings.some(({ kind }) => kind === undefined || kind.isOpen)) process.exitCode = 1
+    if (run.unread.length > 0 || run.findings.some(({ kind }) => kind === undefined || kind.isOpen))
+      process.exitCode = 1
   }
 } finally {
   await validator.close()
@@ -61,16 +63,23 @@ function readArguments() {
         seeds: { type: 'string', default: '10' },
         'all-cases': { type: 'boolean', default: false },
         'no-examples': { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
       },
     })
+    if (parsed.values.help) {
+      console.log(usage)
+      process.exit(0)
+    }
     const { release, newer, seed, seeds } = parsed.values
     for (const name of newer === 'today' ? release : [...release, newer])
       if (!comparable.includes(name)) throw new Error(`${name} is not a release that can be compared`)
     for (const number of [seed, seeds]) if (!/^\d+$/.test(number)) throw new Error(`${number} is not a whole number`)
-    for (const path of parsed.positionals) if (!existsSync(`${path}/.`)) throw new Error(`${path} is not a directory`)
-    return parsed
+    // pnpm starts a script in the checkout, wherever it was called.
+    const directories = parsed.positionals.map((path) => resolve(process.env['INIT_CWD'] ?? '', path))
+    for (const path of directories) if (!existsSync(`${path}/.`)) throw new Error(`${path} is not a directory`)
+    return { values: parsed.values, directories }
   } catch (error) {
-    return refuse(`${error}\n${usage}`)
+    return refuse(`${error instanceof Error ? error.message : error}\n${usage}`)
   }
 }
 
@@ -86,6 +95,7 @@ function report({ older, newer, resultCount }: Pair, { findings, objectCounts, .
     `  ${seeds.length} clusters from seed ${values.seed}, ${run.directoryCount} directories, ${run.scenarioCount} scenarios`,
   )
   console.log(`  ${valid} valid objects, ${custom} custom resources (not validated), ${rejected} rejected and skipped`)
+  for (const directory of run.unread) console.log(`not compared: ${directory} has no valid object and no scenario`)
   for (const heading of [...new Set(findings.map(headingOf))].sort()) {
     const group = findings.filter((one) => headingOf(one) === heading)
     const firstOfEachInput = group.filter((one, index) => one.input !== group[index - 1]?.input)
@@ -96,7 +106,7 @@ function report({ older, newer, resultCount }: Pair, { findings, objectCounts, .
       mkdirSync(savedInputs, { recursive: true })
       const path = join(mkdtempSync(`${savedInputs}/`), 'objects.yaml')
       writeFileSync(path, printDocuments(documents))
-      console.log(`    ${relative('.', path)}`)
+      console.log(`    ${path}`)
     }
   }
 }

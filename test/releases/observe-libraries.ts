@@ -14,11 +14,26 @@ export interface Manifests extends Targets {
 const clientAddresses = ['192.0.2.7', '203.0.113.7']
 const nodeAddress = '192.168.50.11'
 
-export function observeDns(product: Product, { text, services }: Manifests): Promise<Observation> {
-  const call = () => product.createResolver(text, { isPreview: true })
+/** Asks with the default Corefile, and with each one of the input. */
+export async function observeDns(product: Product, { text, services, corefiles }: Manifests): Promise<Observation> {
+  const names = services.map(({ dnsName }) => dnsName)
+  const found = await observeResolver(() => product.createResolver(text, { isPreview: true }), names)
+  for (const [index, corefile] of corefiles.entries()) {
+    const call = () => product.createResolver(text, { isPreview: true, corefile })
+    const ownNames = corefile.match(/\b(?:[a-z][a-z\d-]{0,62}\.)+[a-z]{2,63}\b/g) ?? []
+    for (const [asked, result] of await observeResolver(call, [...names, ...ownNames]))
+      found.set(`${asked} with Corefile ${index + 1}`, result)
+  }
+  return found
+}
+
+function observeResolver(
+  call: () => ReturnType<Product['createResolver']>,
+  names: readonly string[],
+): Promise<Observation> {
   return observeCall(call, async (resolver, found) => {
     found.set('call', callResult(resolver.problems))
-    for (const { dnsName } of services) {
+    for (const dnsName of names) {
       for (const type of ['A', 'AAAA', 'SRV'] as const) {
         const response = await resolver.answer({ questions: [{ type, name: dnsName }] })
         const records = response?.answers.map(({ type, ttl, data }) => JSON.stringify([type, ttl, data])) ?? []

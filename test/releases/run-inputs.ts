@@ -7,7 +7,7 @@ import { seeded } from '../differential/seeded.ts'
 import { correctedKinds } from '../packages/corrected-results.ts'
 import { type Attributed, activeKinds, attribute, attributeByDirection, kindsIn } from './attribute.ts'
 import { compare, compareDocuments, type Pair } from './differences.ts'
-import { type Document, documentOf, documentsIn, yamlFilesIn } from './documents.ts'
+import { type Document, documentOf, documentsIn, filesIn } from './documents.ts'
 import { isFields, valuesAt } from './fields.ts'
 import { observeLint, observeScenario } from './observe-commands.ts'
 import { untidyCluster } from './untidy-cluster.ts'
@@ -26,19 +26,23 @@ export interface Run {
   readonly findings: readonly (Attributed & { readonly input: string })[]
   readonly scenarioCount: number
   readonly directoryCount: number
+  /** The directories without a valid object or a scenario. */
+  readonly unread: readonly string[]
   readonly objectCounts: Readonly<Record<Validity, number>>
 }
 
 export async function runInputs(pair: Pair, validator: Validator, inputs: Inputs): Promise<Run> {
   const kinds = activeKinds(correctedKinds, pair.older.name, pair.newer.name)
   const findings: Run['findings'][number][] = []
+  const unread: string[] = []
   const objectCounts = { valid: 0, rejected: 0, custom: 0 }
 
   function record(input: string, found: readonly Attributed[]): void {
     for (const one of found) findings.push({ ...one, input: input.replace(`${pair.older.checkout}/`, '') })
   }
 
-  async function runObjects(input: string, documents: readonly Document[]): Promise<void> {
+  /** @returns how many objects were compared */
+  async function runObjects(input: string, documents: readonly Document[]): Promise<number> {
     const accepted: Document[] = []
     for (const document of documents) {
       const validity = await validator.check(document)
@@ -46,6 +50,7 @@ export async function runInputs(pair: Pair, validator: Validator, inputs: Inputs
       if (validity !== 'rejected') accepted.push(document)
     }
     record(input, await attribute(accepted, kinds, (some, subjects) => compareDocuments(pair, some, subjects)))
+    return accepted.length
   }
 
   for (const seed of inputs.seeds) await runObjects(`seed ${seed}`, untidyCluster(seeded(seed)).map(documentOf))
@@ -53,7 +58,8 @@ export async function runInputs(pair: Pair, validator: Validator, inputs: Inputs
   const directories = [...(inputs.hasExamples ? examplesOf(pair.older.checkout) : []), ...inputs.directories]
   for (const directory of directories) {
     const documents = documentsIn(directory)
-    await runObjects(directory, documents)
+    const compared = await runObjects(directory, documents)
+    if (compared === 0 && scenariosIn(directory).length === 0) unread.push(directory)
     const differences = await compare(pair, 'lint', directory, (product) => observeLint(product, directory))
     record(`${directory}, as it is`, attributeByDirection(differences, kindsIn(documents, kinds), documents))
   }
@@ -69,7 +75,7 @@ export async function runInputs(pair: Pair, validator: Validator, inputs: Inputs
       .map(documentOf)
     record(path, attributeByDirection(differences, kindsIn(documents, kinds), documents))
   }
-  return { findings, objectCounts, directoryCount: directories.length, scenarioCount: scenarios.length }
+  return { findings, unread, objectCounts, directoryCount: directories.length, scenarioCount: scenarios.length }
 }
 
 function examplesOf(checkout: string): readonly string[] {
@@ -80,7 +86,7 @@ function examplesOf(checkout: string): readonly string[] {
 }
 
 function scenariosIn(directory: string): readonly string[] {
-  return yamlFilesIn(directory).filter((path) =>
+  return filesIn(directory, /\.ya?ml$/).filter((path) =>
     /^(?:queries|flows|requests|admission|connections|steps):/m.test(readFileSync(path, 'utf8')),
   )
 }

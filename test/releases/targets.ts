@@ -17,6 +17,7 @@ export interface Targets {
   readonly urls: readonly URL[]
   /** The ingress controller's ConfigMap, as `namespace/name`. */
   readonly configMap: string | undefined
+  readonly corefiles: readonly string[]
 }
 
 const workloadPrefixes: Fields = { Pod: 'pod', Deployment: 'deploy', StatefulSet: 'sts', DaemonSet: 'ds' }
@@ -39,6 +40,7 @@ export function targetsOf(objects: readonly Fields[]): Targets {
     configMap: ofKind('ConfigMap')
       .map(keyOf)
       .find((key) => key.endsWith('ingress-nginx-controller')),
+    corefiles: valuesAt(ofKind('ConfigMap'), 'data.Corefile').map(String),
   }
 }
 

@@ -60,9 +60,14 @@ function withoutNeighboursOfOther(traitOf: (ingress: Fields) => unknown) {
     const deleted = all.findLast((one) => one['kind'] === 'Ingress')
     if (object['kind'] !== 'Ingress' || deleted === undefined || isDeepStrictEqual(traitOf(object), traitOf(deleted)))
       return object
-    const hostsOf = (one: unknown): string[] => valuesAt(one, 'spec.rules').map((rule) => textAt(rule, 'host'))
     return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
   }
+}
+
+/** An empty name stands for every host. An Ingress without rules sends them all to its default backend. */
+function hostsOf(ingress: Fields): readonly string[] {
+  const rules = valuesAt(ingress, 'spec.rules')
+  return rules.length === 0 ? [''] : rules.map((rule) => textAt(rule, 'host'))
 }
 
 function annotationsLike(ingress: Fields, pattern: RegExp): unknown {
