@@ -76,6 +76,10 @@ function publish(name, flags) {
   const registry = new Registry(name, { isPlainHttp: flags['plain-http'], isFlat: flags.flat })
   const published = new Map(daemons.map((daemon) => [daemon, registry.published(daemon, version)]))
   const { tag, movingTag, chartVersion } = planRelease(version, flags.rebuild, [...published.values()])
+  if (flags.rebuild && [...published.values()].every(({ newestChart }) => newestChart === undefined))
+    console.error(
+      `warning: ${registry.chart('DAEMON')} has no chart of this version. Did the release use --flat as you do?`,
+    )
 
   if (flags.from !== undefined) {
     const allowed = flags.arch ?? supportedArchitectures

@@ -43,6 +43,7 @@ export function findArchives(daemon, directory, { version, needed, allowed }) {
  */
 export function otherArchives(directory, daemons, architectures) {
   const expected = daemons.flatMap((daemon) => architectures.map((arch) => archiveOf(daemon, arch, directory)))
-  const files = existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : []
+  if (!existsSync(directory)) throw new Error(`the directory ${directory} does not exist`)
+  const files = readdirSync(directory).map((name) => join(directory, name))
   return files.filter((file) => /\.tar(?:\.\w+)?$/.test(file) && !expected.includes(file))
 }

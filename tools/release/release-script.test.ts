@@ -76,7 +76,8 @@ it.each([
   ['https://registry.test', /without a scheme/, {}],
   ['registry.test --arch amd46', /amd64 or arm64/, {}],
   ['registry.test --arch amd64 --arch arm64', /install buildah/, { buildah: undefined }],
-  ['registry.test --from absent', /absent has no kube-proxy-ts-ARCH.tar/, {}],
+  ['registry.test --from absent', /absent does not exist/, {}],
+  ['registry.test --from ..', /has no kube-proxy-ts-ARCH.tar/, {}],
   ['registry.test --from . --arch amd64', /holds an image for arm64/, { skopeo: registryWith('0.0.1', {}) }],
   ['registry.test --from . --rebuild', /arm64.tar is missing/, { skopeo: registryWith(version, index) }],
 ])('builds and pushes nothing for %s, and says %s', (args, message, programs) => {
@@ -96,6 +97,14 @@ it('pushes the charts beside the images with --flat, and names the archive that 
   expect(status).toBe(0)
   expect(calls).toMatch(/^helm push \S+\/coredns-ts-chart-[\d.]+\.tgz oci:\/\/registry.test\/team$/m)
   expect(stderr).toMatch(/^skipping \S+coredns-ts-aarch64.tar: .*\n$/)
+})
+
+it.each([
+  ['--rebuild', true],
+  ['--rebuild --flat', false],
+])('after a flat release, %s warns: %s', (flags, warns) => {
+  const { status, stderr } = release(`registry.test/team ${flags}`, { skopeo: registryWith(version, {}) })
+  expect([status, stderr.includes('--flat')]).toEqual([0, warns])
 })
 
 it('next-version reports a wrong version in one line', () => {

@@ -32,7 +32,10 @@ export const versionPlaces = new Map([
  */
 export function withVersion(version, date, read) {
   const current = JSON.parse(read('apps/kubewire/package.json')).version
-  if (!/^\d+\.\d+\.\d+$/.test(version) || version.localeCompare(current, 'en', { numeric: true }) <= 0)
+  if (
+    !/^(?:0|[1-9]\d*)(?:\.(?:0|[1-9]\d*)){2}$/.test(version) ||
+    version.localeCompare(current, 'en', { numeric: true }) <= 0
+  )
     throw new Error(`expected a version after ${current}, got "${version}"`)
   const [changelog, unreleased] = [read('CHANGELOG.md'), /^## Unreleased$/m]
   if (!unreleased.test(changelog)) throw new Error('expected a section "## Unreleased" in CHANGELOG.md')

@@ -16,6 +16,6 @@ it('dates the changelog, which must have something unreleased', () => {
   expect(() => withVersion('78.0.0', '', (path) => next.get(path))).toThrow('Unreleased')
 })
 
-it.each(['', 'v77.0.0', '0.0.1', version])('rejects the version "%s"', (wrong) => {
+it.each(['', 'v77.0.0', '77.04.0', '0.0.1', version])('rejects the version "%s"', (wrong) => {
   expect(() => withVersion(wrong, '', read)).toThrow('expected a version after')
 })
