@@ -48,6 +48,6 @@ COPY --from=build /out/ /opt/ingress-ts/
 ENV NODE_OPTIONS="--enable-source-maps --max-semi-space-size=4"
 USER www-data
 EXPOSE 80 443
-LABEL kubewire.version=0.3.0
+LABEL kubewire.version=0.4.0
 ENTRYPOINT ["/usr/bin/dumb-init", "--"]
 CMD ["/nginx-ingress-controller"]
