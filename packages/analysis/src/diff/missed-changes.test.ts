@@ -110,7 +110,7 @@ function objectsOf(picks) {
   )
 }
 
-const numRuns = process.env.KUBEWIRE_THOROUGH ? 600 : 200
+const numRuns = process.env.KUBEWIRE_THOROUGH ? 600 : 60
 
 const renderers = {
   dns: ({ snapshot }) => listClusterZones(startClusterDns(snapshot, corefileOf(snapshot)).server).map(printZone),

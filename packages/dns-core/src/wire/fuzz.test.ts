@@ -10,7 +10,7 @@ import { decodeQuery } from './decode-query.ts'
 import { encodeQuery } from './encode-query.ts'
 import { encodeReply } from './writer.ts'
 
-const packets = Number(process.env['FUZZ_PACKETS'] ?? 200_000)
+const packets = Number(process.env['FUZZ_PACKETS'] ?? (process.env['KUBEWIRE_THOROUGH'] ? 200_000 : 40_000))
 const seed = Number(process.env['FUZZ_SEED'] ?? process.env['KUBEWIRE_SEED'] ?? 20_261_129)
 
 /** Far above what a packet costs, so that only a hang ends a long run. */

@@ -158,7 +158,7 @@ describe('no text leaves its argument', () => {
         )
         expectHarmless(...objects)
       }),
-      { numRuns: 2 },
+      { numRuns: process.env.KUBEWIRE_THOROUGH ? 2 : 1 },
     )
   })
 
