@@ -391,3 +391,12 @@ it.each([
   expect(causes(different)).toContain(cause)
   expect(causes(different).includes('redirect port differs')).toBe(status === 308)
 })
+
+it('does not excuse a lost password beside an auth-url without a path', () => {
+  const both = 'auth_basic "a"; auth_basic_user_file /a; auth_request /_external-auth-a;'
+  const { different } = compare(
+    site(both, login('http://login.example')),
+    objects({ 'auth-url': 'http://login.example' }),
+  )
+  expect(different.some(({ intended }) => intended === undefined)).toBe(true)
+})

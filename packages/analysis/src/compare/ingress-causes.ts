@@ -52,7 +52,8 @@ export function requestVerdict(
       intended: improvements,
       witness,
     }
-  if (now.barrier === 'external authentication' && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
+  const bothAskForLogin = [old, now].every(({ barrier }) => barrier === 'external authentication')
+  if (bothAskForLogin && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
     return { verdict: 'different', cause: 'an auth-url without a path is asked for /', intended: improvements, witness }
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
     return directiveVerdict({ name: 'redirect port', running, kubewire }, witness, known)
