@@ -44,3 +44,30 @@ it.skipIf(!hasLua).each([
 ])('%s', async (_, steps, expected) => {
   expect(await tablesAfter(steps)).toBe(expected)
 })
+
+/** Whether a worker of the first table compares its routes with those of the second. nginx's clock stands during a load. */
+function comparesAfter({ loadSeconds, waitSeconds }) {
+  return runLua(`
+    local function reload(seconds)
+      package.loaded["kubewire.route_tables"] = nil
+      local tables = require("kubewire.route_tables")
+      io.open(ngx.config.prefix() .. "control/routes", "w"):close()
+      tables.load()
+      os.execute("sleep " .. seconds)
+      tables.activate()
+      return tables
+    end
+    local old = reload(0)
+    reload(${loadSeconds})
+    os.execute("sleep ${waitSeconds}")
+    ngx.update_time()
+    io.write(tostring(old.successor() ~= nil))`)
+}
+
+it.skipIf(!hasLua)('lets an old worker route the requests that meet a reload, however long the load took', async () => {
+  expect(await comparesAfter({ loadSeconds: 2.1, waitSeconds: 0 })).toBe('false')
+})
+
+it.skipIf(!hasLua)('makes an old worker compare its routes two seconds after the new ones start', async () => {
+  expect(await comparesAfter({ loadSeconds: 0, waitSeconds: 2.1 })).toBe('true')
+})

@@ -76,6 +76,8 @@ end
 
 -- init_worker: pushes go to this table from now on. Every worker does it, since any may be the first to answer.
 function _M.activate()
+  -- A new worker has the time at which its master began to load, which may be longer ago than the handover lasts.
+  ngx.update_time()
   local replaced = dict:get("current") or 0
   if replaced < own then
     dict:safe_set(in_use_key(replaced), true, keep_old_seconds)
