@@ -110,7 +110,9 @@ function objectsOf(picks) {
   )
 }
 
-const numRuns = process.env.KUBEWIRE_THOROUGH ? 600 : 60
+const { seeds, numRuns } = process.env.KUBEWIRE_THOROUGH
+  ? { seeds: [1, 2, 3, 4], numRuns: 150 }
+  : { seeds: [1], numRuns: 60 }
 
 const renderers = {
   dns: ({ snapshot }) => listClusterZones(startClusterDns(snapshot, corefileOf(snapshot)).server).map(printZone),
@@ -124,11 +126,13 @@ const renderers = {
   },
 }
 
-it.each([
-  ['dns', diffDns],
-  ['proxy', diffProxy],
-  ['ingress', diffIngress],
-])('the %s diff misses no change of one field', (area, diff) => {
+const cases = seeds.flatMap((seed) => [
+  ['dns', seed, diffDns],
+  ['proxy', seed, diffProxy],
+  ['ingress', seed, diffIngress],
+])
+
+it.each(cases)('the %s diff misses no change of one field, with seed %i', (area, seed, diff) => {
   const picks = fc.record(
     Object.fromEntries(Object.entries(choices).map(([key, { length }]) => [key, fc.nat(length - 1)])),
   )
@@ -141,6 +145,6 @@ it.each([
       expect(diff(before, after).changes).not.toEqual([])
     }
   })
-  fc.assert(property, { seed: 1, numRuns })
+  fc.assert(property, { seed, numRuns })
   expect(differing).toBeGreaterThan(numRuns / 30)
 })
