@@ -5,9 +5,8 @@ import { join } from 'node:path'
 import { connectCluster } from '@kubewire/daemon-kit'
 import type { Cluster } from '@kubewire/informer'
 import { type KubeObject, printProblem } from '@kubewire/kube-model'
-import { parseManifests } from '@kubewire/kube-model/manifest'
-import { createMiniApiServer, type MiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
-import { baseManifests } from './base-manifests.ts'
+import { createMiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
+import { addBaseObjects } from './base-objects.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import { demoNetwork } from './plan.ts'
 import { missingSecrets, type TlsSecret } from './tls-secrets.ts'
@@ -40,8 +39,12 @@ export async function startApi(stateFolder: string, manifests: string, say: (tex
   server.apply(apiServerSlice(demoNetwork.apiAddress))
   installGatewayApi(server)
   await server.followManifests(manifests, { onProblem: (problem) => say(printProblem(problem)), pollMs: 500 })
-  // What the folder declares has the last word.
-  server.apply(...parseManifests(baseManifests, 'base').objects.filter((object) => !isThere(server, object)))
+  try {
+    addBaseObjects(server)
+  } catch (error) {
+    await server.close()
+    throw error
+  }
   const secrets = await missingSecrets(server)
   server.apply(...secrets.map(({ secret }) => secret))
   const kubeconfig = join(stateFolder, 'kubeconfig')
@@ -62,10 +65,6 @@ export async function startApi(stateFolder: string, manifests: string, say: (tex
       await server.close()
     },
   }
-}
-
-function isThere(server: MiniApiServer, { kind = '', metadata }: KubeObject): boolean {
-  return server.get(kind, metadata?.name ?? '', metadata?.namespace) !== undefined
 }
 
 function apiServerSlice(address: string): KubeObject {

@@ -1,0 +1,39 @@
+// Adds the demo's own objects to those of the user's files, which have the last word.
+
+import { type KubeObject, keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
+import { parseManifests } from '@kubewire/kube-model/manifest'
+import type { MiniApiServer } from '@kubewire/mini-apiserver'
+import { baseManifests } from './base-manifests.ts'
+import { DemoError } from './netns.ts'
+import { demoNetwork } from './plan.ts'
+
+/** Creates those that the server lacks. Throws a DemoError if another Service has the address that Pods ask for DNS. */
+export function addBaseObjects(server: MiniApiServer): void {
+  const services = [...snapshotOf(server.list('Service')).services]
+  const missing = parseManifests(baseManifests, 'base').objects.filter((object) => !isThere(server, object))
+  server.apply(...missing.filter(({ kind }) => kind !== 'Service'))
+  for (const service of snapshotOf(missing).services) server.apply(withoutTakenValues(service, services))
+}
+
+function isThere(server: MiniApiServer, { kind = '', metadata }: KubeObject): boolean {
+  return server.get(kind, metadata?.name ?? '', metadata?.namespace) !== undefined
+}
+
+/** The API server allocates an address or node port in place of one that another Service has. */
+function withoutTakenValues(service: Service, others: readonly Service[]): KubeObject & { spec: object } {
+  const { clusterIP, ports = [] } = service.spec ?? {}
+  const holder = others.find(({ spec }) => spec?.clusterIPs?.some((address) => address === clusterIP))
+  if (holder !== undefined && clusterIP === demoNetwork.dnsService)
+    throw new DemoError(`the demo's DNS server needs ${clusterIP}; give Service ${keyOf(holder)} another clusterIP`)
+  const takenPorts = new Set(others.flatMap(nodePortsOf))
+  const spec = {
+    ...service.spec,
+    clusterIP: holder === undefined ? clusterIP : undefined,
+    ports: ports.map((port) => (takenPorts.has(port.nodePort) ? { ...port, nodePort: undefined } : port)),
+  }
+  return { ...service, spec }
+}
+
+function nodePortsOf({ spec }: Service): readonly (number | undefined)[] {
+  return [spec?.healthCheckNodePort, ...(spec?.ports ?? []).map(({ nodePort }) => nodePort)]
+}
