@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 
 /** One address and port that answers. */
 export interface EchoEndpoint {
-  /** What it calls itself: the Service's name. */
+  /** What it calls itself: the names of its Services, with commas between them. */
   readonly name: string
   readonly protocol: 'TCP' | 'UDP'
   readonly address: string

@@ -30,7 +30,7 @@ test('the DNS server and the ingress controller answer for themselves', () => {
   expect(endpoints).toEqual([])
 })
 
-test('two Services that share a pod listen once', () => {
+test('two Services that share a pod listen once, under both names', () => {
   const slices = [endpointSlice('data/db-peers', ['10.244.1.91']), endpointSlice('data/db', ['10.244.1.91'])]
-  expect(podEndpoints(slices).endpoints.map(({ name }) => name)).toEqual(['db'])
+  expect(podEndpoints(slices).endpoints.map(({ name }) => name)).toEqual(['db,db-peers'])
 })

@@ -27,10 +27,10 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
       addresses.add(address)
       for (const { port, protocol = 'TCP' } of slice.ports ?? []) {
         if (port === undefined || (protocol !== 'TCP' && protocol !== 'UDP')) continue
-        // Two Services may share a pod: the first by name speaks for it.
+        // A Pod cannot tell through which of its Services a request came, so it names them all.
         const key = `${protocol} ${address} ${port}`
-        const before = endpoints.get(key)
-        if (before === undefined || name < before.name) endpoints.set(key, { name, protocol, address, port })
+        const names = new Set(endpoints.get(key)?.name.split(',')).add(name)
+        endpoints.set(key, { name: [...names].sort().join(','), protocol, address, port })
       }
     }
   }
