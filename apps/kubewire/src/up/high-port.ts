@@ -53,6 +53,7 @@ export function highPortWorld(world: DemoWorld, ports: HighPorts, hasIngress: bo
   return {
     ...world,
     ...(hasProgram('dig') ? {} : { askDns }),
+    dnsAddress: `127.0.0.1:${ports.dns}`,
     hasNode: false,
     hasIngress,
     commandLine: (asked) => highPortWords(asked.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),

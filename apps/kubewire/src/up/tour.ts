@@ -35,6 +35,7 @@ export async function printTour({ world, api }: Demo, output: Output, remedy: st
     )
   const ui = [kubewire, 'ui', '-Rf', world.manifests]
   output.data(printStep('who may call whom, in a browser', ui.map(quoteWord).join(' ')))
+  if (world.dnsAddress !== undefined) output.data(`DNS listens on ${world.dnsAddress}.\n`)
   if (remedy !== undefined) output.data(`${remedy}\n\n`)
   output.data(`Logs and the kubeconfig are in ${world.plan.stateFolder}. Ctrl-C stops the demo and removes them.\n`)
 }

@@ -15,6 +15,8 @@ export interface DemoWorld {
   /** Whether there are network namespaces and kube-proxy-ts. */
   readonly hasNode: boolean
   readonly hasIngress: boolean
+  /** Where DNS listens on this machine, if it has a high port. */
+  readonly dnsAddress?: string
   /** Present where there is no dig. Resolves with the reply, or with why there is none. */
   readonly askDns?: (query: Query, usesTcp: boolean) => Promise<Reply | string>
   /** What a check asks, such as `[client] dig …`, as people type it. */
