@@ -10,6 +10,7 @@ const timed = [
   'test/dns/udp-backends.kernel.ts',
   'test/ingress/boundary.kernel.ts',
   'test/ingress/reload.kernel.ts',
+  'test/start.kernel.ts',
 ]
 
 /** These start first, so that no long file is left to run by itself at the end. */
