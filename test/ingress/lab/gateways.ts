@@ -537,6 +537,8 @@ export const gatewayScenarios = {
       ...streamService('full', [addresses.victim]),
       streamRoute('TCPRoute', 'db', 'db', [{ name: 'full' }]),
       streamRoute('UDPRoute', 'udp', 'udp', [{ name: 'full' }]),
+      // The sockets of idle ports are connections too, and here more than the budget leaves free.
+      configMap('ingress', 'tcp', Object.fromEntries(times(40, (index) => [9001 + index, 'victim/full:80']))),
     )
     const [db, dns] = [await podPort(lab, 'streams', 'tcp-5432'), await podPort(lab, 'streams', 'udp-5432')]
     await until(() => tcp(db), 'victim')

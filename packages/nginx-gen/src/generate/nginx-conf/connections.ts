@@ -3,6 +3,10 @@
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { defaultConnections } from '../../read/config-map/workers.ts'
 import type { Model } from '../../read/model/model.ts'
+import { listenAddresses } from './listeners.ts'
+
+/** What the nginx for streams holds whatever its ports: three listening sockets, the channel, the resolver and a timer. */
+const ownConnections = 6
 
 /** COMPAT: 0 means three quarters of the files that a worker may open, 1,024 of them left aside (nginx.go generateTemplate). */
 export function connectionsOf({ settings, options }: Model): number {
@@ -10,6 +14,16 @@ export function connectionsOf({ settings, options }: Model): number {
   if (wanted !== 0 || options.openFiles === undefined) return wanted
   const files = settings['max-worker-open-files'] || Math.max(options.openFiles - 1024, 1024)
   return Math.floor((files * 3) / 4)
+}
+
+/**
+ * The connections of a worker of the nginx for streams. Each listening socket takes one, so these come on top of the setting.
+ * They count twice: with a sixteenth left, nginx closes connections whose request is not yet read, such as a health check's.
+ */
+export function streamConnectionsOf(model: Model): number {
+  const ports = model.stream.length + (model.gateway?.streams.length ?? 0)
+  const held = ports * listenAddresses(model).length + ownConnections
+  return (connectionsOf(model) || defaultConnections) + 2 * held
 }
 
 /** The counters, for the `stream` block. Each worker has its own connections, so the keys have its process ID. */

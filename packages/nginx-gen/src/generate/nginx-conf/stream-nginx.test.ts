@@ -47,3 +47,14 @@ it('trusts the senders of PROXY headers where a service takes those', () => {
   const model = modelOf('shop/tea:80:PROXY', { 'enable-real-ip': 'true', 'proxy-real-ip-cidr': '192.0.2.0/24' })
   expect(textOf(model)).toContain('set_real_ip_from 192.0.2.0/24;')
 })
+
+it.each([0, 1, 40, 2000])('with %i more ports, a full budget leaves nginx room for a health check', (count) => {
+  const model = modelOf('shop/tea:80', { 'max-worker-connections': '256' })
+  const more = Array.from({ length: count }, (_, index) => ({ ...model.stream[0], port: 10_000 + index }))
+  const text = textOf({ ...model, stream: [...model.stream, ...more] })
+  const connections = Number(/worker_connections (\d+)/.exec(text)[1])
+  const sessions = Number(/limit_conn stream_sessions (\d+)/.exec(text)[1])
+  expect(sessions).toBe(112)
+  const free = connections - 2 * sessions - text.match(/^ *listen /gm).length
+  expect(free - connections / 16).toBeGreaterThan(16)
+})

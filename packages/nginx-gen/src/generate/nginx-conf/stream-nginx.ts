@@ -7,6 +7,7 @@ import { parseConfig } from '../../language/syntax/parse.ts'
 import { luaStreamWatch } from '../../read/annotations/lua-directives.ts'
 import { watchesSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
+import { streamConnectionsOf } from './connections.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderProcess } from './render.ts'
 import {
@@ -39,6 +40,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   const tables = `${directory}/tables`
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, mostAutomaticWorkers) }
+  const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
   const isWatched = hasNjs && watchesSessions(options)
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
@@ -57,7 +59,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
     ...moreModules.map(({ text }) => raw(text)),
-    ...renderProcess({ ...model, options }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
+    ...renderProcess({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
     renderStatus(directory, isWatched ? luaStreamWatch(paths.luaDir) : []),
     block(
       'stream',
