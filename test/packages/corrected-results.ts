@@ -33,6 +33,7 @@ const deletionFailsTheGate: Direction = {
   wrong: ['exit 0'],
   right: ['exit 1'],
 }
+const protectionsAreRemoved = { subjects: ['diff'], asked: 'an Ingress loses its protections' } as const
 /** What the rules of a valid Ingress may do with a request. */
 const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 
@@ -43,15 +44,26 @@ export const correctedKinds: readonly CorrectedKind[] = [
     withoutTrigger: triggers.withoutNulls,
     directions: [
       noLongerAnError,
-      { subjects: ['generateNginx'], asked: 'GET', wrong: ['404', '503', 'served'], right: byItsRules },
+      { subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '404', '503', 'served'], right: byItsRules },
     ],
     reason: 'kube-apiserver accepts null in a map of strings, and stores an empty string.',
+  },
+  {
+    name: 'a null deny list',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutNullDenyList,
+    directions: [
+      { subjects: ['generateNginx'], asked: 'call', wrong: ['ok'], right: ['error'] },
+      { subjects: ['generateNginx'], asked: 'GET', wrong: byItsRules, right: ['503'] },
+    ],
+    reason:
+      'kube-apiserver stores an empty string, and ingress-nginx then answers 503 (the case lists-that-are-there-and-empty-deny).',
   },
   {
     name: "another controller's Ingress",
     wrongIn: ['5ae877ea'],
     withoutTrigger: triggers.withoutProtectionsOfOtherClass,
-    directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '503'], right: byItsRules }],
+    directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: ['403', '404', '503'], right: byItsRules }],
     reason: 'ingress-nginx ignores the Ingresses of other classes, as the IngressClass API requires.',
   },
   {
@@ -107,6 +119,27 @@ export const correctedKinds: readonly CorrectedKind[] = [
     withoutTrigger: triggers.withoutRulesOfOtherProtections,
     directions: [deletionFailsTheGate],
     reason: 'nginx serves the path of a deleted Ingress by the next broader rule, without its login or source ranges.',
+  },
+  {
+    name: 'a blank login',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutBlankLogin,
+    directions: [{ ...protectionsAreRemoved, wrong: ['exit 1'], right: ['exit 0'] }],
+    reason: 'ingress-nginx asks for no login then, so its removal loses no protection.',
+  },
+  {
+    name: 'a blank protection that no request reaches',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutBlankProtections,
+    directions: [{ ...protectionsAreRemoved, wrong: ['exit 0'], right: ['exit 1'] }],
+    reason: 'Some blank protections deny in ingress-nginx. 0.2.0 passed the removal without comparing a request.',
+  },
+  {
+    name: 'a deleted rule that a broader one repeats',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutRulesToSameService,
+    directions: [{ ...deletionFailsTheGate, wrong: ['exit 1'], right: ['exit 0'] }],
+    reason: 'nginx sends its requests to the same Service as before, so none is cut.',
   },
   {
     name: 'a lost redirect',

@@ -20,6 +20,9 @@ it.runIf(canRun)('every difference from them is corrected', { timeout: 900_000 }
   const { status, stdout, stderr } = against()
   expect(stdout.match(/→ today: \d+ of \d{4,} results differ/g), stderr).toHaveLength(2)
   expect(status, stdout).toBe(0)
+  // The default seeds must be untidy enough to find what 0.3.0 broke.
+  for (const kind of ['a blank Helm value', "another controller's Ingress", 'a Pod without `ports`'])
+    expect(stdout).toMatch(new RegExp(`^corrected: ${kind} .*\\n  seed `, 'm'))
 })
 
 it.runIf(canRun)(

@@ -36,6 +36,19 @@ it.each([
   expect(found.map(({ kind }) => (kind ? (kind.isOpen ? 'open' : 'corrected') : 'unlisted'))).toEqual(expected)
 })
 
+it('finds the kind of a difference that another trigger hid', async () => {
+  const foreign = {
+    ...blank,
+    name: 'foreign',
+    withoutTrigger: (object) => (object.isForeign ? undefined : object),
+    directions: [{ ...blank.directions[0], wrong: ['403'] }],
+  }
+  const documents = [corrected, { isForeign: true, was: '403', now: 'served' }].map(documentOf)
+  const kinds = activeKinds([blank, foreign], 'broken', 'today')
+  const found = await attribute(documents, kinds, (some) => compare(some.slice(0, 1)))
+  expect(found.map(({ kind }) => kind?.name)).toEqual(['foreign', 'blank'])
+})
+
 it('the changelog names every corrected kind', () => {
   const changelog = readFileSync('CHANGELOG.md', 'utf8').replaceAll(/\s+/g, ' ').toLowerCase()
   const names = correctedKinds.filter(({ wrongIn }) => !wrongIn.includes('today')).map(({ name }) => name.toLowerCase())

@@ -49,7 +49,9 @@ export async function attribute(
     const concerned = [...subjects].filter((subject) =>
       kept.every(({ directions }) => directions.some((one) => one.subjects.includes(subject))),
     )
-    add(attributeByDirection(await compare(reduced, new Set(concerned)), kept, reduced))
+    // One trigger may have hidden another, whose kind is then still to be tried.
+    const left = kinds.filter((kind) => !removed.includes(kind))
+    add(await attribute(reduced, left, (some, asked = new Set(concerned)) => compare(some, asked)))
   }
   add(attributeByDirection(differences, present, documents))
   return [...found.values()]

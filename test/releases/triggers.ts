@@ -12,6 +12,22 @@ export function withoutNulls(object: Fields): Fields {
   )
 }
 
+export function withoutNullDenyList(object: Fields): Fields {
+  return withoutEntries(object, 'metadata.annotations', (key, value) => value === null && /\/denylist-source/.test(key))
+}
+
+export function withoutBlankLogin(object: Fields): Fields {
+  return withoutEntries(
+    object,
+    'metadata.annotations',
+    (key, value) => !value && /\/auth-(?:type|secret|url)$/.test(key),
+  )
+}
+
+export function withoutBlankProtections(object: Fields): Fields {
+  return withoutEntries(object, 'metadata.annotations', (key, value) => !value && /\/auth-|-source-range$/.test(key))
+}
+
 export function withoutProtectionsOfOtherClass(object: Fields): Fields {
   if (object['kind'] !== 'Ingress' || classOf(object) === 'nginx') return object
   return withoutEntries(object, 'metadata.annotations', (key) =>
@@ -54,14 +70,18 @@ export function withPortsOfSameImage(object: Fields, all: readonly Fields[]): Fi
   return paths.reduce((one, path) => withEdited(one, path, withPorts), object)
 }
 
-/** `diff` is asked about deleting the last Ingress. This removes the others of its hosts that differ from it in one respect. */
-function withoutNeighboursOfOther(traitOf: (ingress: Fields) => unknown) {
+/** `diff` is asked about deleting the last Ingress. This removes those of the other Ingresses of its hosts that match. */
+function withoutNeighbours(matches: (neighbour: Fields, deleted: Fields) => boolean) {
   return (object: Fields, all: readonly Fields[]): Fields | undefined => {
     const deleted = all.findLast((one) => one['kind'] === 'Ingress')
-    if (object['kind'] !== 'Ingress' || deleted === undefined || isDeepStrictEqual(traitOf(object), traitOf(deleted)))
+    if (object['kind'] !== 'Ingress' || deleted === undefined || object === deleted || !matches(object, deleted))
       return object
     return hostsOf(object).some((host) => host === '' || hostsOf(deleted).includes(host)) ? undefined : object
   }
+}
+
+function withoutNeighboursOfOther(traitOf: (ingress: Fields) => unknown) {
+  return withoutNeighbours((neighbour, deleted) => !isDeepStrictEqual(traitOf(neighbour), traitOf(deleted)))
 }
 
 /** An empty name stands for every host. An Ingress without rules sends them all to its default backend. */
@@ -92,6 +112,14 @@ export const withoutRulesToOtherBackends = withoutNeighboursOfOther((one) => [
   valuesAt(one, 'spec.rules.http.paths.backend'),
   annotationsLike(one, /\/rewrite-target$/),
 ])
+
+export const withoutRulesToSameService = withoutNeighbours((neighbour, deleted) => {
+  const servicesOf = (one: Fields): unknown => [
+    namespaceOf(one),
+    valuesAt(one, 'spec.rules.http.paths.backend.service.name'),
+  ]
+  return isDeepStrictEqual(servicesOf(neighbour), servicesOf(deleted))
+})
 
 export function withoutRedirect(object: Fields): Fields {
   return withoutEntries(object, 'metadata.annotations', (key) => /\/(?:permanent|temporal)-redirect$/.test(key))

@@ -53,10 +53,11 @@ function objectOf(apiVersion: string, kind: string, name: string, rest: Fields, 
   return { apiVersion, kind, metadata: { name, namespace: 'shop', ...metadata }, ...rest }
 }
 
-/** Some entries, of which a few are blank, as a Helm value that was not set is. */
+/** Some entries, of which some are blank, as a Helm value that was not set is. */
 function someOf(random: Seeded, all: Fields, probability: number): Fields {
   const chosen = random.some(Object.entries(all), probability)
-  return Object.fromEntries(chosen.map(([key, value]) => [key, random.chance(0.15) ? random.pick([null, '']) : value]))
+  const blank = (): unknown => random.pick([null, null, ''])
+  return Object.fromEntries(chosen.map(([key, value]) => [key, random.chance(0.4) ? blank() : value]))
 }
 
 function service(random: Seeded, app: string, number: number): readonly Fields[] {
@@ -118,7 +119,7 @@ function ingress(random: Seeded, path: string): Fields {
     annotations: {
       'kubernetes.io/ingress.class': hasClassField ? undefined : className,
       ...someOf(random, annotations, 0.15),
-      ...(random.chance(path === '/' ? 0.1 : 0.7) ? random.pick(protections) : {}),
+      ...(random.chance(path === '/' ? 0.1 : 0.7) ? someOf(random, random.pick(protections), 1) : {}),
     },
   }
   return objectOf('networking.k8s.io/v1', 'Ingress', path.slice(1) || 'home', { spec }, metadata)

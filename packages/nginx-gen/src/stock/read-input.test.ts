@@ -427,6 +427,14 @@ it.each([
 })
 
 it.each([
+  ['allowlist-source-range', null],
+  ['denylist-source-range', null],
+  ['denylist-source-range', ''],
+])('denies the paths of an Ingress whose %s is %j, as ingress-nginx does', (key, value) => {
+  expect(generate([admin({ [key]: value })]).statuses).toBe('503 200 200 200')
+})
+
+it.each([
   ['nginx-b', 200],
   ['ngix-a', 503],
 ])('with the class nginx-a, a protected Ingress of %s leaves %i', (ingressClassName, status) => {
