@@ -87,7 +87,10 @@ export const correctedKinds: readonly CorrectedKind[] = [
     name: 'a namesake from another API group',
     wrongIn: ['a60a79a9', '5ae877ea'],
     withoutTrigger: triggers.withoutNamesakes,
-    directions: [{ subjects: ['generateNginx'], asked: 'GET', wrong: byItsRules, right: byItsRules }],
+    directions: [
+      { ...noLongerAnError, subjects: ['generateNginx'] },
+      { subjects: ['generateNginx'], asked: 'GET', wrong: byItsRules, right: byItsRules },
+    ],
     reason: 'It replaced the Ingress or Secret of that name. kube-apiserver keeps both.',
   },
   {
@@ -121,11 +124,18 @@ export const correctedKinds: readonly CorrectedKind[] = [
     reason: 'nginx serves the path of a deleted Ingress by the next broader rule, without its login or source ranges.',
   },
   {
-    name: 'a blank login',
+    name: "an allow list lost beside another controller's",
     wrongIn: ['a60a79a9'],
-    withoutTrigger: triggers.withoutBlankLogin,
+    withoutTrigger: triggers.withoutForeignAllowLists,
+    directions: [{ ...protectionsAreRemoved, wrong: ['exit 0'], right: ['exit 1'] }],
+    reason: 'ingress-nginx reads only annotations with its prefix, so it then admits every client.',
+  },
+  {
+    name: 'an incomplete login',
+    wrongIn: ['a60a79a9'],
+    withoutTrigger: triggers.withoutIncompleteLogin,
     directions: [{ ...protectionsAreRemoved, wrong: ['exit 1'], right: ['exit 0'] }],
-    reason: 'ingress-nginx asks for no login then, so its removal loses no protection.',
+    reason: 'ingress-nginx asks for no login without an `auth-type` or `auth-url`, so its removal loses no protection.',
   },
   {
     name: 'a blank protection that no request reaches',

@@ -16,12 +16,16 @@ export function withoutNullDenyList(object: Fields): Fields {
   return withoutEntries(object, 'metadata.annotations', (key, value) => value === null && /\/denylist-source/.test(key))
 }
 
-export function withoutBlankLogin(object: Fields): Fields {
-  return withoutEntries(
-    object,
-    'metadata.annotations',
-    (key, value) => !value && /\/auth-(?:type|secret|url)$/.test(key),
+export function withoutIncompleteLogin(object: Fields): Fields {
+  const hasType = Boolean(fieldsAt(object, 'metadata.annotations')['nginx.ingress.kubernetes.io/auth-type'])
+  return withoutEntries(object, 'metadata.annotations', (key, value) =>
+    key.endsWith('/auth-url') ? !value : !hasType && /^nginx\.ingress.*\/auth-(?:type|secret)$/.test(key),
   )
+}
+
+export function withoutForeignAllowLists(object: Fields): Fields {
+  const isForeign = (key: string): boolean => !key.startsWith('nginx.ingress.kubernetes.io/')
+  return withoutEntries(object, 'metadata.annotations', (key) => isForeign(key) && /allow-?list|whitelist/.test(key))
 }
 
 export function withoutBlankProtections(object: Fields): Fields {
