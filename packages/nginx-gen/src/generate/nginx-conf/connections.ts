@@ -21,7 +21,7 @@ export function connectionsOf({ settings, options }: Model): number {
  * They count twice: with a sixteenth left, nginx closes connections whose request is not yet read, such as a health check's.
  */
 export function streamConnectionsOf(model: Model): number {
-  const ports = model.stream.length + (model.gateway?.streams.length ?? 0)
+  const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
   const held = ports * listenAddresses(model).length + ownConnections
   return (connectionsOf(model) || defaultConnections) + 2 * held
 }
