@@ -48,13 +48,22 @@ it('trusts the senders of PROXY headers where a service takes those', () => {
   expect(textOf(model)).toContain('set_real_ip_from 192.0.2.0/24;')
 })
 
-it.each([0, 1, 40, 2000])('with %i more ports, a full budget leaves nginx room for a health check', (count) => {
+it.each([
+  { services: 1, gateway: undefined, ipv6: false },
+  { services: 1, gateway: {}, ipv6: false },
+  { services: 2000, gateway: undefined, ipv6: true },
+  { services: 0, gateway: { listeners: 40 }, ipv6: true },
+])('a full budget leaves nginx room for a health check, with %j', ({ services, gateway, ipv6 }) => {
   const model = modelOf('shop/tea:80', { 'max-worker-connections': '256' })
-  const more = Array.from({ length: count }, (_, index) => ({ ...model.stream[0], port: 10_000 + index }))
-  const text = textOf({ ...model, stream: [...model.stream, ...more] })
+  const stream = Array.from({ length: services }, (_, index) => ({ ...model.stream[0], port: 10_000 + index }))
+  const listener = (_, index) => ({ ...model.gateway.streams[0], localPort: 20_000 + index })
+  const streams = gateway?.listeners && Array.from({ length: gateway.listeners }, listener)
+  const options = { ...model.options, ipv6 }
+  const text = textOf({ ...model, options, stream, gateway: gateway && { ...model.gateway, streams } })
   const connections = Number(/worker_connections (\d+)/.exec(text)[1])
   const sessions = Number(/limit_conn stream_sessions (\d+)/.exec(text)[1])
+  const sockets = text.match(/^ *listen /gm).length
   expect(sessions).toBe(112)
-  const free = connections - 2 * sessions - text.match(/^ *listen /gm).length
-  expect(free - connections / 16).toBeGreaterThan(16)
+  expect(connections - 2 * sessions - sockets - connections / 16).toBeGreaterThan(16)
+  expect(connections).toBeLessThan(300 + 2 * sockets)
 })
