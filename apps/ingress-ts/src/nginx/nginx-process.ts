@@ -92,13 +92,13 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
     hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
       hasServed = true
-      if (master !== undefined) process.kill(master.pid, 'SIGHUP')
+      if (master !== undefined) signalMaster(master.pid, 'SIGHUP')
     },
     quit: async (limitMs) => {
       const ending = master
       isEnding = true
       if (ending === undefined) return
-      process.kill(ending.pid, 'SIGQUIT')
+      signalMaster(ending.pid, 'SIGQUIT')
       const timer = setTimeout(() => killGroup(ending.pid), limitMs)
       await ending.ended
       clearTimeout(timer)
@@ -107,6 +107,16 @@ export function createNginxProcess(options: NginxOptions, found?: number): Nginx
       isEnding = true
       master?.unref()
     },
+  }
+}
+
+/** The end of a master that was taken over is noticed late, so it may be gone by now. */
+function signalMaster(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal)
+  } catch (error) {
+    const isGone = error instanceof Error && 'code' in error && error.code === 'ESRCH'
+    if (!isGone) throw error
   }
 }
 

@@ -140,6 +140,26 @@ it('reloads and quits by the signals that let requests finish, and reports a cra
   await vi.waitFor(() => expect(onExit.mock.calls).toEqual([['SIGKILL']]), 60_000)
 })
 
+it('reloads and quits an nginx that was taken over and has just ended, without an error', async () => {
+  const { nginx, pid, runDir } = await start(current)
+  await nginx.quit(10)
+  const takenOver = createNginxProcess({ runDir, onExit: vi.fn() }, pid)
+  expect(takenOver.pid).toBe(pid)
+  takenOver.reload()
+  await takenOver.quit(60_000)
+  expect(takenOver.pid).toBeUndefined()
+})
+
+it('fails to reload and quit an nginx that it may not signal', async () => {
+  const { nginx } = await start(current)
+  const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' })
+  })
+  onTestFinished(() => kill.mockRestore())
+  expect(nginx.reload).toThrow('EPERM')
+  await expect(nginx.quit(60_000)).rejects.toThrow('EPERM')
+})
+
 it("keeps the output of nginx's test, which quotes the configuration, from other users", async () => {
   const { nginx, file } = create('')
   await nginx.test(file)
