@@ -2,12 +2,13 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { encodeQuery, queryOf, rrType } from '@kubewire/dns-core'
 import type { KubeObject } from '@kubewire/kube-model'
 import { namespace, service } from '@kubewire/kube-model/testing'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { readProc } from '../harness/pids.ts'
 import { type DaemonWorld, eventually, startDaemonWorld } from './daemon-world.ts'
 
 const tea = 'tea.shop.svc.cluster.local.'
@@ -39,14 +40,8 @@ const manyTtls = (port: number): Promise<number[]> =>
   Promise.all(Array.from({ length: 60 }, (_, id) => ttlOf(port, id)))
 
 function childrenOf(pid: number): number[] {
-  return readdirSync('/proc').flatMap((id) => {
-    if (!/^[0-9]+$/.test(id) || !existsSync(`/proc/${id}/stat`)) return []
-    return readFileSync(`/proc/${id}/stat`, 'utf8')
-      .replace(/^.*\) /, '')
-      .split(' ')[1] === String(pid)
-      ? [Number(id)]
-      : []
-  })
+  const ids = readdirSync('/proc').map(Number).filter(Number.isInteger)
+  return ids.filter((id) => readProc(id, 'status').includes(`\nPPid:\t${pid}\n`))
 }
 
 describe.each(['dgram', 'batched'])('two workers with the %s back end', (backend) => {

@@ -12,6 +12,7 @@ import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
+import { killIfAlive } from '../harness/pids.ts'
 import { mustRun, type RunningProgram, startProgram } from '../harness/process.ts'
 import { controlArguments } from './control.ts'
 import { openGrpcStreams, openWebSockets, type Streams, startBackends } from './long-streams.ts'
@@ -236,7 +237,7 @@ try {
   // A worker that is killed takes its connections along; the next one finds the table.
   const master = Number(readFileSync(join(runDir, 'nginx.pid'), 'utf8'))
   for (const pid of readFileSync(`/proc/${master}/task/${master}/children`, 'utf8').trim().split(' '))
-    process.kill(Number(pid), 'SIGKILL')
+    killIfAlive(Number(pid))
   await mustServe('tea.example.org', 200)
   await underLoad(() => change((count * 3) / 4, count), load)
   reloads += await reloadsOf()

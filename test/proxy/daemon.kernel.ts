@@ -12,6 +12,7 @@ import { type CaseCluster, createMiniCluster } from '../conformance/proxy/cluste
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
 import { startDaemon } from '../harness/daemon.ts'
 import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { readProc } from '../harness/pids.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
 const reason = whyNoNetns()
@@ -216,14 +217,5 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts', () => {
 /** Processes of `iptables-restore` that a daemon has started and that are there. */
 function restoresOf(pid: number): readonly number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ')
-  return children.map(Number).filter((child) => child > 0 && commandOf(child).startsWith('iptables-restore'))
-}
-
-function commandOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8')
-  } catch {
-    // Others come and go.
-    return ''
-  }
+  return children.map(Number).filter((child) => child > 0 && readProc(child, 'cmdline').startsWith('iptables-restore'))
 }

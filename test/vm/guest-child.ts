@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, get } from 'node:http'
 import { endpointSlice, ingress, namespace, node, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
+import { readProc } from '../harness/pids.ts'
 import { mustRun, runProgram, startProgram } from '../harness/process.ts'
 import { type ContainerOptions, withContainer } from './container.ts'
 import { leaveIpvs } from './leave-ipvs.ts'
@@ -94,9 +95,7 @@ await check(
     await daemon.waitUntil(async () => (await requestWeb()) === 'from the backend', startLimitMs)
     for (let i = 0; i < 100; i++) assert.equal(await requestWeb(), 'from the backend')
     const processes = readFileSync(`${cgroup}/cgroup.procs`, 'utf8').trim().split('\n')
-    const workers = processes.filter((id) =>
-      /^nginx: worker process\s*\0/.test(readFileSync(`/proc/${id}/cmdline`, 'utf8')),
-    )
+    const workers = processes.filter((id) => /^nginx: worker process\s*\0/.test(readProc(Number(id), 'cmdline')))
     assert.equal(workers.length, 2)
   },
 )

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { makePair } from '../../deploy/canaries.ts'
+import { killIfAlive } from '../../harness/pids.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
 import { addresses, externalName, ingress, route } from './objects.ts'
@@ -140,8 +141,7 @@ export const sharedNginxScenarios = {
     await until(
       async () => existsSync(join(lab.runDir, 'control/routes')) || (await get('closing.victim.test')) === '403',
     )
-    for (const pid of workers.trim().split('\n').map(Number))
-      if (existsSync(`/proc/${pid}`)) process.kill(pid, 'SIGKILL')
+    for (const pid of workers.trim().split('\n').map(Number)) killIfAlive(pid)
     await until(() => get('closing.victim.test'), '403')
     open.destroy()
   },

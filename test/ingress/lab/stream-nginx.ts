@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { pipeline } from 'node:stream'
+import { readProc } from '../../harness/pids.ts'
 import {
   exchange,
   open,
@@ -24,7 +24,7 @@ import { get, type Lab, until } from './lab.ts'
 import { addresses, configMap, service, times } from './objects.ts'
 
 const exposed = { 9000: 'victim/db:80', 9001: 'victim/other:80' }
-const isRunning = (pid: number) => existsSync(`/proc/${pid}`) && readFileSync(`/proc/${pid}/cmdline`, 'utf8') !== ''
+const isRunning = (pid: number) => readProc(pid, 'cmdline') !== ''
 const streamPid = async (lab: Lab) => (await progress(lab)).streams.pid
 
 async function whileStopped(pid: number, work: () => Promise<void>) {
