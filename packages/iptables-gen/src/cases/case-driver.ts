@@ -1,18 +1,20 @@
-// What runs a case of objects: the libraries in process, our daemon in a namespace, or kube-proxy itself.
+// The interface through which `runProxyCase` runs a scenario (a "case": objects, changes to them, and expected
+// results). A driver wraps one implementation: this library in process, kube-proxy-ts in a network namespace, or
+// upstream kube-proxy.
 
 import type { SavedTables } from './compare-saved.ts'
 import type { CaseConfig, CaseFlow, CaseRequest, CaseStep, CaseSync, Manifest, NftTables } from './proxy-case.ts'
 
-/** What became of a flow. */
+/** The observed result of opening a new connection. */
 export interface FlowResult {
   readonly verdict: 'accept' | 'drop' | 'reject'
-  /** `ip:port` the connection was sent to → whether its source was rewritten. Empty: left alone. */
+  /** Maps each DNAT target (`ip:port`) to whether the connection was masqueraded. Empty if there was no DNAT. */
   readonly targets: ReadonlyMap<string, boolean>
-  /** How it came about, for reports. */
+  /** The path that the packet took, for failure reports. */
   readonly trace: string
 }
 
-/** A tracked flow in common words. */
+/** A conntrack entry, normalized from either of the formats that scenario files use. */
 export interface CaseTracked {
   readonly id: string
   readonly protocol: string
@@ -24,35 +26,38 @@ export interface CaseTracked {
   readonly replySourcePort: number
 }
 
-/** Runs one case after the other. A method that a driver lacks makes the probes that need it skipped, with a reason. */
+/**
+ * Runs scenarios one at a time against one proxy implementation. Checks that need an optional method are skipped if the
+ * driver lacks it.
+ */
 export interface CaseDriver {
   readonly name: 'library' | 'ours' | 'original'
   begin(config: CaseConfig, cluster: readonly Manifest[]): Promise<void>
   /** Changes the cluster and waits for the sync that follows. */
   step(step: CaseStep): Promise<void>
-  /** Ends the program and starts it again: what it remembered is lost, what the kernel holds stays. */
+  /** Restarts the proxy. Its in-memory state is lost, and the rules in the kernel remain. */
   restart?(): Promise<void>
-  /** The state in the words of iptables-save. */
+  /** Returns the installed rules in iptables-save form. */
   saved(family: 4 | 6): Promise<SavedTables>
-  /** Tables of nftables mode. */
+  /** Returns the installed table in nftables mode. */
   tables?(family: 4 | 6): Promise<NftTables[string]>
   flow(flow: CaseFlow): Promise<FlowResult>
-  /** Rules by table (`sync_proxy_rules_iptables_total`). */
+  /** Returns the number of rules in each table (`sync_proxy_rules_iptables_total`). */
   rulesTotal(family: 4 | 6): Promise<Readonly<Record<string, number>>>
   noLocalEndpoints(family: 4 | 6): Promise<{ readonly internal: number; readonly external: number }>
   isLargeCluster?(): Promise<boolean>
-  /** Answer of a health check node port (IPv4). */
+  /** Sends an HTTP request to a health check node port over IPv4. */
   request(request: Pick<CaseRequest, 'port' | 'path'>): Promise<{
     readonly status: number
     readonly headers: Readonly<Record<string, string>>
     readonly text: string
   }>
   openPorts(): Promise<readonly number[]>
-  /** Adds tracked flows; the next step may delete some. */
+  /** Adds conntrack entries, which the next step may delete as stale. */
   seed(flows: readonly CaseTracked[]): Promise<void>
-  /** Ids of the seeded flows that are still tracked. */
+  /** Returns the IDs of the seeded conntrack entries that still exist. */
   remaining(): Promise<readonly string[]>
-  /** How the last sync looked; only kube-proxy itself is held to it. */
+  /** Describes what the last sync wrote. Only upstream kube-proxy is checked at this level of detail. */
   sync?(family: 4 | 6): Promise<CaseSync & { readonly restoreText: string }>
   end(): Promise<void>
   close(): Promise<void>

@@ -1,14 +1,14 @@
-// What the `config` of a case says about the node. The path from KubeProxyConfiguration to `ProxyOptions` is the
-// caller's own.
+// Derives the node, its addresses and the KubeProxyConfiguration from the `config` section of a scenario. Used by the
+// scenario drivers, which convert the configuration to `ProxyOptions` themselves.
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { Machine } from '../packet.ts'
 import type { CaseConfig, CaseFlow, Manifest } from './proxy-case.ts'
 
-/** Keys of `config` that are facts about the node, not fields of KubeProxyConfiguration. */
+/** The keys of `config` that describe the node and are not KubeProxyConfiguration fields. */
 const nodeFacts = new Set(['nodeName', 'nodeIPs', 'localAddresses', 'env'])
 
-/** The KubeProxyConfiguration of a case, before defaults. */
+/** Returns the scenario's KubeProxyConfiguration, without defaults applied. */
 export function configurationOf(config: CaseConfig): Readonly<Record<string, unknown>> {
   return {
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
@@ -17,25 +17,25 @@ export function configurationOf(config: CaseConfig): Readonly<Record<string, unk
   }
 }
 
-/** The families a case looks at. */
+/** Returns the IP families to check: IPv4, plus IPv6 if a node IP or cluster CIDR is IPv6. */
 export function familiesOf(config: CaseConfig): readonly (4 | 6)[] {
   const texts = [...(config.nodeIPs ?? []), ...(config.clusterCIDR ?? '').split(',')]
   return texts.some((text) => text.includes(':')) ? [4, 6] : [4]
 }
 
-/** Addresses that are local on the node. */
+/** Returns the node's local addresses, including loopback. */
 export function localAddressesOf(config: CaseConfig): readonly Ip[] {
   const texts = [...(config.nodeIPs ?? []), ...(config.localAddresses ?? []), '127.0.0.1', '::1']
   return texts.flatMap((text) => parseIp(text) ?? [])
 }
 
-/** The machine that simulated packets meet. */
+/** Returns the host on which the simulator traces the scenario's packets. */
 export function machineOf(config: CaseConfig): Machine {
   const prefixes = localAddressesOf(config).map((ip) => `${ip.text}/${ip.family === 4 ? 32 : 128}`)
   return { localAddresses: [...prefixes, '127.0.0.0/8'].map((text) => parseCidr(text) as Cidr) }
 }
 
-/** The Node object of a case: the one given, else one with the addresses. */
+/** Returns the scenario's Node object, or builds one from `nodeName` and `nodeIPs` if the cluster has none. */
 export function nodeOf(config: CaseConfig, cluster: readonly Manifest[]): Manifest {
   const given = cluster.find((object) => object.kind === 'Node' && object.metadata.name === config.nodeName)
   if (given !== undefined) return given
@@ -47,7 +47,7 @@ export function nodeOf(config: CaseConfig, cluster: readonly Manifest[]): Manife
   return { apiVersion: 'v1', kind: 'Node', metadata, status: { addresses } }
 }
 
-/** How a flow is called in reports. */
+/** Formats a flow for reports, such as `pod 10.0.0.5 -> TCP 10.96.0.1:80`. */
 export function flowName(flow: CaseFlow): string {
   const { from, to } = flow
   const target = to.ip.includes(':') ? `[${to.ip}]:${to.port}` : `${to.ip}:${to.port}`

@@ -1,10 +1,10 @@
-// Compares states in the words of iptables-save. Order counts in every chain except the dispatch chains, which are
-// sets with the node-port jumps last.
+// Compares expected and installed rules in iptables-save form, for the scenario runner. Rule order matters except in
+// the dispatch chains (such as KUBE-SERVICES), which are compared as sets with the NodePort jumps last.
 
 import { parseSave } from '../text/parse-save.ts'
 import { printSave } from '../text/print-restore.ts'
 
-/** Rule lines by table and chain. Built-in chains without rules are left out. */
+/** The `-A` lines of iptables-save output, by table and chain. */
 export type SavedTables = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
 const dispatch = new Set([
@@ -16,7 +16,7 @@ const dispatch = new Set([
   'filter KUBE-PROXY-FIREWALL',
 ])
 
-/** Reads text of iptables-save. */
+/** Groups the rule lines of iptables-save output by table and chain, dropping packet counters. */
 export function readSaved(text: string): SavedTables {
   const tables = new Map<string, Map<string, string[]>>()
   let chains = new Map<string, string[]>()
@@ -38,12 +38,12 @@ export function readSaved(text: string): SavedTables {
   return tables
 }
 
-/** A text in restore form as iptables-save would print it. */
+/** Converts iptables-restore input to the text that iptables-save would print after loading it. */
 export function toSaveForm(restoreText: string, family: 4 | 6): string {
   return printSave(parseSave(restoreText, { family }).value)
 }
 
-/** One rule line in restore form as iptables-save would print it. */
+/** Converts one rule from iptables-restore form to the form that iptables-save prints. */
 export function ruleToSaveForm(table: string, line: string, family: 4 | 6): string {
   const chains = new Set([
     line.split(' ')[1] ?? '',
@@ -57,7 +57,10 @@ export function ruleToSaveForm(table: string, line: string, family: 4 | 6): stri
   )
 }
 
-/** Why two contents of one chain differ, or undefined. `undefined` stands for a chain that does not exist. */
+/**
+ * Describes how a chain differs from its expected rules, or returns `undefined` if they match. Pass `undefined` for a
+ * chain that does not exist.
+ */
 export function chainDifference(
   table: string,
   chain: string,
@@ -88,7 +91,10 @@ export function chainDifference(
   return `${table} ${chain} differs:\n${(lines.length > 0 ? lines : ['order', ...b]).join('\n')}`
 }
 
-/** Chains that the recorded states list: KUBE-… except the canary, and built-in ones with rules. */
+/**
+ * Reports whether a chain belongs in a scenario's recorded state: any KUBE-* chain except the canary and kubelet's
+ * chains, and any other chain that has rules.
+ */
 export function isListedChain(name: string, rules: readonly string[]): boolean {
   if (name === 'KUBE-PROXY-CANARY' || name.startsWith('KUBE-KUBELET-') || name === 'KUBE-IPTABLES-HINT') return false
   return name.startsWith('KUBE-') || rules.length > 0

@@ -1,10 +1,11 @@
-// Compares tables of nftables mode: rules of a chain in order, elements of sets and maps as sets.
+// Compares expected and installed nftables tables, for the scenario runner. The order of rules matters; the order of
+// set and map elements does not.
 
 import type { NftTables } from './proxy-case.ts'
 
 type Table = NftTables[string]
 
-/** Why two tables differ, or undefined. */
+/** Describes how two tables differ, or returns `undefined` if they match. */
 export function compareTables(wanted: Table, found: Table): string | undefined {
   const differences: string[] = []
   for (const part of ['chains', 'sets', 'maps']) {
@@ -19,6 +20,7 @@ export function compareTables(wanted: Table, found: Table): string | undefined {
   return differences.length === 0 ? undefined : differences.join('\n')
 }
 
+/** Sorts object keys and `elements`, so that the value can be compared as JSON. */
 function normal(value: unknown): unknown {
   if (Array.isArray(value) || typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).map(([key, inner]) => [
@@ -33,7 +35,10 @@ interface SetChange {
   readonly removed?: readonly string[]
 }
 
-/** The tables after the changes of a step: whole chains, sets by what was added and removed, `null` for what is gone. */
+/**
+ * Applies a step's `tableChanges` to a copy of the expected tables. A change replaces a whole chain, lists the `added`
+ * and `removed` elements of a set or map, or is `null` to delete the object.
+ */
 export function applyTableChanges(tables: NftTables, changes: NftTables): NftTables {
   const next = structuredClone(tables) as Record<string, Record<string, Record<string, unknown>>>
   for (const [family, parts] of Object.entries(changes)) {

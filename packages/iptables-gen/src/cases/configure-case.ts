@@ -1,4 +1,5 @@
-// The `config` of a scenario, through the same reader, defaults and mapping as in the daemon.
+// Converts a scenario's `config` section to generator options, with the same parser and defaults as the daemon. Passed
+// to `createLibraryDriver`.
 
 import { printProblem } from '@kubewire/kube-model'
 import { type ProxyConfiguration, withDefaults } from '../config/defaults.ts'
@@ -9,7 +10,7 @@ import { configurationOf, localAddressesOf } from './case-options.ts'
 import type { CaseConfigurator } from './library-driver.ts'
 import type { CaseConfig } from './proxy-case.ts'
 
-/** Options of the generator for the `config` of a case. */
+/** Parses a scenario's `config`, and returns a function that gives the generator options for a Node and IP family. */
 export const configureCase: CaseConfigurator = (config) => {
   const configuration = readRuleFields(config)
   return (node, family) =>
@@ -27,7 +28,8 @@ export const configureCase: CaseConfigurator = (config) => {
     )
 }
 
-// Format version 1 accepts any value in fields that do not shape rules, and blanks between cluster CIDRs.
+// Version 1 of the scenario format accepts any value in fields that do not affect rules, so those fields are dropped
+// before parsing. It also accepts spaces between cluster CIDRs.
 const irrelevantField =
   /(?:Period|Timeout|BindAddress)$|^(?:logging|clientConnection|ipvs|winkernel|oomScoreAdj|maxPerCore|min)$/
 

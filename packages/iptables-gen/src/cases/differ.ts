@@ -1,6 +1,6 @@
-// Equality of plain values, keys in any order.
+// Compares JSON values regardless of key order, for the scenario runner.
 
-/** Why two plain values differ, or undefined. */
+/** Returns a message that shows both values if they differ, or `undefined` if they are equal. */
 export function differ(wanted: unknown, found: unknown): string | undefined {
   const [a, b] = [JSON.stringify(sorted(wanted)), JSON.stringify(sorted(found))]
   return a === b ? undefined : `wanted ${a}\nfound  ${b}`

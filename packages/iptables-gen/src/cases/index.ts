@@ -1,11 +1,11 @@
-// The format of proxy scenarios
+// The `/cases` entry point: the format of proxy scenarios, and the code that runs them.
 
-// Packets with what becomes of them, for whoever can send them
+// Test packets with their expected outcomes, for the simulator or a real kernel
 export { type PacketTable, packetTables } from '../testing/packet-tables.ts'
-// Who answers
+// Drivers, which run a scenario against one implementation
 export type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
 export { configurationOf, familiesOf, flowName, localAddressesOf, machineOf, nodeOf } from './case-options.ts'
-// The judge
+// Comparison of expected and actual results
 export {
   chainDifference,
   isListedChain,

@@ -1,4 +1,5 @@
-// Runs cases in process: objects through the generator, packets through the simulator.
+// The scenario driver that runs in process, without a kernel. It generates rules from the scenario's objects and traces
+// packets with the simulator.
 
 import {
   deepEqual,
@@ -31,9 +32,10 @@ import { readSaved, type SavedTables } from './compare-saved.ts'
 import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './proxy-case.ts'
 
 /**
- * Reads the `config` of a case; the result gives the generator's options whenever the Node has changed.
+ * Parses a scenario's `config`. The driver calls the returned function at each sync, to get the generator options for
+ * the current Node.
  *
- * @throws Error when the configuration is wrong
+ * @throws Error if the configuration is invalid
  */
 export type CaseConfigurator = (config: CaseConfig) => (node: Node | undefined, family: 4 | 6) => ProxyOptions
 
@@ -47,7 +49,7 @@ interface State {
   flows: readonly CaseTracked[]
 }
 
-/** A driver that needs nothing but memory. */
+/** Creates a driver for `runProxyCase` that runs entirely in memory. `layout` applies in nftables mode. */
 export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayout = 'kube-proxy'): CaseDriver {
   let state: State | undefined
   const current = (): State => {
@@ -132,7 +134,8 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
   }
 }
 
-// Every API server makes the ServiceCIDR `kubernetes`; the recorded clusters had these ranges.
+// Every API server creates the ServiceCIDR `kubernetes`. The clusters on which the scenarios were recorded used these
+// ranges.
 const defaultServiceCidrs = ['10.96.0.0/12', 'fd00:10:96::/112']
 
 function nftTable(state: State, family: 4 | 6, layout: NftLayout): NftTable {
@@ -153,7 +156,7 @@ function applyStep(state: State, step: CaseStep): void {
   for (const { kind, namespace, name } of step.delete ?? [])
     state.objects.delete(manifestKey({ kind, metadata: { name, ...(namespace === undefined ? {} : { namespace }) } }))
   for (const object of step.apply ?? []) {
-    // An object that comes again unchanged is the same object, as it is in an informer's store.
+    // An unchanged object keeps its identity, as it does in an informer's store.
     const known = state.objects.get(manifestKey(object))
     if (!deepEqual(known, object)) state.objects.set(manifestKey(object), object)
   }

@@ -1,14 +1,15 @@
-// The format of proxy scenarios made of objects: what each key holds, and which keys there are.
+// The file format of proxy scenarios ("cases"). A scenario has a configuration, Kubernetes objects, expected rules and
+// connection results, and optional steps that change the objects. `runProxyCase` runs it.
 
 import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
 
-/** A Kubernetes object as it stands in a file. */
+/** A Kubernetes object as written in a scenario file. */
 export type Manifest = Readonly<Record<string, unknown>> & {
   readonly kind: string
   readonly metadata: { readonly name: string; readonly namespace?: string }
 }
 
-/** Configuration and facts about the node. */
+/** KubeProxyConfiguration fields, plus the node's name, addresses and kernel features. */
 export interface CaseConfig {
   readonly nodeName?: string
   readonly nodeIPs?: readonly string[]
@@ -19,7 +20,7 @@ export interface CaseConfig {
   readonly [field: string]: unknown
 }
 
-/** One new connection and what must become of it. */
+/** A new connection and its expected result. */
 export interface CaseFlow {
   readonly from: { readonly kind: 'node' | 'pod' | 'external'; readonly ip: string; readonly iface?: string }
   readonly to: { readonly ip: string; readonly port: number; readonly protocol: string }
@@ -30,12 +31,14 @@ export interface CaseFlow {
   }
 }
 
-/** Chains by table and family, as `iptables-save` prints their rules. */
+/**
+ * Expected rule lines in iptables-save form, by IP family, table and chain. `null` means that the chain does not exist.
+ */
 export type SavedState = Readonly<
   Record<string, Readonly<Record<string, Readonly<Record<string, readonly string[] | null>>>>>
 >
 
-/** One step after the first sync. */
+/** A change to the cluster after the first sync, and the state expected after it. */
 export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'> {
   readonly note?: string
   readonly apply?: readonly Manifest[]
@@ -61,10 +64,10 @@ export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'>
   readonly tableChanges?: NftTables
 }
 
-/** Tables of nftables mode by family: chains, sets and maps. */
+/** The chains, sets and maps of nftables mode, by IP family. */
 export type NftTables = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, unknown>>>>>>
 
-/** What a sync of kube-proxy itself looks like. */
+/** What upstream kube-proxy is expected to write in one sync. */
 export interface CaseSync {
   readonly mode?: string
   readonly chainsWritten?: readonly string[]
@@ -74,7 +77,7 @@ export interface CaseSync {
   readonly rulesTotal?: Readonly<Record<string, number>>
 }
 
-/** A request to a health check node port. */
+/** An HTTP request to a health check node port, and the expected response. */
 export interface CaseRequest {
   readonly port: number
   readonly path: string
@@ -86,7 +89,7 @@ export interface CaseRequest {
   }
 }
 
-/** One tracked flow of `conntrack-cleanup`. */
+/** A conntrack entry that a step's `conntrackTable` creates before the step runs. */
 export interface CaseTrackedFlow {
   readonly id: number
   readonly protocol: string
@@ -98,7 +101,9 @@ export interface CaseTrackedFlow {
   readonly replyPort: number
 }
 
-/** A file. */
+/**
+ * The contents of one scenario file: the initial cluster, the state expected after the first sync, and further steps.
+ */
 export interface ProxyCase {
   readonly config: CaseConfig
   readonly cluster?: readonly Manifest[]
@@ -133,7 +138,7 @@ export interface ProxyCase {
   readonly steps?: readonly CaseStep[]
 }
 
-/** The keys of the `expect` of a flow. */
+/** The keys allowed in a flow's `expect`. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
 
 const flowKeys: CaseKeys = {
@@ -150,7 +155,7 @@ const syncKeys: CaseKeys = {
 const familyKeys: CaseKeys = anyOf('IPv4 IPv6')
 const tableKeys: CaseKeys = { IPv4: anyOf('chains sets maps'), IPv6: anyOf('chains sets maps') }
 
-/** What may be asked at the start and after each step. */
+/** The keys of the expectations that are allowed both at the top level and in each step. */
 const stateKeys: { readonly [key: string]: CaseKeys } = {
   ...anyOf('openPorts healthCounts note beyondOriginal'),
   flows: flowKeys,
@@ -164,9 +169,10 @@ const stateKeys: { readonly [key: string]: CaseKeys } = {
 }
 
 /**
- * The keys of a file, for `unknownKeys`.
+ * The keys allowed in a scenario file, for `unknownKeys`.
  *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
+ * values.
  */
 export const proxyCaseKeys: CaseKeys = {
   ...stateKeys,
@@ -195,7 +201,7 @@ export const proxyCaseKeys: CaseKeys = {
   },
 }
 
-/** Whether a file describes a node and its rules. */
+/** Reports whether a parsed file is a proxy scenario, which is so if its `config` has `nodeName` or `nodeIPs`. */
 export function isProxyCase(data: Readonly<Record<string, unknown>>): boolean {
   const config = data['config']
   return typeof config === 'object' && config !== null && ('nodeName' in config || 'nodeIPs' in config)

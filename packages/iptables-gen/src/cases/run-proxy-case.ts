@@ -1,4 +1,5 @@
-// Runs one case of objects through a driver and compares everything the file says.
+// Runs one proxy scenario through a driver (this library, kube-proxy-ts or upstream kube-proxy), and checks every
+// expectation in the file. Each check is called a probe.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -24,7 +25,7 @@ import {
   type SavedState,
 } from './proxy-case.ts'
 
-/** Collects what probes gave; a probe that throws has failed. */
+/** Collects probe results. A probe fails if it returns a message or throws. */
 class Probes {
   readonly results: ProbeResult[] = []
 
@@ -43,7 +44,7 @@ class Probes {
   }
 }
 
-/** Runs a case and gives every probe of it. */
+/** Runs a scenario, including its steps, and returns one result for each expectation. */
 export async function runProxyCase(driver: CaseDriver, data: ProxyCase): Promise<readonly ProbeResult[]> {
   const probes = new Probes()
   try {
@@ -70,6 +71,7 @@ async function checkState(driver: CaseDriver, data: ProxyCase, probes: Probes): 
   await checkRest(driver, data, '', probes)
 }
 
+/** Checks the health check node ports and the counts of Services without local endpoints. */
 async function checkRest(
   driver: CaseDriver,
   data: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
@@ -130,7 +132,8 @@ async function checkSync(
         differ(wanted.rulesTotal, await driver.rulesTotal(family)),
       )
     if (driver.sync === undefined || wanted === undefined) continue
-    // How a sync is written binds kube-proxy itself; ours plans differently and is held to the state.
+    // These details apply only to upstream kube-proxy. kube-proxy-ts plans its writes differently, so only its
+    // resulting state is checked.
     const found = await driver.sync(family)
     for (const part of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
       if (wanted[part] !== undefined)
@@ -187,8 +190,8 @@ async function checkRules(
     })
 }
 
-// The first restore, as a state: chains of the text in the state and the reverse, jumps aside. KUBE-FIREWALL is made by
-// the jumps where the text does not mention it.
+// Compares the KUBE-* chains of the first iptables-restore input with the installed ones, in both directions. Built-in
+// chains are ignored. So is an empty KUBE-FIREWALL that the input omits, because the setup of the jumps creates it.
 function rulesetDifference(wanted: SavedTables, found: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {
@@ -297,7 +300,7 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
   }
 }
 
-// field files name a flow by its client's side.
+// Converts a `seed` entry. These entries have no ID, so the client's side of the connection serves as one.
 function seededFlow(entry: Readonly<Record<string, unknown>>): CaseTracked {
   const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry as Readonly<
     Record<string, string & number>

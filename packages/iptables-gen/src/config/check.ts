@@ -1,5 +1,5 @@
-// Validation of a complete configuration. Every problem is reported; paths and reasons are those of kube-proxy 1.37
-// (pkg/proxy/apis/config/validation), paths without the leading `KubeProxyConfiguration.`.
+// Validates a KubeProxyConfiguration after defaulting, for `loadConfiguration`. All errors are reported, with the field
+// paths and messages of kube-proxy 1.37 (pkg/proxy/apis/config/validation).
 
 import { type Problem, parseCidrSloppy, parseIpSloppy, printGoDuration } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
@@ -8,7 +8,7 @@ const root = 'KubeProxyConfiguration'
 const conntrackPath = 'KubeProxyLinuxConfiguration.KubeProxyConntrackConfiguration'
 const detectPath = 'DetectLocalConfiguration'
 
-/** Problems `IPT_CONFIG_VALUE`, one for each wrong value, as the original words them. */
+/** Returns one `IPT_CONFIG_VALUE` error for each invalid value, with kube-proxy's message. */
 export function checkConfiguration(configuration: ProxyConfiguration): readonly Problem[] {
   const problems: Problem[] = []
   const add: Add = (path, value, reason, what = 'Invalid') => {
@@ -37,7 +37,7 @@ export function checkConfiguration(configuration: ProxyConfiguration): readonly 
 type Add = (path: string, value: string, reason: string, what?: 'Invalid' | 'Duplicate' | 'Unsupported') => void
 
 function checkNumbers({ oomScoreAdj, burst, mode, values }: ProxyConfiguration, add: Add): void {
-  // That of iptables counts in every mode, that of nftables in its own.
+  // `iptables.masqueradeBit` is validated in every mode, and `nftables.masqueradeBit` only in nftables mode.
   const sections = [['iptables', 'IPTables'], ...(mode === 'nftables' ? [['nftables', 'NFTables']] : [])]
   for (const [section, name] of sections) {
     const bit = Number(values.get(`${section}.masqueradeBit`) ?? 14)
@@ -66,7 +66,7 @@ function quotedDuration(ms: number): string {
   return JSON.stringify(printGoDuration(ms))
 }
 
-// Since 1.37 ipvs has a feature gate, which is on.
+// Since 1.37, IPVS mode depends on the feature gate `KubeProxyIPVS`, which is enabled by default.
 function checkMode({ mode, featureGates }: ProxyConfiguration, add: Add): void {
   const modes = ['iptables', ...(featureGates['KubeProxyIPVS'] === false ? [] : ['ipvs']), 'nftables']
   if (mode !== '' && !modes.includes(mode))
@@ -81,7 +81,7 @@ function checkPeriods({ configSyncPeriodMs, syncPeriodMs, minSyncPeriodMs }: Pro
   if (configSyncPeriodMs <= 0) add('ConfigSyncPeriod', quotedDuration(configSyncPeriodMs), 'must be greater than 0')
   if (syncPeriodMs <= 0) add('SyncPeriod', quotedDuration(syncPeriodMs), 'must be greater than 0')
   if (minSyncPeriodMs < 0) add('MinSyncPeriod', quotedDuration(minSyncPeriodMs), 'must be greater than or equal to 0')
-  // COMPAT: the value told is the one that is too large, the path that of the other.
+  // COMPAT: kube-proxy reports the value of `minSyncPeriod` under the path `SyncPeriod`.
   if (minSyncPeriodMs > syncPeriodMs)
     add('SyncPeriod', quotedDuration(minSyncPeriodMs), `must be greater than or equal to ${root}.MinSyncPeriod`)
 }

@@ -1,20 +1,21 @@
-// Values that were given → a complete configuration. Source: kube-proxy 1.37 pkg/proxy/apis/config/v1alpha1/defaults.go.
+// Applies defaults to the values from a configuration file or from flags, which gives the `ProxyConfiguration` that the
+// daemon runs with. Source: kube-proxy 1.37 pkg/proxy/apis/config/v1alpha1/defaults.go.
 
 import { parseIp } from '@kubewire/kube-model'
 import { type FieldValue, fields } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
-/** A complete configuration, as far as a node acts on it; durations in milliseconds. */
+/** The KubeProxyConfiguration fields that affect a node, with defaults applied. Durations are in milliseconds. */
 export interface ProxyConfiguration {
   readonly bindAddress: string
-  /** `IP:port`, or empty: no server. */
+  /** `IP:port`, or empty to disable the health server. */
   readonly healthzBindAddress: string
-  /** `IP:port`, or empty: no server. */
+  /** `IP:port`, or empty to disable the metrics server. */
   readonly metricsBindAddress: string
   readonly bindAddressHardFail: boolean
   readonly enableProfiling: boolean
   readonly mode: string
-  /** The mode was not given and may change with a later release. */
+  /** True if no mode was set. The default mode may change in a later release. */
   readonly isModeDefaulted: boolean
   readonly clusterCidrs: readonly string[]
   readonly detectLocalMode: string
@@ -36,13 +37,13 @@ export interface ProxyConfiguration {
   readonly oomScoreAdj: number
   readonly featureGates: { readonly [name: string]: boolean }
   readonly verbosity: number
-  /** Log lines as JSON instead of klog's text. */
+  /** Whether to log JSON instead of klog's text format. */
   readonly logsJson: boolean
-  /** Every field as the file format has it, for printing. */
+  /** The value of every field by its path in the file format, for printing. */
   readonly values: GivenValues
 }
 
-/** The `conntrack` section; timeouts of 0 leave the kernel's. */
+/** The `conntrack` section. A timeout of 0 leaves the kernel's setting unchanged. */
 export interface ConntrackConfiguration {
   readonly maxPerCore: number
   readonly min: number
@@ -53,16 +54,16 @@ export interface ConntrackConfiguration {
   readonly udpStreamTimeoutMs: number
 }
 
-/** Where the values come from. */
+/** Options of `withDefaults`. */
 export interface DefaultsOptions {
   /**
-   * From the command line: a zero period is zero and not the default, the flags of iptables are those of every mode, and
-   * defaults were taken before the flags were read.
+   * True if the values come from flags. kube-proxy applies defaults before it parses flags, so a period of zero then
+   * stays zero. The iptables flags also apply to nftables mode.
    */
   readonly isOfFlags?: boolean
 }
 
-/** Fills in defaults. */
+/** Builds a complete configuration by applying kube-proxy's defaults to the given values. It does not validate them. */
 export function withDefaults(given: GivenValues, { isOfFlags = false }: DefaultsOptions = {}): ProxyConfiguration {
   const values = new Map<string, FieldValue>()
   for (const field of fields) {
@@ -84,18 +85,19 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
   setActiveSection(mode, values, given, isOfFlags)
   const addressList = (given.get('nodePortAddresses') ?? []) as readonly string[]
   if (mode === 'nftables' && addressList.length === 0) values.set('nodePortAddresses', ['primary'])
-  // The field is read and has had no meaning for long.
+  // `portRange` is accepted, but kube-proxy has long ignored it.
   values.set('portRange', '')
   return configurationOf(values, isModeDefaulted)
 }
 
-// COMPAT: there is one pair of periods and one masqueradeAll; the section of the active mode gives and shows them.
+// COMPAT: internally kube-proxy has only one `syncPeriod`, `minSyncPeriod` and `masqueradeAll`. It reads them from the
+// section of the active mode, and prints them only in that section.
 function setActiveSection(mode: string, values: Map<string, FieldValue>, given: GivenValues, isOfFlags: boolean): void {
   const active = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
   const source = !isOfFlags ? active : active === 'ipvs' ? 'ipvs' : 'iptables'
   for (const [name, fallback] of [
     ['syncPeriod', 30_000],
-    // The other modes' least period has no default in a file.
+    // In a configuration file, `minSyncPeriod` has no default in IPVS mode.
     ['minSyncPeriod', active === 'ipvs' && !isOfFlags ? 0 : 1000],
   ] as const) {
     const value = given.get(`${source}.${name}`)
@@ -109,7 +111,7 @@ function setActiveSection(mode: string, values: Map<string, FieldValue>, given: 
     values.set(`${section}.masqueradeAll`, masquerades && (section === 'nftables') === (active === 'nftables'))
 }
 
-/** Gives an address without a port the port; anything else stays as it is. */
+/** Appends the port to a bare IP address. Any other text is returned unchanged. */
 export function withPort(address: string, port: number): string {
   const ip = parseIp(address)
   if (ip === undefined) return address
@@ -121,7 +123,7 @@ function configurationOf(values: ReadonlyMap<string, FieldValue>, isModeDefaulte
   const number = (path: string): number => Number(values.get(path) ?? 0)
   const flag = (path: string): boolean => values.get(path) === true
   const mode = text('mode')
-  // Periods and masqueradeAll come from the section of the active mode; ipvs marks as iptables does.
+  // Each mode reads its own section, except that IPVS mode takes the masquerade settings from `iptables`.
   const section = mode === 'nftables' ? 'nftables' : 'iptables'
   const active = mode === 'ipvs' ? 'ipvs' : section
   const clusterCidr = text('clusterCIDR')

@@ -1,4 +1,5 @@
-// Configuration and node → options of the generator for one family.
+// Combines the configuration with the node's current state into the `ProxyOptions` for one IP family. The daemon and
+// the scenario driver pass the result to the rule generator.
 
 import { type Ip, type IpFamily, type Node, parseCidrSloppy, zoneLabel } from '@kubewire/kube-model'
 import type { TextDigest } from '../proxy/hash.ts'
@@ -8,21 +9,21 @@ import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
 import type { ProxyConfiguration } from './defaults.ts'
 import type { NodeIps } from './node-ips.ts'
 
-/** What is known about the node when rules are made. */
+/** The state of the node that affects rule generation. */
 export interface NodeFacts {
   readonly nodeName: string
   readonly node: Node | undefined
   readonly nodeIps: NodeIps
-  /** What the interfaces carry now. */
+  /** The addresses currently assigned to the node's interfaces. */
   readonly interfaceAddresses: readonly Ip[]
-  /** `nf_conntrack_tcp_be_liberal` was set when the proxy started. */
+  /** Whether `nf_conntrack_tcp_be_liberal` was already set when the proxy started. */
   readonly isTcpLiberal: boolean
   readonly hasNfacct: boolean
-  /** A faster SHA-256 for chain names, where the platform has one. */
+  /** A faster SHA-256 implementation for chain names, if the platform has one. */
   readonly digest?: TextDigest
 }
 
-/** Options of the rule generator for a family. */
+/** Returns the rule generator's options for one IP family. */
 export function familyOptions(configuration: ProxyConfiguration, facts: NodeFacts, family: IpFamily): ProxyOptions {
   const { nodeIps, node } = facts
   const resolved = nodePortAddresses(
@@ -50,7 +51,10 @@ export function familyOptions(configuration: ProxyConfiguration, facts: NodeFact
   })
 }
 
-/** The detector of a family; `undefined` when the mode has no prefix for it. */
+/**
+ * Returns the detector of local (Pod) traffic, or `undefined` if `detectLocalMode` needs a CIDR and this family has
+ * none.
+ */
 function localDetector(
   configuration: ProxyConfiguration,
   node: Node | undefined,

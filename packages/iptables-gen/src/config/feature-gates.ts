@@ -1,4 +1,5 @@
-// The feature gates of Kubernetes 1.37.2. Few have an effect on kube-proxy.
+// The feature gates of Kubernetes 1.37.2, against which `loadConfiguration` checks `featureGates`. Few of them affect
+// kube-proxy.
 
 // biome-ignore format: a table of names
 const settable: ReadonlySet<string> = new Set([
@@ -86,7 +87,7 @@ const lockedOff: ReadonlySet<string> = new Set([
   'SeparateCacheWatchRPC',
 ])
 
-/** kube-proxy 1.37's error for each gate that is unknown to it, or locked to the other value. */
+/** Returns kube-proxy 1.37's error message for each gate that is unknown or locked to the other value. */
 export function gateErrors(gates: Readonly<Record<string, unknown>>): readonly string[] {
   return Object.entries(gates).flatMap(([name, value]) => {
     if (settable.has(name) || (value ? lockedOn : lockedOff).has(name)) return []

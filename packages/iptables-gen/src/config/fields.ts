@@ -1,33 +1,34 @@
-// KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1) as one table: every field with its type, default and flag.
-// Reading, defaults, flags and printing all follow it. Source: kube-proxy 1.37 `--help` and `--write-config-to`.
+// A table of every KubeProxyConfiguration field (kubeproxy.config.k8s.io/v1alpha1) with its type, default and flag.
+// Parsing, defaulting, flag handling and printing are all driven by this table. Source: kube-proxy 1.37 `--help` and
+// `--write-config-to`.
 
-/** Type of a field; durations are kept in milliseconds. */
+/** The type of a field's value. Durations are stored in milliseconds. */
 export type FieldKind = 'string' | 'bool' | 'int' | 'float' | 'duration' | 'strings' | 'gates' | 'any'
 
-/** A value of a field. */
+/** The parsed value of a configuration field. A duration is a number of milliseconds. */
 export type FieldValue = string | boolean | number | readonly string[] | { readonly [name: string]: unknown } | null
 
-/** One field. */
+/** The definition of one KubeProxyConfiguration field. */
 export interface Field {
-  /** Path in the file. */
+  /** The dotted path in the configuration file, such as `iptables.syncPeriod`. */
   readonly path: string
   readonly kind: FieldKind
-  /** What `--write-config-to` prints for a configuration that says nothing. */
+  /** The value that `--write-config-to` prints when the field is not set. */
   readonly default: FieldValue
-  /** An absent, empty or zero value in a file means the default. */
+  /** Whether an empty, null or zero value in a file also selects the default. */
   readonly zeroIsDefault?: boolean
   /** The duration may also be a number of nanoseconds, as kubeadm writes it (component-base TimeOrMetaDuration). */
   readonly takesNanoseconds?: boolean
-  /** Command-line flag, without dashes. */
+  /** The name of the command-line flag, without the leading dashes. */
   readonly flag?: string
-  /** What the flag shows unless it is given, where that is not the default of the field. */
+  /** The flag's default, if it differs from the field's default. */
   readonly flagDefault?: FieldValue
   readonly help?: string
 }
 
 const hour = 3_600_000
 
-/** All fields, in the order of their names. */
+/** All fields, sorted by path. */
 export const fields: readonly Field[] = [
   {
     path: 'bindAddress',
@@ -349,12 +350,12 @@ export const fields: readonly Field[] = [
 
 const byPath = new Map(fields.map((field) => [field.path, field]))
 
-/** The field at a path, or undefined. */
+/** Looks up a field by its dotted path. */
 export function fieldAt(path: string): Field | undefined {
   return byPath.get(path)
 }
 
-/** Whether a path leads to a group of fields. */
+/** Reports whether a path names a group of fields, such as `conntrack`. */
 export function isSection(path: string): boolean {
   return fields.some((field) => field.path.startsWith(`${path}.`))
 }

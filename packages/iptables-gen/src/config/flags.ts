@@ -1,36 +1,38 @@
-// kube-proxy's flags: those of the configuration fields, and the few of their own.
+// Defines and interprets kube-proxy's command-line flags: those that set a configuration field (see fields.ts), and
+// those without a field, such as `--cleanup`. The daemon parses its arguments with `flagTable` and passes the result to
+// `proxyFlagsOf`.
 
 import { type Problem, parseIpSloppy } from '@kubewire/kube-model'
 import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
 import { type Field, type FieldValue, fields } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
-/** What the command line says. */
+/** The interpreted command line, which is the input of `loadConfiguration`. */
 export interface ProxyFlags {
   readonly config: string
   readonly writeConfigTo: string
   readonly cleanup: boolean
   readonly initOnly: boolean
   readonly master: string
-  /** Not a flag of kube-proxy, and not a field of its configuration. */
+  /** The value of `--nftables-layout`. Upstream kube-proxy has no such flag or field. */
   readonly nftablesLayout?: NftLayout
-  /** Replaces the mode of the configuration, also with `--config`. Not a flag of kube-proxy. */
+  /** Overrides the configured mode, even with `--config`. Upstream kube-proxy has no such flag. */
   readonly modeOverride?: string
   readonly version: boolean
   readonly help: boolean
   readonly hostnameOverride: string | undefined
   readonly verbosity: number | undefined
-  /** Configuration fields that were given. */
+  /** The configuration fields that were set by flags. */
   readonly values: GivenValues
-  /** Deprecated: the port for an address that has none; 0 empties the address. */
+  /** The deprecated `--healthz-port`, used if the bind address has no port. 0 disables the server. */
   readonly healthzPort: number
   readonly metricsPort: number
-  /** What else was said about logging, as the file format has it. */
+  /** The logging flags that were set, by their field paths in the configuration file. */
   readonly logging: GivenValues
   readonly problems: readonly Problem[]
 }
 
-/** Flags in the form that `parseFlags` of daemon-kit takes. */
+/** Flag definitions in the form that daemon-kit's `parseFlags` takes. */
 export type FlagTable = {
   readonly [name: string]: { readonly help: string; readonly shorthand?: string; readonly isHidden?: boolean } & (
     | { readonly kind: 'bool'; readonly default: boolean }
@@ -43,7 +45,7 @@ export type FlagTable = {
   )
 }
 
-/** What a flag parser returns. */
+/** The result of daemon-kit's `parseFlags`. */
 export interface ParsedCommandLine {
   readonly values: { readonly [name: string]: unknown }
   readonly given: ReadonlySet<string>
@@ -52,7 +54,7 @@ export interface ParsedCommandLine {
   readonly problems: readonly Problem[]
 }
 
-/** kube-proxy's flag syntax. */
+/** The parser options that give kube-proxy's flag syntax. */
 export const flagSyntax = { dialect: 'pflag', hasWordSeparators: true } as const
 
 const unbuffered = 'Ignored: log lines are written unbuffered, to one stream.'
@@ -110,7 +112,7 @@ const ownFlags = {
   },
 } as const satisfies FlagTable
 
-/** All flags, for parsing and the usage text. */
+/** The definitions of all flags, for parsing and for the usage text. */
 export const flagTable: FlagTable = {
   ...Object.fromEntries(fields.flatMap((field) => (field.flag === undefined ? [] : [[field.flag, flagOf(field)]]))),
   ...ownFlags,
@@ -175,7 +177,7 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   }
 }
 
-// What the table of flags cannot say of a value.
+// Validates the flag values that need more than the type check of `flagTable`.
 function valueProblems(given: (name: string) => unknown): readonly Problem[] {
   const refuse = (flag: string, value: string, why: string): Problem =>
     flagProblem(flag, `invalid argument ${JSON.stringify(value)} for "--${flag}" flag: ${why}`)
@@ -210,7 +212,7 @@ function vmodulePatterns(given: (name: string) => unknown): readonly string[] {
   return typeof text === 'string' && text !== '' ? text.split(',') : []
 }
 
-/** Go's `strconv.ParseBool`. */
+/** Parses a boolean like Go's `strconv.ParseBool`. Returns `undefined` for invalid text. */
 function parseGoBool(text: string): boolean | undefined {
   if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text)) return true
   return ['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text) ? false : undefined

@@ -1,4 +1,5 @@
-// KubeProxyConfiguration: from a file or flags to the options of the rule generator.
+// The `/config` entry point: loads a KubeProxyConfiguration from a file or flags, and derives the rule generator's
+// options.
 
 export { checkConfiguration } from './check.ts'
 export { type ConntrackConfiguration, type ProxyConfiguration, withDefaults } from './defaults.ts'

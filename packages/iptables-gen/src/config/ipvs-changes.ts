@@ -1,20 +1,24 @@
-// What changes on a node whose configuration was written for IPVS mode when it runs in another mode.
-// Source: kube-proxy 1.37 pkg/proxy/ipvs/proxier.go for what IPVS mode does with each field.
+// Lists the behaviour that changes when a configuration written for IPVS mode is used in iptables or nftables mode, as
+// advice for users who migrate. Source for the effect of each field in IPVS mode: kube-proxy 1.37
+// pkg/proxy/ipvs/proxier.go.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
 
-/** One difference to IPVS mode. */
+/** One difference from IPVS mode, and what the user should do about it. */
 export interface IpvsChange {
-  /** The field of the KubeProxyConfiguration. */
+  /** The path of the KubeProxyConfiguration field. */
   readonly field: string
   readonly change: string
   readonly action: string
 }
 
 /**
- * @param configuration - with the new mode, and every other field as it was for IPVS
- * @param asIpvs - the same file in IPVS mode; adds the settings that the new mode reads from other fields
+ * Returns what changes on a node that leaves IPVS mode with this configuration.
+ *
+ * @param configuration - the configuration with the new mode, and every other field unchanged
+ * @param asIpvs - the same file loaded in IPVS mode; if given, the result includes settings that the new mode reads
+ * from a different field
  */
 export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyConfiguration): readonly IpvsChange[] {
   const moved = asIpvs === undefined ? [] : movedFields(asIpvs, configuration)
@@ -28,7 +32,7 @@ function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): rea
     ['iptables', 'masqueradeAll', ({ masqueradeAll }) => String(masqueradeAll)],
     ['iptables', 'masqueradeBit', ({ masqueradeBit }) => String(masqueradeBit)],
     ['ipvs', 'syncPeriod', ({ syncPeriodMs }) => printGoDuration(syncPeriodMs)],
-    // Without a value, IPVS mode has no minimum and the others one second.
+    // An unset `minSyncPeriod` is 0 in IPVS mode and one second in the other modes. That difference is not reported.
     ['ipvs', 'minSyncPeriod', ({ minSyncPeriodMs }) => printGoDuration(minSyncPeriodMs || after.minSyncPeriodMs)],
   ]
   return settings

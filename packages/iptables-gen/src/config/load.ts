@@ -1,5 +1,6 @@
-// Flags and file → one checked configuration. With `--config` the file counts alone, except for the node's name and the
-// logging flags. Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go.
+// Loads the daemon's configuration from flags or from a file, and validates it. With `--config`, flags that set
+// configuration fields are ignored, except `--hostname-override` and the logging flags. Source: kube-proxy 1.37
+// cmd/kube-proxy/app/options.go.
 
 import { type ObjectRef, type Problem, printGoDuration } from '@kubewire/kube-model'
 import { checkConfiguration } from './check.ts'
@@ -9,13 +10,13 @@ import type { ProxyFlags } from './flags.ts'
 import { loopbackWarnings } from './loopback-warnings.ts'
 import { type GivenValues, parseConfiguration } from './parse.ts'
 
-/** A configuration, or why there is none. */
+/** The result of `loadConfiguration`. `configuration` is `undefined` if `problems` contains an error. */
 export interface LoadedConfiguration {
   readonly configuration: ProxyConfiguration | undefined
   readonly problems: readonly Problem[]
 }
 
-/** Loads and checks; `readText` stands for the file system. */
+/** Loads the configuration, applies defaults and validates it. `readText` is called to read the `--config` file. */
 export async function loadConfiguration(
   flags: ProxyFlags,
   readText: (path: string) => Promise<string>,
@@ -40,12 +41,13 @@ export async function loadConfiguration(
   })
 }
 
-// Before the defaults, which depend on the mode.
+// Applies `--proxy-mode-override`. This must precede defaulting, because the defaults depend on the mode.
 function withMode(values: GivenValues, { modeOverride }: ProxyFlags): GivenValues {
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
-// COMPAT: a configuration that is only written down keeps an address without port, and is refused for it.
+// Applies the hostname, logging and deprecated port flags. COMPAT: with `--write-config-to`, a bind address without a
+// port does not get one, and so fails validation.
 function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
   const { config, hostnameOverride, logging, writeConfigTo, healthzPort, metricsPort } = flags
   const values = new Map([...configuration.values, ...logging])
@@ -73,7 +75,8 @@ function checked(
   before: readonly Problem[],
   source: ObjectRef,
 ): LoadedConfiguration {
-  // Not an error as in kube-proxy 1.37: the gate may be valid in the cluster's own version.
+  // kube-proxy 1.37 treats these as errors. They are warnings here, because the gate may be valid in the cluster's
+  // version.
   const gates = gateErrors(configuration.featureGates).map((message) =>
     gateWarning(source, message, 'the gate is ignored'),
   )

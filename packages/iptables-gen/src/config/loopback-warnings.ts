@@ -1,11 +1,12 @@
-// kube-proxy 1.38 serves NodePorts on loopback in nftables mode, through a proxy in user space. We do not, and say so.
-// Source: pkg/proxy/util/nodeport_addresses.go, ContainsExplicitLoopback.
+// Warns when the configuration requests NodePorts on loopback in nftables mode. kube-proxy 1.38 serves them through a
+// userspace proxy, but kube-proxy-ts does not. Called by `loadConfiguration`. Source:
+// pkg/proxy/util/nodeport_addresses.go, ContainsExplicitLoopback.
 
 import { type ObjectRef, type Problem, parseCidrSloppy } from '@kubewire/kube-model'
 import { isLoopback } from '../proxy/node-addresses.ts'
 import type { ProxyConfiguration } from './defaults.ts'
 
-/** A warning if the configuration asks for such NodePorts. */
+/** Returns a warning if `nodePortAddresses` names a loopback address in nftables mode. */
 export function loopbackWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
   const { mode, featureGates, nodePortAddresses } = configuration
   if (mode !== 'nftables' || featureGates['KubeProxyNFTablesLocalhostNodePorts'] === false) return []

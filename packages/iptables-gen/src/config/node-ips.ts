@@ -1,8 +1,9 @@
-// Addresses of this node and its primary family. Source: kube-proxy 1.36 cmd/kube-proxy/app/server.go, detectNodeIPs.
+// Determines the node's IP address in each family, and its primary family, from the Node object and `bindAddress`.
+// Source: kube-proxy 1.36 cmd/kube-proxy/app/server.go, detectNodeIPs.
 
 import { type Ip, type IpFamily, type Node, parseIp, parseIpSloppy } from '@kubewire/kube-model'
 
-/** The node's address in each family; a family without one has its loopback address. */
+/** The node's address in each IP family. A family in which the node has no address gets the loopback address. */
 export interface NodeIps {
   readonly primaryFamily: IpFamily
   readonly v4: Ip
@@ -11,7 +12,10 @@ export interface NodeIps {
 
 const placeholders = { 4: parseIp('127.0.0.1') as Ip, 6: parseIp('::1') as Ip } as const
 
-/** Addresses of a Node in the order in which they are considered: InternalIPs, else ExternalIPs. */
+/**
+ * Returns at most one address per IP family from the Node's status, the primary one first. InternalIP is preferred to
+ * ExternalIP.
+ */
 export function nodeAddresses(node: Node | undefined): readonly Ip[] {
   const all = node?.status?.addresses ?? []
   const ofType = (type: string): readonly Ip[] =>
@@ -22,7 +26,10 @@ export function nodeAddresses(node: Node | undefined): readonly Ip[] {
   return second === undefined ? [first] : [first, second]
 }
 
-/** Node addresses by family; a specific bind address replaces that of its family and makes it primary. */
+/**
+ * Returns the node's address in each family. A `bindAddress` other than `0.0.0.0` or `::` overrides the address of its
+ * family, and makes that family primary.
+ */
 export function detectNodeIps(addresses: readonly Ip[], bindAddress: string): NodeIps {
   const found = (family: IpFamily): Ip => addresses.find((ip) => ip.family === family) ?? placeholders[family]
   const detected: NodeIps = { primaryFamily: addresses[0]?.family ?? 4, v4: found(4), v6: found(6) }

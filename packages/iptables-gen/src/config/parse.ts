@@ -1,15 +1,16 @@
-// Text of a configuration file → values of fields. Unknown and duplicate fields are warnings, as in kube-proxy, which
-// falls back to a lenient decoder; a broken text, a wrong kind or a value of a wrong type is an error.
+// Parses a KubeProxyConfiguration file into field values, for `loadConfiguration`. Unknown and duplicate fields are
+// warnings, as in kube-proxy, which falls back to a lenient decoder. Invalid YAML, a wrong kind and a value of the
+// wrong type are errors.
 
 import { type Problem, parseGoDuration, quoteFound } from '@kubewire/kube-model'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { isMap, isSeq, parseDocument } from 'yaml'
 import { type Field, type FieldValue, fieldAt, isSection } from './fields.ts'
 
-/** Values that a file or the command line gives, by field path. */
+/** Configuration values by dotted field path, such as `iptables.syncPeriod`. */
 export type GivenValues = ReadonlyMap<string, FieldValue>
 
-/** What was read. `undefined` when the text cannot be used at all. */
+/** The result of `parseConfiguration`. `values` is `undefined` if the file has an error. */
 export interface ParsedConfiguration {
   readonly values: GivenValues | undefined
   readonly problems: readonly Problem[]
@@ -19,10 +20,10 @@ const apiVersion = 'kubeproxy.config.k8s.io/v1alpha1'
 const kind = 'KubeProxyConfiguration'
 
 /**
- * Reads a KubeProxyConfiguration.
+ * Parses a KubeProxyConfiguration in YAML or JSON, without applying defaults.
  *
- * @returns values by path, and problems `IPT_CONFIG_TEXT`, `IPT_CONFIG_KIND`, `IPT_CONFIG_TYPE` (errors),
- * `IPT_CONFIG_FIELD` (warnings)
+ * @returns the values by field path, and any problems: the errors `IPT_CONFIG_TEXT`, `IPT_CONFIG_KIND` and
+ * `IPT_CONFIG_TYPE`, and the warning `IPT_CONFIG_FIELD`
  */
 export function parseConfiguration(text: string, fileName: string): ParsedConfiguration {
   const problems: Problem[] = []
@@ -91,7 +92,7 @@ function readSection(
   add: Add,
 ): void {
   for (const [name, value] of Object.entries(section)) {
-    // A key with a dot is an unknown field, not a path.
+    // Brackets keep a key that contains a dot from matching a nested field, so it is reported as unknown.
     const key = name.includes('.') ? `[${name}]` : name
     const path = prefix === '' ? key : `${prefix}.${key}`
     if (path === 'apiVersion' || path === 'kind') continue

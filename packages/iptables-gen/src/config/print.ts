@@ -1,11 +1,12 @@
-// A configuration in the file format again: `--write-config-to`, `/configz` and comparisons.
+// Converts a configuration back to the KubeProxyConfiguration file format, for `--write-config-to`, `/configz` and
+// comparisons.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import { stringify } from 'yaml'
 import type { ProxyConfiguration } from './defaults.ts'
 import { type FieldValue, fields } from './fields.ts'
 
-/** All fields as nested plain data, durations as Go prints them. */
+/** Returns all fields as a nested object, with durations in Go's format. */
 export function configurationData(configuration: ProxyConfiguration): { readonly [name: string]: unknown } {
   const root: Record<string, unknown> = {
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
@@ -13,7 +14,7 @@ export function configurationData(configuration: ProxyConfiguration): { readonly
   }
   for (const field of fields) {
     const value = configuration.values.get(field.path) ?? null
-    // Fields that the original leaves out when they are empty.
+    // kube-proxy omits a few fields when they are empty.
     if (isOmitted(field.path, value)) continue
     const parts = field.path.split('.')
     let section = root
@@ -26,7 +27,7 @@ export function configurationData(configuration: ProxyConfiguration): { readonly
   return root
 }
 
-/** The configuration as YAML, keys sorted as the original writes them. */
+/** Prints the configuration as YAML, with sorted keys as kube-proxy writes it. */
 export function printConfiguration(configuration: ProxyConfiguration): string {
   const text = stringify(configurationData(configuration), {
     // Quotes what Kubernetes' YAML 1.1 would read as a boolean, number or date.
@@ -35,7 +36,8 @@ export function printConfiguration(configuration: ProxyConfiguration): string {
     indentSeq: false,
     singleQuote: true,
   })
-  // Go's printer takes single quotes for characters that mean something, double ones for what would be another type.
+  // Go's YAML printer uses single quotes for special characters, but double quotes for a string that would parse as
+  // another type.
   return text.replaceAll(/: '(|[-+]?[0-9][0-9.]*|true|false|yes|no|on|off|null|~)'$/gim, ': "$1"')
 }
 

@@ -1,34 +1,37 @@
-// Which changes of the Node or the configuration a running proxy cannot follow.
-// Source: kube-proxy 1.37 pkg/proxy/node.go.
+// Detects changes to the Node or the configuration that the running daemon cannot apply without a restart. Source:
+// kube-proxy 1.37 pkg/proxy/node.go.
 
 import { deepEqual, type Node } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
 import { nodeAddresses } from './node-ips.ts'
 
-/** Why the process must end and be started again. */
+/** A change to the Node that requires the proxy to restart. */
 export type NodeFault = 'node-deleted' | 'node-ips-changed' | 'pod-cidrs-changed'
 
-/** Each fault, to follow the Node's name in the log. */
+/** The log message for each reason. It follows the Node's name in the log line. */
 export const nodeFaultMessages: Readonly<Record<NodeFault, string>> = {
   'node-deleted': 'was deleted',
   'node-ips-changed': 'has new IP addresses',
   'pod-cidrs-changed': 'has new Pod CIDRs',
 }
 
-/** What the proxy was set up from. A node that differs later ends the process, so that it is set up anew. */
+/** The Node's state when the proxy started. If that state changes, the process exits so that it is restarted. */
 export interface NodeBasis {
   readonly isKnown: boolean
   readonly ips: readonly string[]
   readonly podCidrs: readonly string[]
 }
 
-/** What a node, or its absence, gives to be set up from. */
+/** Records the parts of a Node that the proxy's setup depends on. `node` is `undefined` if the Node does not exist. */
 export function nodeBasis(node: Node | undefined): NodeBasis {
   const ips = nodeAddresses(node).map((ip) => ip.text)
   return { isKnown: node !== undefined, ips, podCidrs: node?.spec?.podCIDRs ?? [] }
 }
 
-/** Why the proxy cannot go on with the node as it is now. Addresses that come late count too. */
+/**
+ * Returns the reason why the current Node requires a restart, if any. Addresses that first appear after startup count
+ * as a change.
+ */
 export function nodeFault(basis: NodeBasis, node: Node | undefined, usesPodCidrs: boolean): NodeFault | undefined {
   if (node === undefined) return basis.isKnown ? 'node-deleted' : undefined
   const now = nodeBasis(node)
@@ -36,7 +39,10 @@ export function nodeFault(basis: NodeBasis, node: Node | undefined, usesPodCidrs
   return usesPodCidrs && !deepEqual(now.podCidrs, basis.podCidrs) ? 'pod-cidrs-changed' : undefined
 }
 
-/** Changed fields that end a start if the kernel rejects them, and that cannot be tried without applying them. */
+/**
+ * Returns the changed fields that make startup fail if the kernel rejects them, and that cannot be tested without
+ * applying them.
+ */
 export function untriedChanges(
   before: ProxyConfiguration,
   after: ProxyConfiguration,

@@ -1,11 +1,11 @@
-// What is said about the configuration at start, when node and kernel are known: warnings, and what makes it useless.
-// Source: kube-proxy 1.37 cmd/kube-proxy/app/server.go, checkBadConfig and checkBadIPConfig.
+// Checks the configuration against the node's IP families and Pod CIDRs when the daemon starts. Source: kube-proxy 1.37
+// cmd/kube-proxy/app/server.go, checkBadConfig and checkBadIPConfig.
 
 import { type IpFamily, parseCidrSloppy, parseIpSloppy } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
 import { splitHostPort } from './split-host-port.ts'
 
-/** What the checks look at. */
+/** The configuration and the node state that `checkStart` compares. */
 export interface StartFacts {
   readonly configuration: ProxyConfiguration
   readonly podCidrs: readonly string[]
@@ -13,19 +13,19 @@ export interface StartFacts {
   readonly primaryFamily: IpFamily
 }
 
-/** Findings: `fatal` ends the process, warnings are logged. */
+/** The messages of `checkStart`. Warnings are logged, and any `fatal` message stops the process. */
 export interface StartFindings {
   readonly warnings: readonly string[]
   readonly fatal: readonly string[]
 }
 
-/** Why no node can run this configuration, if that is so. */
+/** Returns an error message if the proxy mode is not supported. */
 export function whyUnsupported({ mode }: ProxyConfiguration): string | undefined {
   if (mode === 'iptables' || mode === 'nftables') return undefined
   return `Proxy mode ${mode} is not supported; set the mode, or --proxy-mode-override, to iptables or nftables`
 }
 
-/** Checks a configuration against the machine. */
+/** Reports CIDRs and addresses that do not match the node's IP families, and warns if NodePorts are unrestricted. */
 export function checkStart(facts: StartFacts): StartFindings {
   const { configuration, podCidrs, families, primaryFamily } = facts
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
@@ -52,14 +52,14 @@ export function checkStart(facts: StartFacts): StartFindings {
   return { warnings, fatal }
 }
 
-// A list that names addresses of one family leaves the other open.
+// If `nodePortAddresses` lists CIDRs of only one family, NodePorts are served on all addresses of the other family.
 function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartFacts): readonly string[] {
   const { nodePortAddresses, clusterCidrs } = configuration
   if (nodePortAddresses.length === 0)
     return [
       'nodePortAddresses is unset; NodePort connections will be accepted on all local IPs. Consider using `--nodeport-addresses primary`',
     ]
-  // A keyword stands for addresses of both families.
+  // A keyword such as `primary` covers both families.
   if (nodePortAddresses.some((entry) => parseCidrSloppy(entry) === undefined)) return []
   const families = familiesOf(nodePortAddresses)
   const other = primaryFamily === 4 ? 6 : 4

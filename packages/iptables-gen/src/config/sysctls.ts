@@ -1,4 +1,4 @@
-// Which kernel settings a configuration needs.
+// Computes the sysctls that a configuration requires. The daemon writes them.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { ConntrackConfiguration, ProxyConfiguration } from './defaults.ts'
@@ -7,7 +7,7 @@ import type { NodeIps } from './node-ips.ts'
 
 const maxEntries = 1_048_576
 
-/** Settings below `net/netfilter/`, in the order in which they are written. */
+/** Returns the conntrack sysctls by their names under `net/netfilter/`, in the order in which to write them. */
 export function conntrackSettings(
   configuration: ConntrackConfiguration,
   cpus: number,
@@ -30,7 +30,10 @@ export function conntrackSettings(
   return settings
 }
 
-/** The paths and values to write. A table that an administrator has made larger is never made smaller. */
+/**
+ * Returns the sysctl paths and values to write. `nf_conntrack_max` is never lowered, because an administrator may have
+ * raised it.
+ */
 export function planSysctls(
   settings: Readonly<Record<string, number>>,
   presentMax = 0,
@@ -40,7 +43,10 @@ export function planSysctls(
     .map(([name, value]) => [`net/netfilter/${name}`, value])
 }
 
-/** Whether NodePorts are to answer on 127.0.0.0/8. Only the rules of iptables mode then keep other hosts away from it. */
+/**
+ * Reports whether `route_localnet` must be set so that NodePorts work on 127.0.0.0/8. This is limited to iptables mode,
+ * because only its rules then block other hosts from reaching that range.
+ */
 export function needsRouteLocalnet(
   configuration: ProxyConfiguration,
   nodeIps: NodeIps,
@@ -58,7 +64,7 @@ export function needsRouteLocalnet(
   return familyOptions(configuration, facts, 4).localhostNodePorts
 }
 
-/** Number of CPUs in a list of the kernel such as `0-3,5`; `undefined` when it is none. */
+/** Counts the CPUs in a kernel CPU list: `0-3,5` gives 5. Returns `undefined` for an invalid list. */
 export function countCpus(list: string): number | undefined {
   const ranges = list.trim().split(',')
   const counts = ranges.map((range) => {
@@ -69,7 +75,10 @@ export function countCpus(list: string): number | undefined {
   return count > 0 ? count : undefined
 }
 
-/** Size of the hash table that goes with a maximum, or undefined when it is large enough. */
+/**
+ * Returns the conntrack hash table size to set (a quarter of `maximum`), or `undefined` if the current size is
+ * sufficient.
+ */
 export function wantedHashSize(maximum: number, present: number): number | undefined {
   return present < maximum / 4 ? Math.floor(maximum / 4) : undefined
 }
