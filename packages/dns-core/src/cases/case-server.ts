@@ -1,4 +1,5 @@
-// What a DNS case needs of a server, whoever runs it: the library in this process, our daemon or CoreDNS.
+// The interface through which `runDnsCase` queries a server. It is implemented for this library, for coredns-ts and for
+// CoreDNS, so that one test case runs against all three.
 
 import { type EdnsOption, queryOf } from '../message/query.ts'
 import { classNumber, typeNumber } from '../message/record-types.ts'
@@ -6,7 +7,7 @@ import { encodeQuery } from '../wire/encode-query.ts'
 import type { SeenReply } from './compare-reply.ts'
 import type { DnsCase, DnsCaseQuery, DnsCaseStep } from './dns-case.ts'
 
-/** A fresh server for one case. */
+/** A server that was started for one test case. */
 export interface CaseServer {
   ask(query: DnsCaseQuery): Promise<SeenReply | undefined>
   /** Applies the changes of a step to the cluster. */
@@ -14,15 +15,18 @@ export interface CaseServer {
   close(): Promise<void>
 }
 
-/** Starts servers; one bench serves many cases. */
+/** Starts a new server for each test case. */
 export interface CaseServerBench {
   start(scenario: DnsCase): Promise<CaseServer>
-  /** The clock of a server whose answers follow a change after a while; without it they follow at once. */
+  /**
+   * The clock of a real server, whose answers reflect a change only after a delay. If absent, changes take effect at
+   * once.
+   */
   readonly live?: { nowMs(): number; pause(ms: number): Promise<void> }
   close(): Promise<void>
 }
 
-/** Options written `CODE:HEX`. */
+/** Parses EDNS options written as `CODE:HEX`. */
 function optionsOf(texts: readonly string[] = []): EdnsOption[] {
   return texts.map((text) => {
     const [code = '', hex = ''] = text.split(':')
@@ -30,7 +34,7 @@ function optionsOf(texts: readonly string[] = []): EdnsOption[] {
   })
 }
 
-/** The bytes of a case's question. RD is set, no other flag. */
+/** Encodes the query of a test case in wire format. RD is the only header flag that is set. */
 export function questionBytes(query: DnsCaseQuery, id: number): Uint8Array {
   const [name = '.', typeText = 'A', classText = 'IN'] = query.q.split(/\s+/)
   const type = typeNumber(typeText)

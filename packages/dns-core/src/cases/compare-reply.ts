@@ -1,5 +1,6 @@
-// Expected reply against the one that came: sections as sets of records, names with their letter case, addresses as
-// addresses, `*` for any SOA serial.
+// Compares a received reply with the one that a test case expects, for `runDnsCase` and the `toAnswer` matcher.
+// Sections are compared as sets of records. Names are case-sensitive, addresses are compared by value, and `*` matches
+// any SOA serial.
 
 import type { Edns } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -9,7 +10,7 @@ import { parseRecord } from '../zone/parse-record.ts'
 import { printRecord } from '../zone/print-record.ts'
 import type { ExpectedReply } from './dns-case.ts'
 
-/** A reply with the parts that cases compare; all messages of a transfer joined. */
+/** The parts of a received reply that test cases compare. The messages of a zone transfer are joined into one reply. */
 export interface SeenReply {
   readonly rcode: string
   readonly aa: boolean
@@ -17,13 +18,13 @@ export interface SeenReply {
   readonly answer: readonly DnsRecord[]
   readonly authority: readonly DnsRecord[]
   readonly additional: readonly DnsRecord[]
-  /** The flags RA, RD, AD and CD as they stand in the header. */
+  /** The RA, RD, AD and CD flags, at their bit positions in the header. */
   readonly otherFlags: number
   /** The OPT record as text: size, DO bit, options; absent when there is none. */
   readonly opt?: string
 }
 
-/** Joins the messages of one reply. `undefined` when one of them cannot be decoded. */
+/** Decodes and joins the messages of one reply. Returns `undefined` if any of them is malformed. */
 export function readReply(messages: readonly Uint8Array[]): SeenReply | undefined {
   const decoded = messages.map(decodeMessage)
   const [first] = decoded
@@ -47,7 +48,7 @@ function optText({ udpSize, dnssecOk, options }: Edns): string {
   return [udpSize, ...(dnssecOk ? ['do'] : []), ...texts].join(' ')
 }
 
-/** Differences, each as one sentence; none when the reply is as expected. */
+/** Returns one message for each difference between the expected and the received reply. */
 export function compareReply(expected: ExpectedReply, seen: SeenReply | undefined): string[] {
   if (seen === undefined) return ['expected a reply, got none']
   const differences: string[] = []
@@ -69,7 +70,7 @@ export function compareReply(expected: ExpectedReply, seen: SeenReply | undefine
   return differences
 }
 
-/** Serial of the SOA in answer or authority. */
+/** Returns the serial of the first SOA record in the answer or authority section. */
 export function serialOf(seen: SeenReply | undefined): number | undefined {
   const soa = [...(seen?.answer ?? []), ...(seen?.authority ?? [])].find((record) => record.type === rrType.SOA)
   return soa?.data.kind === 'soa' ? soa.data.serial : undefined
@@ -98,7 +99,7 @@ function compareSection(
   ]
 }
 
-/** The text of a record as `printRecord` spells it, so that spellings of addresses and texts do not matter. */
+/** Normalizes the text of a record by parsing and printing it, so that equivalent spellings compare equal. */
 function canonicalText(text: string): string {
   const hasAnySerial = / SOA \S+ \S+ \* /.test(text)
   const parsed = parseRecord(hasAnySerial ? text.replace(/( SOA \S+ \S+) \* /, '$1 0 ') : text)

@@ -1,9 +1,10 @@
-// The format of DNS case files (written, recorded and field suites share it): keys, defaults, placeholders.
+// The file format of DNS test cases: its keys, defaults and Corefile placeholders. `kubewire test` and the conformance
+// suites read such files.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
 
-/** What a reply must look like; only the keys present are compared. */
+/** The expected reply to a query. Only the keys that are present are compared. */
 export interface ExpectedReply {
   readonly rcode?: string
   readonly aa?: boolean
@@ -16,7 +17,7 @@ export interface ExpectedReply {
   readonly serial?: 'increased' | 'same'
 }
 
-/** One question. */
+/** A query and its expected reply. `q` has the form `NAME TYPE [CLASS]`. */
 export interface DnsCaseQuery {
   readonly q: string
   readonly transport?: 'udp' | 'tcp'
@@ -24,7 +25,7 @@ export interface DnsCaseQuery {
     readonly udpSize?: number
     readonly do?: boolean
     readonly version?: number
-    /** Options as `CODE:HEX`; not a key of case files. */
+    /** EDNS options as `CODE:HEX`. Case files cannot set this key. */
     readonly options?: readonly string[]
   }
   readonly client?: string
@@ -32,14 +33,14 @@ export interface DnsCaseQuery {
   readonly expect: ExpectedReply
 }
 
-/** One change of the cluster with questions after it. */
+/** A change to the cluster, and the queries to send after it. */
 export interface DnsCaseStep {
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
   readonly apply?: readonly KubeObject[]
   readonly queries?: readonly DnsCaseQuery[]
 }
 
-/** One file. */
+/** A test case: a cluster, a Corefile, and the queries and changes to run against them. */
 export interface DnsCase {
   readonly cluster: readonly KubeObject[]
   readonly corefile: string
@@ -51,7 +52,7 @@ export interface DnsCase {
   readonly steps: readonly DnsCaseStep[]
 }
 
-/** The keys of the `expect` of a query. */
+/** The keys allowed in a query's `expect`. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
   'rcode aa tc answer authority additional ordered answerCount serial',
 )
@@ -82,13 +83,13 @@ const defaultCorefile = `.:{{port}} {
 }
 `
 
-/** Whether a file is a DNS case: questions as `q`, in the file or in its steps. */
+/** Reports whether a parsed file is a DNS test case, which it is if one of its queries has a `q` key. */
 export function isDnsCase(data: Readonly<Record<string, unknown>>): boolean {
   const lists = [data['queries'], ...asList(data['steps']).map((step) => asRecord(step)['queries'])]
   return lists.some((list) => asList(list).some((query) => typeof asRecord(query)['q'] === 'string'))
 }
 
-/** Reads a file, without checking it. */
+/** Fills in the defaults of a parsed case file. The file is not validated. */
 export function readDnsCase(data: Readonly<Record<string, unknown>>): DnsCase {
   const of = <T>(key: string, fallback: T): T => (data[key] as T | undefined) ?? fallback
   return {
@@ -103,7 +104,10 @@ export function readDnsCase(data: Readonly<Record<string, unknown>>): DnsCase {
   }
 }
 
-/** Puts values in the places of a Corefile; nothing but the known placeholders is touched. */
+/**
+ * Replaces `{{port}}`, `{{port2}}`, `{{kubeconfig}}` and `{{dir}}` in a Corefile. Other text in braces is left
+ * unchanged.
+ */
 export function fillCorefile(
   corefile: string,
   values: { readonly port: number; readonly port2: number; readonly kubeconfig: string; readonly dir: string },

@@ -1,8 +1,8 @@
-// The format of DNS scenarios
+// The entry point `@kubewire/dns-core/cases`, which reads and runs DNS test cases.
 
-// Who answers
+// The server under test
 export { type CaseServer, type CaseServerBench, questionBytes } from './case-server.ts'
-// The judge
+// Comparing replies
 export { compareReply, readReply, type SeenReply, serialOf } from './compare-reply.ts'
 export {
   type DnsCase,

@@ -1,4 +1,5 @@
-// DNS cases in this process: the Corefile becomes chains, the cluster a snapshot, the upstream port another listener.
+// Runs DNS test cases in this process, without sockets, for `kubewire test` and `dnsOf`. The case's objects are fed
+// directly to the plugins, and a forwarded query goes to the listener of the same server that has the upstream's port.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
 import type { ObjectSink, Ports } from '../chain/plugin.ts'
@@ -21,7 +22,7 @@ import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from 
 
 const ports = { port: 53, port2: 5353 }
 
-/** A bench that runs everything in this process on a clock of its own. */
+/** Creates a bench for `runDnsCase` whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
   return { start: async (scenario) => startLibrary(scenario), close: async () => {} }
 }
@@ -120,7 +121,10 @@ function watchedKindsOf(kind: string): readonly WatchedKind[] {
   return known.includes(kind) ? [kind as WatchedKind] : []
 }
 
-/** Asks, and once more when the answer can be repeated from its bytes: then the repeated one is what counts. */
+/**
+ * Sends a query through the plugin chain, then tries it against the pre-encoded responses. If one matches, it is
+ * returned instead, so that test cases also cover that fast path.
+ */
 async function askListener(
   listener: Listener | undefined,
   hot: HotAnswers,

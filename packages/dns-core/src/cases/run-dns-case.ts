@@ -1,4 +1,5 @@
-// One DNS case on a bench: one server per file, every question a probe, change sequences with their waits.
+// Runs one DNS test case, for `kubewire test` and the conformance suites. It starts a server, sends the queries, then
+// applies each step and sends the step's queries. Each query yields one `ProbeResult`.
 
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -6,7 +7,7 @@ import type { CaseServer, CaseServerBench } from './case-server.ts'
 import { compareReply, type SeenReply, serialOf } from './compare-reply.ts'
 import { type DnsCaseQuery, expectKeys, readDnsCase } from './dns-case.ts'
 
-/** Runs a file. A server that does not start fails all its probes. */
+/** Runs a case file and returns one result for each query. If the server does not start, every query fails. */
 export async function runDnsCase(
   bench: CaseServerBench,
   file: Pick<CaseFile, 'data'>,
@@ -40,7 +41,10 @@ export async function runDnsCase(
   return probes
 }
 
-/** Milliseconds: when a step is first asked, until when wrong answers are asked again, pause before the next step. */
+/**
+ * Timing for a real server: the delay from a change to its first query, the time until which wrong answers are retried,
+ * and the pause before each change.
+ */
 const stepTimes = { firstMs: 1000, untilMs: 2000, pauseMs: 1100 }
 
 async function probeStep(

@@ -1,5 +1,5 @@
-// Composes the plugins of one server block. Synchronous as long as no plugin waits; an observer sees every step, which
-// is what `explain` is made of.
+// Composes the plugins of a server block into one function, which dns-server.ts calls for each query. The chain runs
+// synchronously unless a plugin returns a promise. `explainQuery` traces it through a `ChainObserver`.
 
 import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
@@ -12,21 +12,21 @@ export interface NamedPlugin {
   readonly plugin: Plugin
 }
 
-/** What a call brings along: everything of `Context` but the way on. */
+/** The caller's part of a plugin's `Context`. The chain adds `next` and `hasNext`. */
 export type ChainContext = Omit<Context, 'next' | 'hasNext'> & { readonly observe?: ChainObserver | undefined }
 
-/** Told before a plugin is asked and after it said something, its own part first. */
+/** Is notified before each plugin is called, and when that plugin returns an outcome. */
 export interface ChainObserver {
   enter(name: string, query: Query): void
   leave(name: string, outcome: Outcome): void
-  /** An exception has ended the chain, so the plugins that are running do not leave. */
+  /** Called when an exception ends the chain. `leave` is then not called for the plugins that were running. */
   abort?(cause: unknown): void
 }
 
 /** The plugins of a block as one function. */
 export type Chain = (query: Query, context: ChainContext) => Eventually<Outcome>
 
-/** Composes plugins in the order given; those without `handle` are left out. */
+/** Composes plugins in the given order, skipping those without `handle`. */
 export function composeChain(plugins: readonly NamedPlugin[]): Chain {
   const steps = plugins.filter(({ plugin }) => plugin.handle !== undefined)
   const run = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
@@ -48,7 +48,8 @@ export function composeChain(plugins: readonly NamedPlugin[]): Chain {
       answeredBy,
     }
     const outcome = step.plugin.handle?.(query, inner) ?? failed(rcode.SERVFAIL)
-    // Each promise is memory that a forwarded query holds while it waits, so none is added where nothing is left to do.
+    // Every promise costs memory while a forwarded query waits. A wrapper's outcome needs no further work unless it is
+    // observed, so no `then` is added to it.
     if (!(outcome instanceof Promise)) return leave(index, query, context, outcome)
     if (step.plugin.isWrapper && context.observe === undefined) return outcome
     return outcome.then((value) => leave(index, query, context, value))
@@ -67,7 +68,7 @@ function withoutEncoded(context: ChainContext): ChainContext {
   return context.acceptsEncoded ? { ...context, acceptsEncoded: false } : context
 }
 
-/** Whether any plugin of the list answers questions at all. */
+/** Reports whether any of the plugins handles queries. */
 export function answersQuestions(plugins: readonly NamedPlugin[]): boolean {
   return plugins.some(({ plugin }) => plugin.handle !== undefined)
 }

@@ -1,5 +1,6 @@
-// Cluster names below a name that does not exist. The cache does not store their NXDOMAIN, and one pre-encoded response
-// covers them all.
+// Detects cluster names below an ancestor that does not exist, such as those that a Pod's search list produces. The
+// cache plugin does not store their NXDOMAIN responses, because one pre-encoded response for the ancestor covers them
+// all.
 
 import { labelsInZone } from '../kube/subjects.ts'
 import { isExposed, isMulticlusterZone } from '../kube/zone-options.ts'
@@ -10,8 +11,9 @@ import type { ServerFacts } from './plugin.ts'
 type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
- * For an A or AAAA query, the highest ancestor of its folded name below which every such query gets the same NXDOMAIN,
- * such as `com.svc.cluster.local.`. A few of these cover every name that a Pod's search list makes of other names.
+ * For an A or AAAA query, returns the highest ancestor of the lower-case `name` below which all such queries get the
+ * same NXDOMAIN. For example, `example.com.svc.cluster.local.` gives `com.svc.cluster.local.`. A few such ancestors
+ * cover all search-list expansions of external names.
  */
 export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
   if ((type !== rrType.A && type !== rrType.AAAA) || !source.index.hasSynced()) return undefined
@@ -19,12 +21,13 @@ export function coveringAncestorOf(name: Name, type: number, source: ClusterSour
   return ancestor !== undefined && ancestor !== name && source.skipped?.treatsAlike(ancestor) ? ancestor : undefined
 }
 
-/** The zone of a folded name, if its answers may be pre-encoded. */
+/** Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. */
 export function repeatedZoneOf(name: Name, { options, zones }: ClusterSource): Name | undefined {
   const zone = longestZone(options.zones, name)
   return zone === undefined || !zones.includes(zone) || isMulticlusterZone(options, zone) ? undefined : zone
 }
 
+/** Returns the highest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */
 function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
   const zone = repeatedZoneOf(name, source)

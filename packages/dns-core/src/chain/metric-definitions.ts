@@ -1,7 +1,7 @@
-// Names, kinds, labels and buckets of every metric (CoreDNS plugin/metrics and each plugin's metrics.go). Plugins name
-// a metric and give label values in this order; the shell keeps the numbers.
+// Defines every DNS metric (CoreDNS plugin/metrics and each plugin's metrics.go). A plugin records a metric by its
+// name, with label values in the order given here. The daemon stores and exports the values.
 
-/** One metric. Histogram buckets are upper bounds in the unit of the name. */
+/** The definition of a Prometheus metric. Histogram buckets are upper bounds, in the unit that the name states. */
 export interface MetricDefinition {
   readonly name: string
   readonly kind: 'counter' | 'gauge' | 'histogram'
@@ -70,7 +70,10 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   counter('coredns_local_localhost_requests_total', [], 'Queries for localhost names.'),
 ]
 
-/** Types that have a value of their own in the label `type`; others count as `other` (plugin/metrics/vars). */
+/**
+ * The query types that get their own value in the `type` label. All others count as `other` (CoreDNS
+ * plugin/metrics/vars).
+ */
 export const monitoredTypes: ReadonlySet<string> = new Set(
   'A AAAA ANY AXFR CNAME DNSKEY DS HTTPS IXFR MX NS NSEC NSEC3 PTR RRSIG SOA SRV SVCB TXT'.split(' '),
 )

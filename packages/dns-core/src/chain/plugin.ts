@@ -1,5 +1,8 @@
-// What a plugin is: a declaration (name, directives, documentation), a reader of its configuration, and an instance
-// that answers. Everything a plugin wants from the world comes through `Ports`.
+// The interface that built-in plugins implement. A `PluginDefinition` describes and parses a Corefile directive, and
+// creates a `Plugin`, which handles queries. Plugins do all I/O through `Ports`.
+//
+// Several members serve pre-encoded responses (see hot/): stored response bytes with which the server answers a
+// repeated query without running the plugin chain.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { BlockFacts, Directive, DirectiveToken } from '../corefile/directive.ts'
@@ -13,17 +16,17 @@ import type { PeerAddress, Query } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { Reply } from '../message/reply.ts'
 
-/** Numbers of arguments that a directive or property takes. */
+/** The minimum and maximum number of arguments of a directive or property. */
 export interface Arity {
   readonly min: number
   readonly max: number
 }
 
-/** One property inside the block of a directive; the documentation pages are made from this. */
+/** A property in the block of a directive. The reference documentation is generated from these. */
 export interface PropertySpec extends Arity {
   readonly syntax: string
   readonly summary: string
-  /** COMPAT: words behind its arguments are read as the next property, and so refused as an unknown one. */
+  /** COMPAT: extra arguments are parsed as the next property, and so are rejected as an unknown property. */
   readonly readsOn?: boolean
 }
 
@@ -34,7 +37,7 @@ export interface ConfigureInput {
   readonly block: BlockFacts
   /** Reports a problem at a token: `plugin/NAME: FILE:LINE - Error during parsing: TEXT`. */
   fail(text: string, at: DirectiveToken): void
-  /** Reports a problem without a place: `plugin/NAME: TEXT`. */
+  /** Reports a problem without a file position: `plugin/NAME: TEXT`. */
   failPlain(text: string): void
 }
 
@@ -47,61 +50,80 @@ export interface PluginDefinition<C> {
   /** Arguments as documentation shows them: `[ZONES...]`. */
   readonly syntax: string
   readonly args: Arity
-  /** Properties of the block; `undefined` where lines are no properties (hosts, acl, rewrite). */
+  /**
+   * The properties allowed in the block. `undefined` if its lines have another syntax, as in hosts, acl and rewrite.
+   */
   readonly properties: { readonly [name: string]: PropertySpec } | undefined
-  /** Whether the plugin checks its lines itself, with messages of its own. */
+  /** Whether the plugin validates its own lines, with its own error messages. */
   readonly checksItself?: boolean
-  /** COMPAT: whether the problems that `configure` reports are printed without their place. */
+  /** COMPAT: whether the problems that `configure` reports are printed without a file position. */
   readonly hasPlainProblems?: boolean
-  /** What an unknown property is called, `%` for the word; default `unknown property '%'`. */
+  /** The error message for an unknown property, with `%` for its name. The default is `unknown property '%'`. */
   readonly unknownProperty?: string
-  /** The directive has no block at all, not even an empty one. */
+  /** Whether a block after the directive is rejected, even an empty one. */
   readonly takesNoBlock?: boolean
-  /** Used twice in a block it is refused. */
+  /** Whether the directive may appear only once in a server block. */
   readonly isOnce?: boolean
   configure(input: ConfigureInput): C
-  /** Present if the plugin will call `Ports.watchObjects` with this configuration, so that a daemon can connect first. */
+  /**
+   * Returns the cluster to connect to if this configuration will call `Ports.watchObjects`, so that a daemon can
+   * connect first.
+   */
   connection?(config: C): Pick<ClusterAccess, 'kubeconfig'> | undefined
   create(config: C, ports: Ports, block: BlockFacts): Plugin
 }
 
-/** A running plugin. Everything is optional: some plugins only listen, some only report readiness. */
+/** A running plugin. All members are optional, because some plugins only configure a listener or report readiness. */
 export interface Plugin {
   handle?(query: Query, context: Context): Eventually<Outcome>
-  /** Why a server must not start with this plugin; read once after `create`. */
+  /** An error that prevents the server from starting. It is read once, after `create`. */
   readonly startError?: string | undefined
-  /** Whether the plugin is ready, for the `ready` endpoint. Without this it always is. */
+  /** Reports readiness to the `ready` endpoint. A plugin without this method is always ready. */
   isReady?(): boolean
-  /** The search path of a client for `autopath @NAME`; empty when the client is unknown. */
+  /** Returns the client's search path for `autopath @NAME`, or an empty list for an unknown client. */
   searchPath?(query: Query): readonly Name[]
-  /** Records of a zone for a transfer, SOA first and not repeated; `undefined` when the zone is not served here. */
+  /**
+   * Returns a zone's records for a transfer, with the SOA only at the start. Returns `undefined` if the plugin does not
+   * serve the zone.
+   */
   transfer?(zone: Name): readonly DnsRecord[] | undefined
-  /** COMPAT: whether an incremental transfer to somebody with a later serial has nothing to send. */
+  /** COMPAT: whether an IXFR client whose serial is newer than the zone's counts as up to date. */
   readonly takesLaterSerials?: boolean
-  /** Labels for logs and rewrites, computed when read. */
+  /** Adds metadata labels for plugins such as `log` and `rewrite`. Their values are computed on demand. */
   metadata?(query: Query, labels: MetadataLabels): void
-  /** Whether the block of this plugin is meant for the query (the `view` plugin). */
+  /** Reports whether this plugin's server block should handle the query. The `view` plugin implements it. */
   admits?(query: Query, labels: MetadataLabels): boolean
-  /** Called once after all plugins of the block were made, with all of them in their order. */
+  /** Called once after all plugins of the block have been created, with those plugins in chain order. */
   join?(plugins: readonly { readonly name: string; readonly plugin: Plugin }[]): void
   /**
-   * Whether every answer of later plugins passes unchanged but for its order, so that ready answers may go around this
-   * plugin. As a function: whether it is so for those of the kubernetes plugin in one of its zones.
+   * Whether the plugin leaves the answers of later plugins unchanged apart from their order, so that pre-encoded
+   * responses may bypass it. A function decides this for each zone of the kubernetes plugin.
    */
   readonly isTransparent?: boolean | ((zone: Name) => boolean)
   /** Whether `handle` always calls `context.next` and returns its outcome, possibly edited. */
   readonly isWrapper?: boolean
-  /** Whether it handles `Reply.encoded` from `context.next`. Such a plugin must not change the question. */
+  /**
+   * Whether the plugin accepts records in wire format (`Reply.encoded`) from `context.next`. Such a plugin must not
+   * change the question.
+   */
   readonly acceptsEncoded?: boolean
-  /** For a plugin that is not transparent: whether it passes this name and type on untouched, for every client. */
+  /**
+   * For a plugin that is not transparent: reports whether queries with this name and type pass through unchanged for
+   * every client.
+   */
   ignores?(query: Query): boolean
-  /** Whether A and AAAA queries for all names at or below a folded name are handled the same way. Absent means no. */
+  /**
+   * Reports whether A and AAAA queries are handled alike for all names at or below the lower-case `suffix`. The default
+   * is false.
+   */
   treatsAlike?(suffix: Name): boolean
   /** Registers a listener to call whenever `ignores` or `treatsAlike` may give other results than before. */
   onChange?(listener: () => void): void
-  /** For a plugin that does nothing but lower the UDP size that clients advertise: that size. */
+  /** The limit, for a plugin whose only effect is to cap the UDP size that clients advertise. */
   readonly maxUdpBytes?: number
-  /** For a plugin that only logs: what to call each time this reply is repeated without running the chain. */
+  /**
+   * For a plugin that only logs: returns the function to call each time this reply is resent without running the chain.
+   */
   loggerFor?(query: Query, reply: Reply): QueryLogger | undefined
   /** Present if its answers depend on objects from `Ports.watchObjects`. */
   readonly inputs?: ClusterInputs
@@ -117,25 +139,28 @@ export interface ClusterInputs {
 
 /** Receives the objects of a watch. */
 export interface ObjectSink {
-  /** The key is `namespace/name`, or the name alone. No object means that it is gone. */
+  /**
+   * Adds or updates an object, or deletes it if `object` is `undefined`. The key is `namespace/name`, or just the name
+   * if the kind is cluster-scoped.
+   */
   apply(key: string, object: KubeObject | undefined): void
-  /** The first list is complete. */
+  /** Signals that the initial list is complete. */
   markSynced(): void
-  /** The first list has failed, and is being retried. */
+  /** Signals that the initial list failed and is being retried. */
   markFailed?(): void
 }
 
 /** Logs a query that was answered with a pre-encoded response. */
 export type QueryLogger = (query: Query) => void
 
-/** The plugins that a pre-encoded response skips, taken together. */
+/** The combined behaviour of the plugins that a pre-encoded response bypasses. */
 export type SkippedPlugins = Required<Pick<Plugin, 'ignores' | 'treatsAlike' | 'loggerFor'>> &
   Pick<Plugin, 'onChange' | 'maxUdpBytes'>
 
-/** Metadata of one query: label → value, made on demand. */
+/** The metadata of one query. Each label maps to a function that computes its value. */
 export type MetadataLabels = Map<string, () => string>
 
-/** What surrounds one call of a plugin. */
+/** The second argument of `Plugin.handle`: access to the rest of the chain, and the state of the current query. */
 export interface Context {
   /** Calls the later plugins and returns their result, which is never `next`. */
   next(query: Query): Eventually<Outcome>
@@ -143,15 +168,16 @@ export interface Context {
   readonly hasNext: boolean
   /** Whether the caller, and every plugin that will see the reply, handles `Reply.encoded`. */
   readonly acceptsEncoded?: boolean
-  /** Whether somebody follows the query's steps, as `dns explain` does. No step may be left out then. */
+  /** Whether the query is being traced, as by `dns explain`. Plugins must then take no shortcuts. */
   readonly isObserved?: boolean
   /** Resolves a query through the whole server, starting with the choice of the block; `undefined` if it is dropped. */
   lookup(query: Query): Eventually<Reply | undefined>
   readonly server: ServerFacts
   readonly metadata: MetadataLabels
   /**
-   * Names the plugin that made the outcome; the chain fills it. The cache says whether the reply may be repeated,
-   * `rewrite` what it made of the question, and of which failure it made the reply.
+   * Records how the reply was produced. The chain sets `plugin` to the plugin that answered. The cache sets `repeat` if
+   * the reply may be resent. `rewrite` sets `rewritten` to the modified query, and `error` if it turned a failure into
+   * a reply.
    */
   readonly answeredBy: {
     plugin: string
@@ -159,7 +185,10 @@ export interface Context {
     condition?: RepeatCondition
     rewritten?: Query
     error?: string
-    /** Alias targets that were read for the reply, also those that do not exist and so do not appear in it. */
+    /**
+     * The CNAME targets that were looked up for the reply, including those that do not exist and so do not appear in
+     * it.
+     */
     aliases?: readonly Name[]
     /** Whether the cache decides how long the reply is used. */
     isCacheable?: boolean
@@ -170,17 +199,17 @@ export interface Context {
 
 /** Restricts a `Repeat` whose response depends on the client, as one from `autopath` does. */
 export interface RepeatCondition {
-  /** Whether this client would get the same response now. */
+  /** Reports whether this client would still get the same response. */
   holdsFor(client: PeerAddress): boolean
-  /** Counts a response that was repeated. */
+  /** Updates the metrics for one resent response. */
   count(): void
 }
 
 /** Permission to send a cached response again without calling any plugin. */
 export interface Repeat {
   /**
-   * The TTL of all records now, in seconds; counts as a hit. `undefined` when the plugins must be asked again, this time and
-   * from now on.
+   * Counts a cache hit and returns the current TTL of the records, in seconds. Once it returns `undefined`, the
+   * permission has ended for good and the query must go through the plugin chain.
    */
   take(): number | undefined
   /** Calls back, once for each distinct listener, when the cache entry is evicted or replaced. */
@@ -189,30 +218,32 @@ export interface Repeat {
 
 /** The listener, zone and view that handle a query. Metrics use them as labels. */
 export interface ServerFacts {
-  /** `dns://:53` */
+  /** The listener's address, such as `dns://:53`. */
   readonly server: string
   readonly zone: Name
   readonly view: string
-  /** Whether the block has the prometheus plugin; refusals before any block always count. */
+  /**
+   * Whether the block has the prometheus plugin. Queries that are refused before a block is chosen are always counted.
+   */
   readonly isMeasured: boolean
-  /** Set where answers of the kubernetes plugin may be repeated byte by byte. */
+  /** Set if the responses of the kubernetes plugin in this block may be pre-encoded. */
   readonly hot?: {
     readonly index: ZoneIndex
     readonly options: ZoneOptions
     readonly isShuffled: boolean
     /** The clock by which pre-encoded responses expire. */
     readonly nowMs?: () => number
-    /** Zones of the plugin for which it is so. */
+    /** The plugin's zones whose responses may be pre-encoded. */
     readonly zones: readonly Name[]
     readonly skipped?: SkippedPlugins
   }
-  /** In a block with `autopath`: what `hot` would be for the queries that it passes on. */
+  /** In a block with `autopath`, the equivalent of `hot` for the queries that `autopath` passes down the chain. */
   readonly searched?: ServerFacts['hot']
-  /** Set where replies of the cache reach the asker unchanged but for their order. */
+  /** Set if the cache's replies reach the client unchanged apart from the order of records. */
   readonly cached?: {
     readonly isShuffled: boolean
     readonly skipped?: SkippedPlugins
-    /** `autopath` may change them, so only those with a `RepeatCondition` may be repeated. */
+    /** Set if `autopath` may change the replies. Only those with a `RepeatCondition` may then be resent. */
     readonly needsCondition?: boolean
   }
 }
@@ -241,10 +272,10 @@ export interface ExchangeOptions {
   /** Whether the records may stay in wire format, in `Reply.encoded`. */
   readonly acceptsEncoded?: boolean
   readonly timeoutMs: number
-  /** For connecting over TLS, before `timeoutMs` starts. The default is `timeoutMs`. */
+  /** The timeout for the TLS handshake, which runs before `timeoutMs` starts. The default is `timeoutMs`. */
   readonly handshakeTimeoutMs?: number
   readonly expireMs: number
-  /** The age at which a connection is used no more; 0 or absent is never. */
+  /** The maximum age at which a connection is reused. 0 or absent means no limit. */
   readonly maxAgeMs?: number
   readonly maxIdle: number
   readonly tls?: { readonly cert?: string; readonly key?: string; readonly ca?: string }
@@ -263,41 +294,46 @@ export interface MetricsPort {
 
 /** All I/O that plugins use: the clock, timers, files, logs, metrics, upstreams and the API server. */
 export interface Ports {
-  /** Milliseconds since the epoch, from a clock that never steps: TTLs and timeouts are measured with it. */
+  /** Returns milliseconds since the epoch from a monotonic clock, which measures TTLs and timeouts. */
   nowMs(): number
-  /** The system time, for dates. Absent: `nowMs`. */
+  /** Returns the system time, for dates. The default is `nowMs`. */
   wallMs?(): number
-  /** 0 ≤ x < 1 */
+  /** Returns a random number x with 0 ≤ x < 1. */
   random(): number
-  /** The same from a cryptographic generator, for values that a client must not predict. Absent: `random`. */
+  /**
+   * Like `random`, but cryptographically secure, for values that a client must not predict. The default is `random`.
+   */
   secureRandom?(): number
   log(level: 'debug' | 'info' | 'warning' | 'error', message: string): void
   /** Present when the log is structured: writes a query log line with its fields. */
   logQuery?(message: string, fields: { readonly [name: string]: string | number | boolean | null }): void
   readonly metrics: MetricsPort
-  /** Bytes that each `cache` plugin may hold. Absent: only its capacity limits it. */
+  /** The memory limit of each `cache` plugin. If absent, only its configured capacity applies. */
   readonly cacheBytes?: number
-  /** Bytes for queries that wait for an upstream. Absent: only `max_concurrent` limits them. */
+  /** The memory budget for queries that wait for an upstream. If absent, only `max_concurrent` applies. */
   readonly pendingQueries?: ByteBudget
-  /** Addresses of a network interface named in `bind`; `undefined` when there is no such interface. */
+  /** Returns the addresses of a network interface named in `bind`, or `undefined` if it does not exist. */
   interfaceAddresses?(name: string): readonly string[] | undefined
   /** Calls back after a delay; the returned function cancels. */
   schedule(delayMs: number, callback: () => void): () => void
-  /** Text of a file, or `undefined` when it cannot be read. */
+  /** Returns the text of a file, or `undefined` if it cannot be read. */
   readFile(path: string): string | undefined
-  /** Preferred for zone files, which need not be UTF-8. */
+  /** Returns the bytes of a file. It is preferred for zone files, which need not be UTF-8. */
   readBytes?(path: string): Uint8Array | undefined
-  /** Why the read of this path has just failed. Without it, a file that cannot be read counts as absent. */
+  /** Returns why the last read of this path failed. Without this method, an unreadable file is treated as missing. */
   fileError?(path: string): { readonly message: string; readonly isAbsent: boolean } | undefined
-  /** Size and modification time of a file as one text, to notice changes; `undefined` when there is none. */
+  /**
+   * Returns a file's size and modification time as one string, to detect changes, or `undefined` if the file is
+   * missing.
+   */
   fileStamp(path: string): string | undefined
-  /** Paths of the files below a directory, relative to it. */
+  /** Returns the paths of the files below a directory, relative to that directory. */
   listDirectory(path: string): readonly string[]
   /** Feeds the objects of a cluster into an index until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
-   * Used instead of `watchCluster` where present: an index that is fed already, and may be older than the plugin.
-   * `close` ends the calls to this user's listeners.
+   * Replaces `watchCluster` if present. Returns an index that the daemon keeps up to date, and that may predate the
+   * plugin. `close` removes the listeners that this caller registered.
    */
   sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
   /** Feeds objects to the plugin of this name in a server block, until closed. */
@@ -306,19 +342,22 @@ export interface Ports {
     sink: ObjectSink,
     reader: { readonly name: string; readonly block: BlockFacts },
   ): { close(): void }
-  /** Addresses of a host name that was resolved before the plugins were made; empty when it has none. */
+  /** Returns the addresses of a host name that was resolved before the plugins were created. The list may be empty. */
   hostAddresses(host: string): readonly string[]
-  /** The addresses of a name from the system's name servers; empty if it has none or they fail. Absent offline. */
+  /**
+   * Resolves a name with the system's name servers. The result is empty if there are no addresses or the lookup fails.
+   * Absent offline.
+   */
   resolveHost?(name: Name): Promise<readonly string[]>
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /** Frees the socket of an exchange whose result is no longer wanted. */
   abandonExchange?(upstream: Upstream, query: Query): void
   /**
-   * Sends a HINFO query for this name to the server itself, once a second until it is answered or 30 s are over.
-   * The returned function stops it. `probe` names the server block to query and is told before each attempt.
+   * Sends a HINFO query for `name` to this server once a second, until it is answered or 30 s have passed. The returned
+   * function stops the probe. `probe` selects the server block to query, and is notified before each attempt.
    */
   probeLoop(name: Name, answered: () => void, probe?: { readonly block: BlockFacts; onAttempt(): void }): () => void
-  /** Addresses of the server's interfaces without loopback. */
+  /** Returns the addresses of the server's interfaces, except loopback. */
   localAddresses(): readonly string[]
   hostName(): string
   /** Called after each internal lookup, so that it can be counted in metrics. */
@@ -328,25 +367,25 @@ export interface Ports {
     answer: { readonly reply?: Reply; readonly plugin: string },
     durationMs: number,
   ): void
-  /** Ends the process with a message; only `loop` does that. */
+  /** Exits the process with a message. Only the `loop` plugin calls it. */
   fatal(message: string): void
 }
 
 /**
- * Declares a plugin; only gives the configuration its type.
+ * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration.
  *
  * @example
  * ```ts
  * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
  *
  * const mail = definePlugin({
- *   name: 'mail',
- *   create: () => ({
- *     handle({ name, type }) {
- *       if (type !== dns.rrType.MX) return dns.next
- *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
- *     },
- *   }),
+ *  name: 'mail',
+ *  create: () => ({
+ *    handle({ name, type }) {
+ *      if (type !== dns.rrType.MX) return dns.next
+ *      return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
+ *    },
+ *  }),
  * })
  * ```
  */
@@ -354,5 +393,5 @@ export function definePlugin<C>(definition: PluginDefinition<C>): PluginDefiniti
   return definition
 }
 
-/** A definition whose configuration type does not matter to the reader. */
+/** A plugin definition with any configuration type. */
 export type AnyPluginDefinition = PluginDefinition<unknown>

@@ -1,4 +1,5 @@
-// Problems of a Corefile, and their one line as the original prints it on standard error.
+// Creates the problems that the Corefile parser and the plugins report, and prints each as the line that CoreDNS writes
+// to stderr.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { DirectiveToken } from './directive.ts'
@@ -33,14 +34,17 @@ function placedMessage(text: string): string {
   return text.startsWith('Syntax error') ? shown(text) : `Error during parsing: ${shown(text)}`
 }
 
-/** Words of the file may be anything: control characters are escaped, quoted words cut to 80 characters. */
+/** Makes text from the file safe to print: escapes control characters, and truncates quoted values to 80 characters. */
 function shown(text: string): string {
   const escaped = text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
   const visible = escaped.replaceAll(/[\u007f-\u009f]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return visible.replaceAll(/(['"`])([^'"`]{80})[^'"`]+\1/g, '$1$2…$1')
 }
 
-/** COMPAT: plugins that name themselves in a problem, as whoever asks them does too. */
+/**
+ * COMPAT: CoreDNS prints the `plugin/NAME: ` prefix twice for these plugins, because both the plugin and its caller add
+ * it.
+ */
 const saidTwice: ReadonlySet<string> = new Set(['bufsize'])
 
 /**

@@ -1,8 +1,9 @@
-// The tree of a Corefile: blocks of keys and directives, every word with its place.
+// The syntax tree of a Corefile, which parse.ts produces and plugins read: server blocks, directives, and tokens with
+// their positions.
 
 import type { Name } from '../message/name.ts'
 
-/** One word of a Corefile. */
+/** A token of a Corefile, with its position. */
 export interface DirectiveToken {
   readonly text: string
   readonly file: string
@@ -16,7 +17,7 @@ export interface Directive {
   readonly args: readonly DirectiveToken[]
   /** Lines inside the braces; `undefined` without braces. */
   readonly block?: readonly Directive[]
-  /** The last token read, the place of errors that are found behind the line or block. */
+  /** The last token of the directive. Errors that are detected after the line or block are reported at its position. */
   readonly end: DirectiveToken
 }
 
@@ -40,9 +41,9 @@ export type Scheme = 'dns' | 'tls' | 'https' | 'https3' | 'quic' | 'grpc'
 export interface BlockFacts {
   readonly zones: readonly Name[]
   readonly keys: readonly BlockKey[]
-  /** Names of all directives of the block. */
+  /** The names of all directives in the block. */
   readonly directives: readonly string[]
-  /** Directory that relative paths start in; empty is the working directory. */
+  /** The base directory of relative paths. An empty string means the working directory. */
   readonly root: string
   /** The default port of the process (`-dns.port`). */
   readonly defaultPort: number

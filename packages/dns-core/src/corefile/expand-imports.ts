@@ -1,4 +1,5 @@
-// Snippets and imports: takes definitions out of the words of a Corefile and puts their words where they are imported.
+// Expands the `import` directives of a Corefile for parse.ts. Snippet definitions are removed from the token stream,
+// and each `import` is replaced by the tokens of the snippet or files that it names.
 
 import type { Problem } from '@kubewire/kube-model'
 import { corefileProblem } from './corefile-problem.ts'
@@ -6,29 +7,29 @@ import { lexCorefile, type Token } from './lex.ts'
 
 /** Reads the files that `import` directives name. */
 export interface ImportFiles {
-  /** Files that match a path or glob relative to the importing file, in order, with their texts. */
+  /** Returns the files that match a path or glob, in order. The pattern is relative to the importing file. */
   read(pattern: string, importingFile: string): readonly { readonly file: string; readonly text: string }[]
 }
 
-/** Limits of the original (CoreDNS 1.15 coremain, against imports that import each other). */
+/** The limits that CoreDNS 1.15 (coremain) sets to stop import cycles. */
 const maxSnippets = 10_000
 const maxFiles = 100_000
-/** Within those limits, a large snippet could still be repeated until the memory is full. */
+/** Bounds the total number of tokens. Within the limits above, repeating a large snippet could still exhaust memory. */
 const maxWords = 5_000_000
 
 interface Expansion {
   readonly files: ImportFiles
   readonly problems: Problem[]
   readonly snippets: Map<string, readonly Token[]>
-  /** The words of each file. */
+  /** The tokens of each file that has been imported. */
   readonly lexed: Map<string, readonly Token[]>
-  /** The files and snippets that are being expanded. */
+  /** The files and snippets that are being expanded, to detect cycles. */
   readonly within: Set<string>
   snippetCount: number
   fileCount: number
 }
 
-/** The words of a file or a snippet, and how far they are read. */
+/** The tokens of a file or snippet, with the read position and the brace depth at that position. */
 interface Source {
   readonly name: string
   readonly tokens: readonly Token[]
@@ -36,7 +37,7 @@ interface Source {
   depth: number
 }
 
-/** Expands all imports of a file's words; problems are collected and the import is left out. */
+/** Expands all imports in a file's tokens. An invalid import is skipped and added to `problems`. */
 export function expandImports(tokens: readonly Token[], files: ImportFiles, problems: Problem[]): Token[] {
   const expansion: Expansion = {
     files,
@@ -73,7 +74,10 @@ function sourceOf(name: string, tokens: readonly Token[]): Source {
   return { name, tokens, at: 0, depth: 0 }
 }
 
-/** @returns what the next import names; `undefined` at the end of the source */
+/**
+ * Copies tokens to `out` up to the next `import`, and returns its argument. Returns `undefined` at the end of the
+ * source.
+ */
 function copyUntilImport(source: Source, out: Token[], expansion: Expansion): Token | undefined {
   const { tokens } = source
   for (let i = source.at; i < tokens.length; i++) {
@@ -99,6 +103,7 @@ function copyUntilImport(source: Source, out: Token[], expansion: Expansion): To
   return undefined
 }
 
+/** Records the snippet whose `(name)` token is at `at`, and returns the index of its closing brace. */
 function defineSnippet(tokens: readonly Token[], at: number, name: string, expansion: Expansion): number {
   const head = tokens[at]
   let depth = 0

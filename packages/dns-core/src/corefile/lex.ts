@@ -1,13 +1,14 @@
-// Corefile text → words (caddyfile lexer as CoreDNS uses it). Environment variables are put in later, word by word.
+// Splits Corefile text into tokens for parse.ts, as the caddyfile lexer of CoreDNS does. Environment variables are
+// expanded afterwards, in each token.
 
 import type { DirectiveToken } from './directive.ts'
 
-/** A word and whether it is the first of its line. */
+/** A token, and whether it is the first on its line. */
 export interface Token extends DirectiveToken {
   readonly startsLine: boolean
 }
 
-/** Splits a text into words; nothing is refused here, an open quote runs to the end of the text. */
+/** Splits a text into tokens. It never fails: an unclosed quote extends to the end of the text. */
 export function lexCorefile(text: string, file: string): Token[] {
   const tokens: Token[] = []
   let value = ''
@@ -32,7 +33,7 @@ export function lexCorefile(text: string, file: string): Token[] {
       continue
     }
     if (/\s/.test(c)) {
-      // COMPAT: a # inside a word ends the word, and the comment with it, at the next white space (caddyfile lexer).
+      // COMPAT: a # inside a token drops the rest of that token, not the rest of the line (caddyfile lexer).
       if (value !== '') push()
       else if (c === '\n') state = 'space'
       if (c === '\n') line++
@@ -51,7 +52,7 @@ export function lexCorefile(text: string, file: string): Token[] {
   return tokens
 }
 
-/** Puts environment variables in place of `{$NAME}` and `{%NAME%}`; empty references stay as they are. */
+/** Replaces `{$NAME}` and `{%NAME%}` with environment variables. A reference without a name is left unchanged. */
 export function expandEnvironment(text: string, environment: (name: string) => string | undefined): string {
   if (!text.includes('{')) return text
   const expand = (whole: string, name: string): string => (name === '' ? whole : (environment(name) ?? ''))

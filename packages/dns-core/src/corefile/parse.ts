@@ -1,5 +1,5 @@
-// Corefile text → blocks of directives, imports and environment expanded. What directives mean is checked in
-// `server-plans.ts`; here only braces, keys and lines count.
+// Parses Corefile text into server blocks and directives, and expands imports and environment variables. It checks only
+// the syntax. Its caller, server-plans.ts, checks what the directives mean.
 
 import type { Problem } from '@kubewire/kube-model'
 import { corefileProblem } from './corefile-problem.ts'
@@ -19,7 +19,7 @@ export interface CorefileSurroundings {
   readonly files: ImportFiles
 }
 
-/** Surroundings without environment variables or files to import. */
+/** A `CorefileSurroundings` with no environment variables and no files to import. */
 export const noSurroundings: CorefileSurroundings = { environment: () => undefined, files: { read: () => [] } }
 
 /**
@@ -40,7 +40,7 @@ export function parseCorefile(
   return { blocks: blocks.filter((block) => block.keys.length > 0), problems }
 }
 
-/** A position in the words of a file. */
+/** A cursor over the tokens of a Corefile. It stops at the first problem. */
 class TokenReader {
   private at = 0
   private readonly tokens: readonly Token[]
@@ -92,7 +92,10 @@ function readBlock(reader: TokenReader): CorefileBlock {
   return { keys, directives: readLines(reader, 'server block') }
 }
 
-/** A server block at the end of the file may lack its brace behind the one of a directive, as in the original. */
+/**
+ * Reads directives up to the closing brace or the end of the file. As in CoreDNS, the last server block may omit its
+ * closing brace if the file ends with the closing brace of a directive.
+ */
 function readLines(reader: TokenReader, until: 'server block' | 'braces' | 'file', depth = 0): Directive[] {
   const lines: Directive[] = []
   for (;;) {

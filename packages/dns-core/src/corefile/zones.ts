@@ -1,4 +1,5 @@
-// Zone texts of a Corefile: keys of blocks and zone arguments of plugins. Prefixes stand for their reverse zones.
+// Parses the zones in a Corefile: the keys of server blocks and the zone arguments of plugins. A CIDR expands to its
+// reverse zones.
 
 import { type Cidr, contains, ipOf, parseCidr } from '@kubewire/kube-model'
 import { absoluteName, foldName, isValidName, type Name } from '../message/name.ts'
@@ -21,7 +22,7 @@ export function parseZones(text: string): readonly Name[] | undefined {
   return zonesOfHost(parsed.host)
 }
 
-/** The keys of one key text, or what is wrong with it. */
+/** Parses a server block key such as `tls://example.org:853`. A CIDR can yield several keys. */
 export function parseBlockKey(text: string, defaultPort: number): readonly BlockKey[] | { readonly error: string } {
   const { scheme, rest } = stripScheme(text)
   const { host, port } = splitPort(rest)
@@ -32,7 +33,7 @@ export function parseBlockKey(text: string, defaultPort: number): readonly Block
   return zones.map((zone) => ({ scheme, zone, port: chosen }))
 }
 
-/** `10.96.in-addr.arpa.`-style name of an address. */
+/** Returns the reverse-lookup name of an address: `10.96.0.1` gives `1.0.96.10.in-addr.arpa.`. */
 export function reverseNameOf(address: string): Name | undefined {
   if (plainIpv4.test(address)) return `${address.split('.').reverse().join('.')}.in-addr.arpa.`
   const cidr = parseCidr(`${address}/${address.includes(':') ? 128 : 32}`)
@@ -48,7 +49,8 @@ function stripScheme(text: string): { readonly scheme: Scheme; readonly rest: st
 }
 
 function splitPort(text: string): { readonly host: string; readonly port?: number } {
-  // The last colon followed by digits only is the port; an IPv6 prefix ends in `/bits` and so has none.
+  // The port is the digits after the last colon. An IPv6 CIDR ends in `/bits`, so its last group is not mistaken for a
+  // port.
   const match = /^(.*):([0-9]+)$/s.exec(text)
   if (!match) return { host: text }
   return { host: match[1] ?? '', port: Number(match[2]) }
@@ -64,6 +66,10 @@ function zonesOfHost(host: string): readonly Name[] | undefined {
   return isValidName(host) || host === '.' ? [foldName(absoluteName(host))] : undefined
 }
 
+/**
+ * Returns the reverse zones that cover a CIDR. Zones end at octet (IPv4) or nibble (IPv6) boundaries, so a /23 gives
+ * two.
+ */
 function reverseZones(cidr: Cidr): readonly Name[] {
   const step = cidr.family === 4 ? 8 : 4
   const bits = Math.ceil(cidr.bits / step) * step

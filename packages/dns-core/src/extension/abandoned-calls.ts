@@ -1,9 +1,10 @@
-// Bounds the calls of a plugin that have not settled although their queries were answered. Only the plugin can free what
-// they hold, so the one remedy is to stop calling it: first for the name that hangs, then for ever more of its domain.
+// Limits a custom plugin's abandoned calls: calls of `handle` that are still pending after the server gave up on their
+// queries. Only the plugin can free their memory, so guard-handle.ts stops calling it, first for the name that hangs
+// and then for ever larger parent domains.
 
 import { foldName, labelsOf, type Name } from '../message/name.ts'
 
-/** How many of a name's last labels make a group, and the part of the limit that the group may use. */
+/** Calls are counted by the last `labels` labels of the query name. Each such group may use `share` of the limit. */
 const groups = [
   { labels: Number.POSITIVE_INFINITY, share: 1 / 8 },
   { labels: 2, share: 1 / 4 },
@@ -11,33 +12,33 @@ const groups = [
   { labels: 0, share: 1 },
 ]
 
-/** Without a memory limit the budget alone would let a stuck plugin keep over 50,000 calls. */
+/** A fixed cap. Without a memory limit, the budget alone would allow a stuck plugin more than 50,000 calls. */
 const maxCalls = 4096
 
 /** The abandoned calls of one plugin. */
 export class AbandonedCalls {
   private readonly limit: number
   private readonly counts = new Map<string, number>()
-  /** A promise that nothing refers to will never settle, but holds no memory either. */
+  /** Stops counting a call once it is garbage-collected. Its promise will never settle, but no longer uses memory. */
   private readonly collected = new FinalizationRegistry<Name>((name) => this.count(name, -1))
 
   constructor(limit: number) {
     this.limit = Math.min(limit, maxCalls)
   }
 
-  /** Whether the plugin may be called for this name. */
+  /** Reports whether the plugin may still be called for this name. */
   admits(name: Name): boolean {
     if (this.counts.size === 0) return true
     return groupsOf(name).every(({ key, share }) => (this.counts.get(key) ?? 0) < this.limit * share)
   }
 
-  /** `call` must live as long as the plugin's promise. */
+  /** Counts a call as abandoned. `call` must stay reachable for as long as the plugin's promise does. */
   add(call: object, name: Name): void {
     this.count(name, 1)
     this.collected.register(call, name, call)
   }
 
-  /** Does nothing for a call that was not added. */
+  /** Stops counting a call. Does nothing if the call was never added. */
   settle(call: object, name: Name): void {
     if (this.collected.unregister(call)) this.count(name, -1)
   }

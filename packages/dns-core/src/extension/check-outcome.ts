@@ -1,5 +1,5 @@
-// What a plugin returns comes from JavaScript that no compiler checked. It is validated and copied, so that a mistake is
-// an error of that plugin, and neither a malformed message nor a change to somebody else's reply.
+// Validates and copies the result of a custom plugin, for guard-handle.ts. Such a plugin may be untyped JavaScript. Its
+// mistakes must be reported as its own errors, and must not produce a malformed message or modify a shared reply.
 
 import { recordFamily } from '../kube/go-ip.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
@@ -15,9 +15,10 @@ import { encodeReply } from '../wire/writer.ts'
 const knownCodes: readonly unknown[] = Object.values(rcode)
 
 /**
- * A valid copy of a plugin's result. `relayed` are the response codes that it got from later plugins.
+ * Validates a plugin's result and returns a copy. `relayed` lists the response codes that the plugin received from
+ * later plugins, which it may pass on even if they are unknown.
  *
- * @throws Error that says what is wrong
+ * @throws Error if the result is invalid
  */
 export function checkOutcome(outcome: Outcome, relayed: readonly number[]): Outcome {
   const checkCode = (code: number): void =>
@@ -45,7 +46,7 @@ export function checkOutcome(outcome: Outcome, relayed: readonly number[]): Outc
   }
 }
 
-/** A copy that a plugin may modify. */
+/** Returns a deep copy of a reply, which a plugin may modify. */
 export function copyReply(reply: Reply): Reply {
   return mapRecords(reply, (record) => ({ ...record, data: copyData(record.data) }))
 }
@@ -105,7 +106,7 @@ function checkData({ type, data }: DnsRecord): void {
   checkName(data.target)
 }
 
-/** The types that each kind of data is made for. */
+/** The record types that normally use each kind of data. */
 const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } = {
   address: [rrType.A, rrType.AAAA],
   name: [rrType.CNAME, rrType.PTR, rrType.NS, rrType.DNAME],
@@ -117,7 +118,10 @@ const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } =
   opaque: [],
 }
 
-/** Any other pair of type and data must at least decode, as KX does with the data of MX. */
+/**
+ * Checks that an unusual combination of type and data can be encoded and decoded. For example, KX can use the data of
+ * MX.
+ */
 function checkLayout(record: DnsRecord): void {
   if (usualTypes[record.data.kind].includes(record.type)) return
   const bytes = encodeReply(

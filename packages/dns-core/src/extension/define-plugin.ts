@@ -1,5 +1,5 @@
-// Plugins from outside this package. Their contract is a small part of the built-in one, and their mistakes become
-// messages that name them.
+// The public API for custom plugins. `definePlugin` adapts a `PluginSpec` to the larger interface of the built-in
+// plugins, and turns the plugin's exceptions into errors that name it. The built-in `k8s_gateway` uses this API too.
 
 import type { Arity, ConfigureInput, Context, Plugin, PluginDefinition, Ports, PropertySpec } from '../chain/plugin.ts'
 import type { BlockFacts } from '../corefile/directive.ts'
@@ -52,9 +52,10 @@ export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignor
 }
 
 /**
- * Defines a plugin for the `plugins` option of `queryDns` and `serverPlans`, or for an extension file.
+ * Defines a custom plugin. Pass the result in the `plugins` option of `createResolver`, `queryDns` or `serverPlans`, or
+ * use it in an extension file. The plugin runs in each server block that has a directive with its name.
  *
- * @throws Error when the name or `create` is missing
+ * @throws Error if the name is invalid or `create` is missing
  */
 export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefinition<C> {
   if (typeof spec !== 'object' || spec === null)
@@ -103,6 +104,7 @@ function watchesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly Plugi
   return typeof watch === 'function' ? watch(config) : watch
 }
 
+/** Creates the plugin for one server block, with its own timers and watches. An exception becomes its `startError`. */
 function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
   const { name } = spec
   const timers = createOwnTimers(ports, (cause) =>
@@ -138,6 +140,7 @@ function start<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFact
   }
 }
 
+/** Wraps the methods of a handler, so that their exceptions and invalid results are attributed to the plugin. */
 function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
   if (typeof handler?.handle !== 'function')
     throw new Error('expected create to return an object with a handle function')
@@ -146,7 +149,7 @@ function guarded(name: string, handler: PluginHandler, ports: Ports): Plugin {
     throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
   }
   const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
-  /** Only `true` counts, and an exception or a rejection is logged. */
+  /** Wraps a method so that it returns true only for the result `true`. An exception or rejection is logged. */
   const holds =
     <A extends unknown[]>(ask: (...args: A) => unknown) =>
     (...args: A): boolean => {

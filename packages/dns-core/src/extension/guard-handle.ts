@@ -1,5 +1,6 @@
-// Calls a plugin's `handle` so that its faults stay with its own queries: its result is checked, and a query that waits
-// for it has a deadline and counts against the memory budget. A call that outlasts its query counts until it settles.
+// Wraps a custom plugin's `handle` for define-plugin.ts, so that a faulty plugin affects only its own queries. The
+// result is validated, and a waiting query has a deadline and counts against the memory budget. A call that outlives
+// its query is counted as abandoned until it settles.
 
 import type { Context, Ports } from '../chain/plugin.ts'
 import type { Claim, FairHolder } from '../limits/fair-holder.ts'
@@ -12,13 +13,13 @@ import { checkOutcome, copyReply } from './check-outcome.ts'
 
 type Handle = (query: Query, context: Context) => Eventually<Outcome>
 
-/** A stub resolver waits as long (resolv.conf, `timeout`). */
+/** Equals the default timeout of a stub resolver (`timeout` in resolv.conf). */
 const deadlineMs = 5000
-/** How often the deadline is renewed because later plugins are still working. */
+/** The number of times that the deadline may be extended while later plugins are still working. */
 const maxRenewals = 5
 const waitingQueryBytes = 8192
 
-/** `onError` turns an exception into a result, or throws. */
+/** Returns the guarded version of `handle`. `onError` converts an exception into an outcome, or throws. */
 export function guardHandle(
   handle: Handle,
   ports: Ports,
@@ -28,7 +29,7 @@ export function guardHandle(
   const memory = ports.pendingQueries?.holder()
   const abandoned = new AbandonedCalls((ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY) / waitingQueryBytes)
   return (query, context) => {
-    // The plugin may be a protection, so it is skipped only where it says so itself.
+    // The plugin may enforce access control, so a query bypasses it only if its `ignores` allows that.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : refusal(ports)
     const call = new Call(query.name, ports, memory, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayed)
@@ -46,6 +47,7 @@ function refusal({ metrics }: Ports): Outcome {
   return failed(rcode.REFUSED)
 }
 
+/** Returns a context whose `next` and `lookup` give the plugin copies of replies, and record their response codes. */
 function contextFor(call: Call, context: Context): Context {
   const relay: typeof copyReply = (reply) => {
     call.relayed.push(reply.rcode)
@@ -62,9 +64,12 @@ function contextFor(call: Call, context: Context): Context {
   }
 }
 
-/** One call of `handle`. A promise that never settles keeps it alive, so it holds only the query's name once it has ended. */
+/**
+ * One call of `handle`. A promise that never settles keeps this object alive, so it retains only the query's name after
+ * the query has ended.
+ */
 class Call {
-  /** The response codes that later plugins gave. */
+  /** The response codes that later plugins returned. */
   readonly relayed: number[] = []
   private readonly ports: Ports
   private readonly memory: FairHolder | undefined
@@ -92,7 +97,10 @@ class Call {
     return result
   }
 
-  /** Later plugins account for their own waiting, so that a dead upstream is not charged to this plugin. */
+  /**
+   * Releases this call's memory reservation while it waits for later plugins. They reserve their own, so a dead
+   * upstream is not charged to this plugin.
+   */
   delegate<T>(result: Eventually<T>): Eventually<T> {
     if (!(result instanceof Promise)) return result
     this.delegated++

@@ -1,8 +1,11 @@
-// The timers of one running plugin, which end with it.
+// Tracks the timers of one custom plugin, so that define-plugin.ts can cancel them when the plugin is closed.
 
 import type { Ports } from '../chain/plugin.ts'
 
-/** After `close`, no callback runs, and new timers are ignored. `onRejected` gets the failure of an async callback. */
+/**
+ * Wraps `ports.schedule`. After `close`, no callback runs and new timers are ignored. `onRejected` receives the
+ * rejection of an async callback.
+ */
 export function createOwnTimers(
   ports: Pick<Ports, 'schedule'>,
   onRejected: (cause: unknown) => void,

@@ -1,4 +1,5 @@
-// The cluster as one plugin reads it: the objects of the kinds that it declared, and its indexes over them.
+// Implements `ports.cluster` for a custom plugin: a store of the Kubernetes objects that the plugin watches, with the
+// indexes that it defines. define-plugin.ts creates one for each plugin instance.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { ClusterInputs, ObjectSink } from '../chain/plugin.ts'
@@ -8,19 +9,22 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
 export interface PluginCluster {
   get<T extends KubeObject = KubeObject>(kind: string, name: string, namespace?: string): T | undefined
   list<T extends KubeObject = KubeObject>(kind: string): readonly T[]
-  /** Call it in `create`. Returns a function that finds the objects for which `keysOf` returned a key. */
+  /**
+   * Defines an index, and must be called in `create`. The returned function finds the objects for which `keysOf`
+   * returned the given key.
+   */
   index<T extends KubeObject = KubeObject>(
     kind: string,
     keysOf: (object: T) => readonly string[],
   ): (key: string) => readonly T[]
 }
 
-/** A kind was read before its first list had arrived. */
+/** Thrown when a plugin reads a kind before its initial list has arrived. */
 export class NotSyncedError extends Error {}
 
 type StartWatch = (resource: WatchedResource, sink: ObjectSink) => { close(): void }
 
-/** Both sides of a plugin's cluster. */
+/** The `PluginCluster` that a plugin sees, and the methods with which the server controls it. */
 export interface ClusterReader extends ClusterInputs {
   readonly cluster: PluginCluster
   /** Starts the watches. Until then, indexes can be declared but nothing can be read. */
@@ -32,13 +36,13 @@ interface Kind {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
   readonly indexes: Index[]
-  /** With `onlyFor`: the objects that need this kind. */
+  /** For a kind that is watched on demand (`onlyFor`): the keys of the objects that require it. */
   readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
   /** Whether readiness waits for its first list. */
   isAwaited: boolean
-  /** Whether `get` or `list` was ever called, so that any object can matter. */
+  /** Whether the plugin has called `get` or `list`. If so, a change to any object may affect its answers. */
   wasRead: boolean
 }
 
@@ -49,7 +53,10 @@ interface Index {
   wasRead: boolean
 }
 
-/** `onError` gets what an index function throws; that object is then missing from that index. */
+/**
+ * Creates the store for one plugin. `onError` receives the exceptions of index functions, and the object is then
+ * omitted from that index.
+ */
 export function createClusterReader(
   resources: readonly WatchedResource[],
   onError: (where: string, cause: unknown) => void,
@@ -87,7 +94,7 @@ export function createClusterReader(
     if (isNeeded === (kind.watch !== undefined)) return
     kind.watch?.close()
     for (const id of kind.objects.keys()) sinkOf(kind).apply(id, undefined)
-    // One new object must not make a running server unready.
+    // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
     kind.isAwaited = isNeeded && !hasSynced()
     kind.hasSynced = false
     kind.watch = isNeeded ? startWatch?.(kind.resource, sinkOf(kind)) : undefined
@@ -152,7 +159,7 @@ function isNeededBy({ resource }: Kind, object: KubeObject | undefined, report: 
   }
 }
 
-/** Returns whether the object is or was in the index. */
+/** Re-indexes one object, and reports whether it is or was in the index. */
 function updateIndex(
   index: Index,
   id: string,
@@ -176,7 +183,7 @@ function updateIndex(
   return wasThere || keysByObject.has(id)
 }
 
-/** Plugins share the objects, also across reloads. */
+/** Freezes an object recursively, because plugins share the objects, even across reloads. */
 function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value
   for (const member of Object.values(value)) deepFreeze(member)
