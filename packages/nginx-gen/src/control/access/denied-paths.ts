@@ -1,5 +1,8 @@
-// The entry of the routing table that makes paths answer 503 until a reload protects them. lua/kubewire/denied_paths.lua
-// reads it. It has all wanted paths of an affected host, so that a request is denied only if its wanted rule is.
+// Builds the routing table entry that makes a path answer 503 while its new access check waits for a failing reload.
+// sync/access-guard.ts pushes the entry to nginx's shared memory, and lua/kubewire/denied_paths.lua reads it.
+//
+// The entry lists every wanted path of an affected host, not only the denied ones. A request is then denied only if the
+// path that it would match after the reload is denied.
 
 import type { ResolvedMatch } from '@kubewire/kube-model/gateway'
 import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entry.ts'
@@ -11,21 +14,23 @@ import type { Server } from '../../read/model/server.ts'
 import { type AccessChange, isGain } from './path-access.ts'
 import type { MatchChange, RouteAttachment } from './route-changes.ts'
 
-/** Its key. No client can name it, because hosts are lower-cased. */
+/** The key of the entry in the routing table. It cannot collide with a `Host` header, because hosts are lower-cased. */
 export const deniedPathsKey = 'Denied'
 
-/** The paths of one host, with the schemes on which each is denied. */
+/** The paths of one host. `denies` says whether a path is denied on all schemes, only on HTTPS, or not at all. */
 export type DenialIndex = PathIndex<IndexedRoute & { readonly denies: 'all' | 'https' | undefined }>
 
-/** The entry. */
+/** The content of the entry. */
 export interface DeniedPaths {
-  /** By host or alias of Ingresses. */
+  /** The paths of Ingresses, by host or alias. */
   readonly hosts: { readonly [name: string]: DenialIndex }
-  /** By `rulesKey`. */
+  /** The matches of Gateway API routes, by `rulesKey` (socket, listener hostname and route hostname). */
   readonly rules: { readonly [key: string]: DenialIndex }
 }
 
-/** The index of an Ingress host, given the change of each location. */
+/**
+ * Builds the index of an Ingress host. `changes` has one element for each location of the server, in the same order.
+ */
 export function hostDenials({ locations }: Server, changes: readonly (AccessChange | undefined)[]): DenialIndex {
   const paths = locations.map((location, at): IndexedPath => {
     const { match, path } = location.route
@@ -37,7 +42,10 @@ export function hostDenials({ locations }: Server, changes: readonly (AccessChan
   return { ...indexPaths(paths), routes }
 }
 
-/** The index of a listener's hostname: its wanted entry, with a flag in place of each match's targets. */
+/**
+ * Builds the index of one hostname on a Gateway listener: a copy of its wanted routing table entry, in which each match
+ * has a `denies` flag instead of its targets. `gains` lists the matches to deny.
+ */
 export function ruleDenials(
   entry: RulesEntry,
   gains: readonly (MatchChange & Pick<RouteAttachment, 'route'>)[],
@@ -53,7 +61,7 @@ export function ruleDenials(
     const { next, suffix, method, headers, query } = match
     return { next, suffix, method, headers, query, denies: isDenied(match) ? ('all' as const) : undefined }
   })
-  // Each part of a large entry has its own longest prefix.
+  // A large entry is stored in parts, each with its own longest prefix, so compute the length for the whole entry.
   const longest = Object.keys(entry.prefix).reduce((max, path) => Math.max(max, byteLength(path)), 0)
   const { exact, prefix, odd, patterns } = entry
   return { exact, prefix, odd, patterns, longest, routes, isBySegment: true, isCaseSensitive: true }

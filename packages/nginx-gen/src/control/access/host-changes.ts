@@ -1,4 +1,6 @@
-// Compares the access checks of an Ingress host, path by path, with those that nginx applies to it.
+// Compares the access checks (source ranges, authentication, client certificates) that an Ingress should have with
+// those that nginx applies now. The result decides which paths are denied while a reload fails, and whether the last
+// good version of a rejected Ingress is safe to serve.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import { literalStart } from '../../language/values/literal-start.ts'
@@ -21,7 +23,10 @@ import {
   withUnusableChecks,
 } from './read-access.ts'
 
-/** The change of each location of `wanted`, in their order. `running` is the server that takes the host's requests now. */
+/**
+ * Returns how the access checks change for each location of `wanted`, in order; `undefined` means that no check is
+ * pending. `running` is the server that receives the host's requests now.
+ */
 export function hostChanges(
   running: Server | undefined,
   wanted: Server,
@@ -31,6 +36,7 @@ export function hostChanges(
   const findRunning = createLocationFinder(running?.locations ?? [])
   return wanted.locations.map((location) => {
     const old = findRunning(location.route)
+    // A path that nginx already denies is safe until the reload.
     if (old?.denied !== undefined || running?.clientAuth?.kind === 'denied') return undefined
     const has = annotationsOfIngress(location.route.ingress)
     const before = running && old ? locationAccess(old, running, settings.running) : openAccess
@@ -41,7 +47,9 @@ export function hostChanges(
   })
 }
 
-/** Whether a new version of an Ingress has a kind of check that rejects clients which the old version admits. */
+/**
+ * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
+ */
 export function gainsProtection(old: ReadIngress, now: ReadIngress, { settings, options }: ReadContext): boolean {
   const accessOf = ({ features, denied, ingress }: ReadIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
@@ -51,6 +59,9 @@ export function gainsProtection(old: ReadIngress, now: ReadIngress, { settings, 
   return !now.isCanary && isGain(compareAccess(accessOf(old), accessOf(now)))
 }
 
+/**
+ * Returns the access checks of a location. Plain HTTP cannot bypass a client certificate if it is redirected to HTTPS.
+ */
 function locationAccess({ features, route }: Location, server: Server, settings: Settings): PathAccess {
   const access = readAccess(features, route.path, settings, server)
   const mode = redirectMode(featureOf(features, sslRedirect), route.path, settings)
@@ -58,7 +69,10 @@ function locationAccess({ features, route }: Location, server: Server, settings:
   return redirects ? { ...access, exemptsHttp: false } : access
 }
 
-/** Finds the location with the same path, or else the one that takes the shortest URI of a new path. */
+/**
+ * Creates a function that finds the running location for a wanted route: the one with the same path, or else the one
+ * that matches the shortest URI of the new path.
+ */
 function createLocationFinder(locations: readonly Location[]): (route: Route) => Location | undefined {
   const byPath = new Map(locations.map((one) => [`${one.route.match} ${one.route.path}`, one]))
   const byRule = new Map(locations.map((one) => [one.route.rulePath, one]))
@@ -66,7 +80,7 @@ function createLocationFinder(locations: readonly Location[]): (route: Route) =>
     const same = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRule.get(rulePath) : undefined)
     if (same !== undefined) return same
     const uri = match === 'regex' ? literalStart(path) || '/' : path
-    // The longest path comes first.
+    // Locations are sorted longest path first, so the first match is the most specific.
     return locations.find(({ route }) =>
       route.match === 'regex'
         ? compilePattern(`^${route.path}`, true)?.test(uri)

@@ -1,35 +1,42 @@
-// The access checks of one path, and what it means for clients if a change to them is not applied.
+// Describes the access checks of one path, and classifies a change to them. A change that adds protection is urgent:
+// until nginx applies it, the path admits clients that it should reject. host-changes.ts and route-changes.ts call this
+// for each path.
 
 import { deepEqual } from '@kubewire/kube-model'
 
-/** The kinds of check. `snippet` stands for the access directives of an Ingress's snippets. */
+/**
+ * The kinds of access check. `external` is an auth subrequest, `certificate` is a client certificate, and `snippet`
+ * covers access directives such as `deny` in an Ingress's snippets.
+ */
 export const checkKinds = ['allowlist', 'denylist', 'basic', 'external', 'snippet', 'certificate'] as const
 
-/** One of `checkKinds`. */
 export type CheckKind = (typeof checkKinds)[number]
 
-/** What a path requires of its clients. */
+/** The checks that a client must pass to reach a path. */
 export interface PathAccess {
-  /** The configuration of each check that it has. Only compared for equality. */
+  /** The configuration of each check on the path. The values are only compared for equality. */
   readonly checks: { readonly [K in CheckKind]?: unknown }
+  /** Whether passing one check is enough, as with nginx's `satisfy any`. */
   readonly satisfiesAny: boolean
-  /** The allow list has `0.0.0.0/0`, the usual way to switch one off. */
+  /** Whether the allow list contains `0.0.0.0/0`, which is the usual way to disable it. */
   readonly allowsAll: boolean
-  /** Plain HTTP is served without a client certificate. */
+  /** Whether plain HTTP is served without a client certificate. */
   readonly exemptsHttp: boolean
 }
 
-/** A path without checks. */
+/** The access of a path that has no checks. */
 export const openAccess: PathAccess = { checks: {}, satisfiesAny: false, allowsAll: false, exemptsHttp: false }
 
 /**
+ * How the checks of a path have changed.
+ *
  * - `gained`: a new kind of check rejects clients that are admitted now.
- * - `gained-on-https`: the same, but only over HTTPS.
- * - `edited`: any other change that leaves the path with a check.
+ * - `gained-on-https`: the same, but only for HTTPS requests.
+ * - `edited`: any other change after which the path still has a check.
  */
 export type AccessChange = 'gained' | 'gained-on-https' | 'edited'
 
-/** `undefined` if the checks are the same, or none is left. */
+/** Classifies a change. Returns `undefined` if the checks are unchanged, or if the path has no check afterwards. */
 export function compareAccess(before: PathAccess, after: PathAccess): AccessChange | undefined {
   const kinds = kindsOf(after)
   if (kinds.length === 0) return undefined
@@ -45,7 +52,7 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
   return 'edited'
 }
 
-/** Whether the path must not be served until the change is applied. */
+/** Reports whether a change adds protection, so that the path must not be served until nginx applies it. */
 export function isGain(change: AccessChange | undefined): boolean {
   return change === 'gained' || change === 'gained-on-https'
 }
@@ -58,13 +65,17 @@ function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
   return Array.from({ length: 2 ** items.length }, (_, bits) => items.filter((_, at) => bits & (1 << at)))
 }
 
-/** nginx's access phase, for a client that passes these checks. Certificates are verified before it. */
+/**
+ * Reports whether nginx's access phase admits a client that passes exactly the checks in `passed`. Client certificates
+ * are ignored here, because nginx verifies them before that phase.
+ */
 function admits(access: PathAccess, passed: readonly CheckKind[]): boolean {
   const kinds = kindsOf(access).filter((kind) => kind !== 'certificate')
   const passes = (kind: CheckKind): boolean => passed.includes(kind) || (kind === 'allowlist' && access.allowsAll)
   const ranges = kinds.filter((kind) => kind === 'allowlist' || kind === 'denylist')
   const others = kinds.filter((kind) => kind !== 'allowlist' && kind !== 'denylist')
   if (!access.satisfiesAny || others.length === 0) return kinds.every(passes)
-  // A deny list alone admits nobody: an unlisted client still has to authenticate.
+  // With `satisfy any`, being absent from a deny list is not enough: the client must be on the allow list or
+  // authenticate.
   return (ranges.includes('allowlist') && ranges.every(passes)) || others.some(passes)
 }

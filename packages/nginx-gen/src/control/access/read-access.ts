@@ -1,4 +1,6 @@
-// Reads the access checks of an Ingress path or a route target, and separates the object's own from those of the ConfigMap.
+// Reads the access checks of an Ingress path or a route target from its parsed annotations, and separates the checks
+// that the object sets from those that it inherits from the main ConfigMap. host-changes.ts and route-changes.ts
+// compare the results.
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -12,16 +14,16 @@ import type { FeatureValues } from '../../read/model/location.ts'
 import type { ClientAuth } from '../../read/model/server.ts'
 import type { CheckKind, PathAccess } from './path-access.ts'
 
-/** The ConfigMap that nginx runs with, and the one that it should. */
+/** The settings of the main ConfigMap that nginx is running with, and those that it should run with. */
 export interface SettingsPair {
   readonly running: Settings
   readonly wanted: Settings
 }
 
-/** Whether an object sets one of these annotations itself. */
+/** Reports whether an object sets at least one of these annotations. The names have no prefix, as in `auth-url`. */
 export type HasAnnotation = (...names: readonly string[]) => boolean
 
-/** The annotations that add each check, and the ConfigMap key that applies without them. */
+/** For each kind of check: the annotations that add it, and the ConfigMap key that applies if none of them is set. */
 const sources: readonly (readonly [CheckKind, readonly string[], (keyof Settings)?])[] = [
   ['allowlist', ['allowlist-source-range', 'whitelist-source-range'], 'whitelist-source-range'],
   ['denylist', ['denylist-source-range'], 'denylist-source-range'],
@@ -29,7 +31,7 @@ const sources: readonly (readonly [CheckKind, readonly string[], (keyof Settings
   ['basic', ['auth-type']],
 ]
 
-/** The checks of a path with these annotation values. */
+/** Returns the access checks of a path. `features` holds the parsed values of its annotations. */
 export function readAccess(
   features: FeatureValues,
   path: string,
@@ -53,21 +55,26 @@ export function readAccess(
   return { checks, satisfiesAny, allowsAll: allowed.includes('0.0.0.0/0'), exemptsHttp: !checksSubject }
 }
 
-/** Tests the annotations of an Ingress. */
+/** Creates a `HasAnnotation` test for an Ingress. */
 export function annotationsOf({ metadata }: Ingress, prefix: string): HasAnnotation {
   return (...names) => names.some((name) => metadata?.annotations?.[`${prefix}/${name}`] !== undefined)
 }
 
-/** A path that denies every request has no usable values, so its annotations tell which checks it is meant to have. */
+/**
+ * Adds a placeholder for each check that the annotations request. This is for a path that denies every request because
+ * an annotation is invalid: it has no parsed values, so only the annotation names show which checks were intended.
+ */
 export function withUnusableChecks(access: PathAccess, has: HasAnnotation): PathAccess {
   const named = sources.filter(([, names]) => has(...names)).map(([kind]) => [kind, 'unusable'])
   return { ...access, checks: { ...access.checks, ...Object.fromEntries(named) }, satisfiesAny: false }
 }
 
 /**
- * `after`, with the checks that it inherits from the ConfigMap as they are in `before`.
+ * Returns `after` with each check that it inherits from the ConfigMap reset to its value in `before`, so that only the
+ * object's own changes are compared.
  *
- * @param isSameObject - an object that has served the path may have switched on a check of the running ConfigMap
+ * @param isSameObject - whether the same object served the path before. If so, an inherited check that appears while
+ * the ConfigMap is unchanged was enabled by that object, and is kept.
  */
 export function withoutInheritedChanges(
   before: PathAccess,

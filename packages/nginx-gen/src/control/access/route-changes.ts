@@ -1,4 +1,5 @@
-// Compares the access checks of an HTTPRoute or GRPCRoute, match by match, with those that nginx applies to it.
+// Compares the access checks that each match of an HTTPRoute or GRPCRoute should have with those that nginx applies
+// now. sync/pending-access.ts uses the result to decide which matches to deny while a reload fails.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -14,23 +15,27 @@ import {
 import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
 import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
 
-/** A route on one listener and hostname. */
+/** A route as it is attached to one Gateway listener for one hostname. */
 export interface RouteAttachment extends Pick<GatewayPort, 'policy' | 'clientValidation'> {
   readonly route: ResolvedRoute
+  /** The parsed values of the route's ExtensionRef filters. */
   readonly features: GatewayModel['features']
   readonly socket: string
-  /** The `rulesKey` of its entry in the routing table. */
+  /** The key of the routing table entry that contains the route (see `rulesKey`). */
   readonly entryKey: string
 }
 
-/** A match whose checks differ from the running ones. */
+/** A match whose access checks differ from those that nginx applies. */
 export interface MatchChange {
   readonly rule: ResolvedRule
   readonly match: ResolvedMatch
   readonly change: AccessChange
 }
 
-/** The changed matches of `wanted`. A match that the running route does not cover counts as open. */
+/**
+ * Returns the matches of `wanted` whose checks have changed. A match that the running route does not cover is treated
+ * as having had no checks.
+ */
 export function routeChanges(
   running: RouteAttachment | undefined,
   wanted: RouteAttachment,
@@ -60,7 +65,9 @@ interface RuleMatch {
   readonly match: ResolvedMatch
 }
 
-/** The rule with the same match, or else with the longest prefix that takes all its requests. */
+/**
+ * Finds the rule that has the same match, or else the one with the longest path that covers all requests of `wanted`.
+ */
 function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | undefined {
   const all = rules.flatMap((rule) => rule.matches.map((match) => ({ rule, match })))
   const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean =>
@@ -85,7 +92,7 @@ function targetAccess(
   const served = serveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
   const { externalAuth: filter, extensions } = target.filters
-  // A filter that cannot be read may be a protection.
+  // An ExtensionRef filter that cannot be read may have been an access check, so count it as one.
   const isUnusable = served.target.failure !== undefined && extensions.length > 0
   const external = filter && { ...filter, backend: gatewayBackendName(filter.backend) }
   const checks = {
@@ -96,7 +103,10 @@ function targetAccess(
   return { ...access, checks, exemptsHttp: false }
 }
 
-/** Those of the target's ExtensionRef filters and of its Gateway. An ExternalAuth filter counts as `auth-url`. */
+/**
+ * Creates a `HasAnnotation` test over the target's ExtensionRef filters and its Gateway's policy. An ExternalAuth
+ * filter counts as `auth-url`.
+ */
 function annotationsOfTarget({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
   const { extensions, externalAuth: filter } = target.filters
   const given = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]

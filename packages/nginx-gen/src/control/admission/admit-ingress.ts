@@ -1,5 +1,7 @@
-// Whether an Ingress may be written, as the admission webhook answers it. Checks in the original's order, first refusal
-// wins. Nothing is run: nginx never sees what nobody has accepted yet (CVE-2025-1974).
+// Decides whether the admission webhook accepts an Ingress. The checks run in the same order as in ingress-nginx, and
+// the first failure is the answer. nginx is never run here, so it never sees configuration that has not been admitted
+// (CVE-2025-1974).
+//
 // Source: ingress-nginx 1.15 internal/ingress/controller/controller.go, CheckIngress; reference: admission webhook.
 
 import {
@@ -30,21 +32,22 @@ import { catchAllHost } from '../../read/model/server.ts'
 import { inspect, ownClass, selectIngresses, watchedNamespace } from '../../read/translate/select.ts'
 import { expressionWarnings } from './expression-warnings.ts'
 
-/** The answer to one object. */
+/** The admission webhook's decision on one object. */
 export interface Admission {
   readonly isAllowed: boolean
-  /** Why not; empty when it is allowed. */
+  /** Why the object is rejected; empty if it is allowed. */
   readonly message: string
-  /** What the user should know although it is allowed. */
+  /** Warnings to show to the user although the object is allowed. */
   readonly warnings: readonly string[]
-  /** Size of the configuration that was checked; 0 where a check before it decided. */
+  /** The size of the nginx configuration that was checked; 0 if the decision was made before rendering it. */
   readonly configBytes: number
 }
 
 /**
- * Answers whether `ingress` may be created or replace the one of its name.
+ * Decides whether `ingress` may be created, or may replace the Ingress of the same name. An Ingress of another class is
+ * always allowed.
  *
- * @param snapshot - the cluster as it is, with or without an earlier version of the object
+ * @param snapshot - the current cluster, with or without an earlier version of the Ingress
  */
 export function admitIngress(
   snapshot: ClusterSnapshot,
@@ -56,7 +59,12 @@ export function admitIngress(
   )
 }
 
-/** The same for a snapshot of only the Ingresses that share its hosts. `whyForeign` judges its names with `--host-ownership`. */
+/**
+ * Like `admitIngress`, but the snapshot need only contain the Ingresses that share a host with this one.
+ *
+ * @param whyForeign - called with `--host-ownership`; returns why the Ingress may not use its host names, or
+ * `undefined` if it may
+ */
 export function admitAmong(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
@@ -76,7 +84,7 @@ export function admitAmong(
   }
   const foreign = options.hostOwnership ? whyForeign(ingressClaimant(ingress, options.annotationsPrefix)) : undefined
   if (foreign !== undefined) return refused(foreign)
-  // COMPAT: checked as the youngest, whatever its age (CheckIngress adds it at the end).
+  // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
   const candidate = withIngress(snapshot, {
     ...ingress,
     metadata: { ...ingress.metadata, creationTimestamp: youngest },
@@ -88,7 +96,8 @@ export function admitAmong(
   } = translateCluster(candidate, { ...options, hostOwnership: false })
   const own = problems.filter(({ object }) => isRefTo(object, ingress))
   const fault = own.find((problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE')
-  // COMPAT: what only denies, a list that does not parse for one, is let in: its locations answer 503 (Extract).
+  // COMPAT: an error that only denies requests, such as an allow list that does not parse, is admitted. Its locations
+  // answer 503 (see Extract in ingress-nginx).
   const isSetAside = setAside.some((object) => isRefTo(object, ingress))
   if (isSetAside && fault !== undefined) return refused(messageOf(fault))
   const overlap = findOverlap(model, candidate, ingress, options)
@@ -119,7 +128,7 @@ interface Checked {
 
 const standardPrefix = 'nginx.ingress.kubernetes.io'
 
-// What can be said about the object alone, in order.
+// The checks that need no other Ingress, in order. Each returns a rejection message, or `undefined` if it passes.
 const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
   ({ ingress, options }) =>
     options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
@@ -145,7 +154,7 @@ const ownChecks: readonly ((checked: Checked) => string | undefined)[] = [
   },
 ]
 
-/** What `strict-validate-path-type` has against an Ingress. */
+/** Returns the error for the first Exact or Prefix path that `strict-validate-path-type` forbids, if there is one. */
 export function wrongPath(ingress: Ingress): string | undefined {
   for (const rule of ingress.spec?.rules ?? []) {
     for (const { path = '/', pathType } of rule.http?.paths ?? []) {
@@ -159,9 +168,11 @@ export function wrongPath(ingress: Ingress): string | undefined {
 }
 
 /**
- * A host and path of this Ingress that another one serves. Asked of the finished locations, so a Prefix path has one with
- * a closing slash and one without, and gives the latter to an Exact rule. COMPAT: whoever writes `canary: "false"` is let
- * through (controller.go checkOverlap).
+ * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. The check uses the
+ * translated locations, where a Prefix path has one location with a trailing slash and one without, and an Exact rule
+ * takes over the latter.
+ *
+ * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
  */
 function findOverlap(
   model: Model,
@@ -185,6 +196,7 @@ function findOverlap(
   return undefined
 }
 
+/** The Ingresses that use each host and path. The keys come from `placeOf`. */
 type Owners = ReadonlyMap<string, readonly ObjectRef[]>
 
 function ownersIn(model: Model): Owners {
@@ -192,7 +204,8 @@ function ownersIn(model: Model): Owners {
   for (const { host, locations } of model.servers) {
     for (const { route, isDefaultBackend } of locations) {
       if (isDefaultBackend || route.ingress === undefined) continue
-      // The block without the slash stands for both: somebody else's rule may have taken the place of the other.
+      // Register both forms from the location without the slash, because another Ingress's rule may have replaced the
+      // one with it.
       const isSplit = route.match === 'exact' && route.pathType === 'Prefix' && route.path !== '/'
       for (const path of isSplit ? [route.path, `${route.path}/`] : [route.path]) {
         const place = placeOf(host, path)
@@ -203,7 +216,10 @@ function ownersIn(model: Model): Owners {
   return owners
 }
 
-/** A second canary of a path is none: only the first is ever used. */
+/**
+ * Lists the other canary Ingresses by host and path. A second canary for a path is an overlap, because only the first
+ * is ever used.
+ */
 function canariesAt(candidate: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
   const owners = new Map<string, ObjectRef[]>()
   for (const other of selectIngresses(candidate, options).value) {

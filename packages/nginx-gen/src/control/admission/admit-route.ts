@@ -1,5 +1,5 @@
-// Whether an HTTPRoute or GRPCRoute may be written. Only its size and the owners of its hostnames can deny it:
-// every other fault is for its status.
+// Decides whether the admission webhook accepts an HTTPRoute or GRPCRoute. A route is rejected only if it is too large
+// or uses a hostname that it may not use. Every other error is reported in the route's status.
 
 import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
@@ -8,7 +8,12 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import type { Admission } from './admit-ingress.ts'
 
-/** Answers whether `route`, which has its `kind`, may be created or replace the one of its name. `whyForeign` judges its names. */
+/**
+ * Decides whether `route` may be created, or may replace the route of the same name. `route.kind` must be set.
+ *
+ * @param whyForeign - called with `--host-ownership`; returns why the route may not use its hostnames, or `undefined`
+ * if it may
+ */
 export function admitRoute(
   snapshot: GatewaySnapshot,
   route: GatewayRoute,

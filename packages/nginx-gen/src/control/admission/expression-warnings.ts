@@ -1,5 +1,8 @@
-// What surprises people about hosts that match by expressions: one Ingress makes them of all paths of a host, and then
-// Exact is no longer exact. Kept for compatibility, told at admission. Source: reference, quirks.
+// Admission warnings about hosts whose paths are regexes. If one Ingress uses `use-regex` or `rewrite-target`, all
+// paths of its host become regexes, and an Exact path no longer matches exactly. This is kept for compatibility with
+// ingress-nginx, so the webhook warns about it.
+//
+// Source: reference, quirks.
 
 import { type Ingress, keyOf, objectKey } from '@kubewire/kube-model'
 import { forcesRegex, rewrite } from '../../read/annotations/rewrite.ts'
@@ -8,7 +11,7 @@ import type { Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 
-/** Sentences about the paths of one Ingress, each once. */
+/** Returns the warnings about the paths of one Ingress, without duplicates. */
 export function expressionWarnings(model: Model, ingress: Ingress): readonly string[] {
   const key = keyOf(ingress)
   const warnings = model.servers.flatMap((server) => (server.usesRegex ? warningsOf(server, key) : []))

@@ -1,5 +1,6 @@
-// Predicts, without running nginx, which snippets `nginx -t` will reject: unknown directives, variables and zones, wrong
-// contexts, and duplicates. Invalid argument values and missing files are not predicted.
+// Predicts, without running nginx, which snippets `nginx -t` will reject: unknown directives, variables and zones,
+// directives in the wrong context, and duplicates. It does not predict invalid argument values or missing files.
+// `generateNginx` uses it, because it cannot run nginx.
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf } from '@kubewire/kube-model'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -21,6 +22,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
 
+/** For each snippet annotation or ConfigMap key, the nginx blocks that enclose its text, outermost first. */
 const contexts: { readonly [key: string]: readonly string[] } = {
   'http-snippet': ['http'],
   'server-snippet': ['http', 'server'],
@@ -33,7 +35,10 @@ const contexts: { readonly [key: string]: readonly string[] } = {
 /** Variables of the generated locations that snippets may read. */
 const generated = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
 
-/** One problem for each snippet that nginx is expected to reject, and each annotation whose variable no snippet defines. */
+/**
+ * Returns a problem for each snippet that nginx is expected to reject, and for each annotation that uses an undefined
+ * nginx variable. The second argument is the result of `translateIngresses` for the same snapshot.
+ */
 export function predictSnippetFaults(
   snapshot: ClusterSnapshot,
   { value: model, accepted }: Translation,
@@ -107,12 +112,13 @@ export function predictSnippetFaults(
   return problems
 }
 
-/** The text as nginx gets it. */
+/** Returns the value of an annotation as it is written to nginx.conf, with references to regex captures rewritten. */
 function annotationText(ingress: Ingress, annotation: string, prefix: string): string | undefined {
   const text = ingress.metadata?.annotations?.[annotation]
   return text && withCaptureVariables(text, captureNames(ingress, prefix))
 }
 
+/** Matches the annotations in whose value nginx expands variables. */
 const expandsInNginx = /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
 
 function variableFault(
@@ -125,13 +131,14 @@ function variableFault(
   return unknown && `no snippet defines the variable ${unknown}`
 }
 
+/** Returns the first error that a snippet has by itself, when it is placed inside the blocks of `context`. */
 function ownFault(
   text: string,
   context: readonly string[],
   served: readonly Ingress[],
   { settings, options }: Model,
 ): string | undefined {
-  // An added module or an included file can define anything.
+  // An added module or an included file can define any directive or variable, so nothing can be predicted.
   if (/\b(?:load_module|include)\s/.test(settings['main-snippet'] + settings['http-snippet'])) return undefined
   const { value, problems } = parseConfig(snippetNode(text).text)
   const tree = context.reduceRight<ConfigTree>(
@@ -163,6 +170,7 @@ function ownFault(
   return undefined
 }
 
+/** Returns a key that is equal for two directives which nginx considers duplicates. */
 function identityOf(node: PlainNode): string {
   return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
 }
@@ -170,7 +178,10 @@ function identityOf(node: PlainNode): string {
 const oncePerBlock =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
-/** What a block holds twice, or cannot hold, among the directives of one snippet. */
+/**
+ * Returns an error for each directive of a snippet (`own`) that is duplicated in `parent`, or is a location that cannot
+ * be nested in it.
+ */
 function conflictsIn(parent: PlainNode, own: ReadonlySet<string>): readonly string[] {
   const seen = new Set<string>()
   return (parent.children ?? []).flatMap((node) => {

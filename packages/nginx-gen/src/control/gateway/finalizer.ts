@@ -1,4 +1,7 @@
-// The finalizer that keeps a GatewayClass while Gateways use it. Source: Gateway API 1.7, GatewayClass.
+// Plans the finalizer that prevents the deletion of a GatewayClass while Gateways use it. ingress-ts writes the result
+// to the API server.
+//
+// Source: Gateway API 1.7, GatewayClass.
 
 import { type GatewayClass, type GatewaySnapshot, gatewayGroup } from '@kubewire/kube-model/gateway'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
@@ -6,9 +9,11 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 const finalizer = `gateway-exists-finalizer.${gatewayGroup}`
 
 /**
- * The classes whose finalizers must change, with the new list.
+ * Returns this controller's GatewayClasses whose finalizer must be added or removed, each with its new list of
+ * finalizers.
  *
- * @param isLeaving - the last replica stops, and nothing would remove the finalizer later
+ * @param isLeaving - whether the last replica is stopping. The finalizer is then removed, because no controller would
+ * remove it later.
  */
 export function planClassFinalizers(
   { gatewayClasses, gateways }: GatewaySnapshot,
@@ -22,7 +27,8 @@ export function planClassFinalizers(
     const { name, finalizers = [], deletionTimestamp } = metadata
     const has = finalizers.includes(finalizer)
     if (spec?.controllerName !== options.gateway?.controllerName || has === used.has(name)) return []
-    // A class that is being deleted takes no new finalizer. A controller that sees one namespace must not undo another's.
+    // A GatewayClass that is being deleted cannot get a new finalizer. A controller that watches one namespace keeps
+    // the finalizer of a live class, because a controller in another namespace may have added it.
     if (has ? options.watchNamespace && !deletionTimestamp && !isLeaving : deletionTimestamp) return []
     const changed = has ? finalizers.filter((one) => one !== finalizer) : [...finalizers, finalizer]
     return { ...gatewayClass, metadata: { ...metadata, finalizers: changed } }

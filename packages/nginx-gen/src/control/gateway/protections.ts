@@ -1,4 +1,5 @@
-// What the annotation families demand of a request, in a form that can be compared between an Ingress and a route.
+// Summarizes the authentication, source ranges and rate limits of a rule, in a form that can be compared between an
+// Ingress and a Gateway API route. The `/gateway` entry point exports it.
 
 import type { RuleTarget } from '@kubewire/kube-model/gateway'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
@@ -17,7 +18,10 @@ const unprotected: Protections = {
   limits: {},
 }
 
-/** The protections of a rule with this path; for a route, with those of its target's filters. */
+/**
+ * Returns the protections of a rule with this path and these parsed annotation values (`features`). For a route, pass
+ * `target` to include its ExternalAuth filter.
+ */
 export function protectionsOf(
   { settings, files }: Model,
   features: FeatureValues,

@@ -1,5 +1,8 @@
-// The objects behind a Gateway's own address: ports of nginx, a Service without selector, and EndpointSlices that point
-// at the controller's Pods. Ports are recorded in the controller's namespace, where a Gateway's owner cannot change them.
+// Plans the objects that give a Gateway its own address: a Service without a selector, and EndpointSlices that point at
+// the controller's Pods. ingress-ts writes them to the API server.
+//
+// Each listener port gets a local port of nginx. These allocations are recorded in a ConfigMap in the controller's
+// namespace, where a Gateway's owner cannot change them.
 
 import {
   type ClusterSnapshot,
@@ -40,12 +43,15 @@ const controllerAnnotation = 'kubewire/gateway-controller'
 const hashAnnotation = 'kubewire/applied-hash'
 const managedBy = { 'endpointslice.kubernetes.io/managed-by': 'ingress-ts.kubewire' } as const
 
-/** The name of a Gateway's Service. A Gateway's own name may be too long, and may have dots. */
+/**
+ * Returns the name of a Gateway's Service. It is shortened and hashed, because a Gateway's name may be too long for a
+ * Service or contain dots.
+ */
 export function gatewayServiceName(gateway: string): string {
   return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
 }
 
-/** Whether the controller created this Service for a Gateway that still exists. */
+/** Reports whether this controller created the Service for a Gateway that still exists. */
 export function isGatewayService(
   { metadata }: Service,
   { controllerName }: GatewayOptions,
@@ -60,7 +66,7 @@ export function isGatewayService(
   )
 }
 
-/** A port of a Gateway's own Service that nginx has opened. */
+/** A port of a Gateway's Service, with the local port of nginx that it forwards to. */
 export interface ExposedPort {
   readonly gateway: ObjectRef
   readonly protocol: string
@@ -69,7 +75,10 @@ export interface ExposedPort {
   readonly parameters?: GatewayParameters
 }
 
-/** The ports of all protocols. One with both HTTPS and TLS listeners leads to the passthrough. */
+/**
+ * Returns the Service ports of all Gateways, for all protocols. A port that has both HTTPS and TLS listeners forwards
+ * to nginx's TLS passthrough port.
+ */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
   const fronts = new Map(passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])))
   const exposed = ports.map((one) => ({
@@ -80,7 +89,10 @@ export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayM
   return [...exposed, ...streams]
 }
 
-/** The leader's writes: the record of ports, and a Service for the ports that nginx has opened. */
+/**
+ * Returns the writes that the leader must make: update the ConfigMap of allocated ports, apply a Service for each
+ * Gateway whose ports nginx has opened, and delete obsolete Services.
+ */
 export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
   const {
     gateway,
@@ -104,7 +116,8 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       (isGatewayService(found, options, snapshot) && !deepEqual(essentials(found), essentials(service)))
     )
   }
-  // An address is hard to get back, so a missing GatewayClass deletes nothing. Garbage collection follows the Gateway.
+  // A load balancer address is hard to get back, so a missing GatewayClass does not delete the Service. When the
+  // Gateway is deleted, garbage collection removes its Service.
   const isObsolete = ({ metadata }: Service): boolean => {
     const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
     const controller =
@@ -127,7 +140,10 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   ]
 }
 
-/** Ports are given out in a circle, so a freed one rests while load balancers may still send to it. */
+/**
+ * Allocates a local port for each listener socket, and returns the ConfigMap write if the record has changed. Ports are
+ * allocated round-robin, so that a freed port is not reused while load balancers may still send traffic to it.
+ */
 function planPorts(
   gateways: readonly ResolvedGateway[],
   services: readonly Service[],
@@ -142,14 +158,15 @@ function planPorts(
     ofNamespace
       .flatMap((one) => [...listenersBySocket(one).keys()])
 
-      // Recorded ports come first and stay, also those that an earlier release allocated beyond the budget.
+      // Recorded ports sort first and are always kept, even if an earlier release allocated them beyond the namespace's
+      // budget.
       .sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
       .filter((socket, at) => at < budgets.gatewayPortsPerNamespace || recorded.has(socket)),
   )
   const wanted = new Set(sockets)
   const taken = new Set<unknown>([
     ...recorded.values(),
-    // A Gateway's owner can edit its Service, so only a port of one of its listeners is reserved.
+    // A Gateway's owner can edit its Service, so reserve a `targetPort` only if it belongs to one of the listeners.
     ...services.flatMap((service) =>
       (service.spec?.ports ?? []).flatMap((port) => (wanted.has(socketOf(service, port)) ? [port.targetPort] : [])),
     ),
@@ -194,7 +211,7 @@ function serviceOf(
 ): Service {
   const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
   const families = new Set(spec?.addresses?.flatMap(({ value }) => (value ? value.includes(':') : [])))
-  // Local keeps the client's address, which source ranges and rate limits need.
+  // The policy `Local` preserves the client's address, which source ranges and rate limits need.
   const {
     externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
     ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined,
@@ -203,7 +220,7 @@ function serviceOf(
   } = parameters
   const chosen = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
-  // Never externalIPs: with those, a Gateway's owner could capture traffic to any address (CVE-2020-8554).
+  // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? spec?.addresses?.find(({ value }) => value)?.value : undefined
   const names = {
     [`${gatewayGroup}/gateway-name`]: name,
@@ -245,6 +262,7 @@ function serviceOf(
   }
 }
 
+/** Returns the fields that are compared to decide whether a Service must be applied again. */
 function essentials({ metadata, spec }: Service): unknown {
   return [
     metadata?.annotations?.[hashAnnotation],
@@ -254,10 +272,11 @@ function essentials({ metadata, spec }: Service): unknown {
 }
 
 /**
- * Copies the endpoints of the controller's own Service to those of the Gateways. Every replica does this, so that a
- * rollout need not wait for a new leader. It depends on the snapshot alone, so they agree.
+ * Returns the writes that copy the endpoints of the controller's own Service into the EndpointSlices of the Gateways'
+ * Services. Every replica makes these writes, so that a rollout need not wait for a new leader. The result depends only
+ * on the snapshot, so the replicas agree.
  *
- * @param controllerService - `namespace/name`
+ * @param controllerService - the `namespace/name` of the controller's own Service
  */
 export function planGatewaySlices(
   snapshot: ClusterSnapshot,
@@ -301,10 +320,11 @@ function sliceOf(
     },
     addressType,
     endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
-    // From the record, not from targetPort: an edited Service must not expose another port of the controller.
+    // Take the port from the ConfigMap, not from `targetPort`, so that an edited Service cannot expose another port of
+    // the controller.
     ports: (spec?.ports ?? []).flatMap((one) => {
       const socket = socketOf(service, one)
-      // The Service names the port of a passthrough only once nginx has opened it.
+      // Use the TLS passthrough port only once the Service targets it, which shows that nginx has opened it.
       const front = recorded.get(passthroughSocket(socket))
       const port = front !== undefined && front === one.targetPort ? front : recorded.get(socket)
       return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }

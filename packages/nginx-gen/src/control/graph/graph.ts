@@ -1,5 +1,22 @@
-// Recomputes only what a change affects. Work is split into cells, such as one for each Ingress or backend. A cell reads
-// inputs and tables, and puts values into tables. The graph records both, so it is the index of what each object affects.
+// The dependency graph behind the ingress pipeline (pipeline/pipeline.ts). Like a spreadsheet, it recomputes only what
+// a change affects.
+//
+// - A *stage* is one step of the computation. Stages run in the order of stage-order.ts.
+// - A *cell* is one run of a stage for one key, such as one Ingress. A stage with a single cell uses the key `''`.
+// - A *table* carries values from one stage to later ones. Recomputing a cell first retracts all that it put into
+//   tables.
+// - An *input* is anything that a cell reads: a Kubernetes object (see inputs.ts), a table key or a whole table.
+//
+// The graph records what each cell reads. When an input changes, its readers are marked dirty, and `run` recomputes
+// them. Cells are not created automatically: a caller, or a table's `onChange`, adds a new key to the stage's `dirty`
+// set.
+//
+// For example, the cell `shop-web-80` of the stage `backends` reads the EndpointSlices of the Service `shop/web`, and
+// puts their addresses into the table `data.backends`. When a Pod becomes ready, only that cell runs again.
+//
+// A table may keep a *journal*, which remembers the last committed value of each changed key. The synchronizer pushes
+// the table's `changes()` to nginx and then calls `commit`, so the journal always holds what nginx has not received
+// yet.
 
 import { type StageName, stageOrder } from './stage-order.ts'
 
@@ -7,36 +24,37 @@ interface Cell {
   readonly stage: Stage
   readonly key: string
   reads: string[]
-  /** Table, key, value, table, key, value, … */
+  /** The values that the cell put into tables, flattened into triples: table, key, value, table, key, value, … */
   puts: unknown[]
 }
 
-/** The cells of one kind. */
+/** One step of the pipeline. `compute` runs once for each dirty key. */
 export interface Stage {
   readonly name: StageName
   readonly compute: (key: string) => void
   readonly cells: Map<string, Cell>
-  /** The keys to compute in the next run. */
+  /** The keys of the cells to compute in the next run. */
   readonly dirty: Set<string>
 }
 
-/** How a table treats changes. */
+/** Controls how a table detects and reports changes. */
 export interface TableOptions<V> {
-  /** Readers are not recomputed for an equal value. Default: identity. */
+  /** Compares two values. If a new value equals the old one, its readers are not recomputed. Default: `Object.is`. */
   readonly isEqual?: (a: V, b: V) => boolean
+  /** Called at the end of a stage for each key that the stage changed. */
   readonly onChange?: (key: string, before: V | undefined, after: V | undefined) => void
-  /** Whether it remembers the values of the last `commit`. */
+  /** Whether the table keeps a journal, so that `changes` and `committed` work. */
   readonly hasJournal?: boolean
 }
 
-/** The cells, and who reads what. */
+/** Holds the stages and tables, and records which cells read each input. */
 export class Graph {
   readonly #stages: Stage[] = []
   readonly #tables: Table<never>[] = []
   readonly #readers = new Map<string, Cell[]>()
   #current: Cell | undefined
 
-  /** Adds a stage at its place in `stageOrder`. */
+  /** Adds a stage. Its position in `stageOrder` decides when it runs. */
   stage(name: StageName, compute: (key: string) => void): Stage {
     const stage = { name, compute, cells: new Map(), dirty: new Set<string>() }
     this.#stages.push(stage)
@@ -50,7 +68,7 @@ export class Graph {
     return table
   }
 
-  /** Records that the running cell, if there is one, depends on an input. */
+  /** Records that the cell being computed depends on an input. Does nothing outside a cell. */
   read(input: string): void {
     const cell = this.#current
     if (cell === undefined || this.#readers.get(input)?.at(-1) === cell) return
@@ -62,18 +80,18 @@ export class Graph {
     return this.#readers.has(input)
   }
 
-  /** Marks the readers of an input for the next run; false if it has none. */
+  /** Marks the cells that read an input as dirty. Returns false if there are none. */
   invalidate(input: string): boolean {
     for (const { stage, key } of this.#readers.get(input) ?? []) stage.dirty.add(key)
     return this.#readers.delete(input)
   }
 
-  /** Marks every cell after the running one. */
+  /** Marks every cell as dirty, except that of the first stage (`settings`), which is the caller. */
   invalidateAll(): void {
     for (const { cells, dirty } of this.#stages.slice(1)) for (const key of cells.keys()) dirty.add(key)
   }
 
-  /** Computes the marked cells. If one throws, it stays marked. */
+  /** Computes the dirty cells, stage by stage. A cell that throws stays dirty. */
   run(): void {
     for (const stage of this.#stages) {
       if (stage.dirty.size === 0) continue
@@ -89,7 +107,7 @@ export class Graph {
     }
   }
 
-  /** For `Table`. */
+  /** Records that the cell being computed put a value into a table. Only `Table` calls this. */
   recordPut(table: unknown, key: string, value: unknown): void {
     this.#current?.puts.push(table, key, value)
   }
@@ -105,22 +123,26 @@ export class Graph {
     this.#current = cell
     stage.compute(key)
     if (cell.reads.length + cell.puts.length === 0) stage.cells.delete(key)
-    // An array that has grown keeps spare room, and there are cells for each of thousands of hosts.
+    // Copy the arrays to drop their spare capacity, which adds up over the cells of thousands of hosts.
     cell.reads = cell.reads.slice()
     cell.puts = cell.puts.slice()
   }
 }
 
-/** Values by key. A value stays until the cell that put it is computed again, and a key may have values of several cells. */
+/**
+ * A multimap that cells write and read. A value stays until the cell that put it is recomputed, and several cells may
+ * put values under one key. Reading from within a cell records a dependency, except with `peek`.
+ */
 export class Table<V> {
-  /** Grows with every change. */
+  /** Incremented whenever a key changes. */
   version = 0
   readonly #graph: Graph
   readonly #name: string
   readonly #options: TableOptions<V>
   readonly #values = new Map<string, V[]>()
-  /** The values before the running stage. */
+  /** For each key that the running stage has written, its values before that stage. */
   readonly #touched = new Map<string, readonly V[]>()
+  /** For each key that differs from its committed value, that committed value. */
   readonly #journal = new Map<string, V | undefined>()
 
   constructor(graph: Graph, name: string, options: TableOptions<V>) {
@@ -135,7 +157,7 @@ export class Table<V> {
     this.#graph.recordPut(this, key, value)
   }
 
-  /** The values of a key, in no particular order. */
+  /** Returns the values of a key, in no particular order. */
   all(key: string): readonly V[] {
     this.#graph.read(`${this.#name} ${key}`)
     return this.#values.get(key) ?? []
@@ -145,12 +167,12 @@ export class Table<V> {
     return this.all(key)[0]
   }
 
-  /** Like `all`, for a cell that `onChange` marks. */
+  /** Like `all`, but records no dependency. A cell may use it if the table's `onChange` marks that cell as dirty. */
   peek(key: string): readonly V[] {
     return this.#values.get(key) ?? []
   }
 
-  /** Each key with one of its values. */
+  /** Returns each key with one of its values. The calling cell then depends on the whole table. */
   entries(): readonly (readonly [string, V])[] {
     this.#graph.read(this.#name)
     return Array.from(this.#values, ([key, [value]]) => [key, value as V])
@@ -160,12 +182,15 @@ export class Table<V> {
     return this.entries().map(([, value]) => value)
   }
 
-  /** The keys whose value differs from that of the last `commit`, with their value now. */
+  /**
+   * Returns the keys that differ from their committed value, each with its current value (`undefined` if it was
+   * removed).
+   */
   changes(): readonly (readonly [string, V | undefined])[] {
     return Array.from(this.#journal.keys(), (key) => [key, this.peek(key)[0]])
   }
 
-  /** The value of a key at its last `commit`. */
+  /** Returns the value that a key had when it was last committed. */
   committed(key: string): V | undefined {
     return this.#journal.has(key) ? this.#journal.get(key) : this.peek(key)[0]
   }
@@ -174,27 +199,29 @@ export class Table<V> {
     for (const key of keys) this.#journal.delete(key)
   }
 
-  /** Makes these the committed values, although the keys may have changed since. */
+  /** Records these values as committed. A key whose current value differs stays in `changes`. */
   commitValues(entries: Iterable<readonly [string, V | undefined]>): void {
     for (const [key, value] of entries)
       if (value === this.peek(key)[0]) this.#journal.delete(key)
       else this.#journal.set(key, value)
   }
 
-  /** Makes these the committed values of the whole table. */
+  /**
+   * Records these values as the committed content of the whole table. Other keys count as committed without a value.
+   */
   commitAll(values: { readonly [key: string]: V }): void {
     const keys = new Set([...this.#values.keys(), ...Object.keys(values)])
     this.#journal.clear()
     this.commitValues(Array.from(keys, (key) => [key, Object.hasOwn(values, key) ? values[key] : undefined]))
   }
 
-  /** For `Graph`. */
+  /** Removes a value that a cell put. Only `Graph` calls this, before it recomputes the cell. */
   retract(key: string, value: V): void {
     this.#touch(key)
     remove(this.#values, key, value)
   }
 
-  /** For `Graph`: tells the readers of the keys that a stage has changed. */
+  /** Marks the readers of the changed keys as dirty, and updates the journal. `Graph` calls this after each stage. */
   flush(): void {
     const { isEqual = Object.is, onChange, hasJournal } = this.#options
     for (const [key, before] of this.#touched) {

@@ -1,4 +1,5 @@
-// The cluster as cells read it: every lookup is recorded in the graph.
+// Gives the pipeline's cells access to the cluster. Every lookup is recorded in the dependency graph (graph.ts), so
+// that a change to an object recomputes the cells that read it.
 
 import {
   compareObjects,
@@ -13,37 +14,49 @@ import type { ResolveName } from '../../generate/shared-memory/backends.ts'
 import type { SlicesOf } from '../../read/translate/endpoints.ts'
 import type { Graph } from './graph.ts'
 
-/** The live state of the cluster. */
+/** The live state of the cluster, which the daemon supplies from its informers. */
 export interface ClusterView {
-  /** Its collections may change in place. After a kind is added, the pipeline must get the change `kinds`. */
+  /**
+   * Returns the current objects. The collections may change in place. When a kind is added, the pipeline must be given
+   * a `Change` of kind `kinds`.
+   */
   snapshot(): GatewaySnapshot
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
-  /** The Secrets that were looked up and have not been read yet. */
+  /** Returns the Secrets that were looked up but have not been fetched from the API server yet. */
   unreadSecrets(): ReadonlySet<ObjectKey>
   readonly resolve: ResolveName
-  /** Whether nginx cannot open a port, such as `TCP 5432`. After another answer, the pipeline must get the change `busyPorts`. */
+  /**
+   * Reports whether nginx cannot open a port, such as `TCP 5432`. When the answer changes, the pipeline must be given a
+   * `Change` of kind `busyPorts`.
+   */
   readonly isPortBusy?: (port: string) => boolean
 }
 
-/** An object that changed. The key of `endpointSlices` is that of their Service, and the key of `names` a DNS name. */
+/**
+ * Identifies something that changed. `key` is usually the object's `namespace/name`. For `endpointSlices` it is that of
+ * their Service, and for `names` it is a DNS name whose addresses changed.
+ */
 export interface Change {
   readonly kind: keyof GatewaySnapshot | 'names' | 'kinds' | 'busyPorts'
   readonly key: string
 }
 
-/** What cells read. */
+/** The lookups that cells use. Each call records a dependency. */
 export interface Inputs {
   readonly snapshot: GatewaySnapshot
   readonly slicesOf: SlicesOf
   readonly resolve: ResolveName
 }
 
-/** The name of an object in the graph. */
+/** Returns the name under which the graph records reads of an object, such as `secrets shop/tls`. */
 export function inputName({ kind, key }: Change): string {
   return `${kind} ${key}`
 }
 
-/** Wraps the kinds that the cluster has now. */
+/**
+ * Wraps the view so that every lookup is recorded in the graph. It covers only the kinds that the view has at the time
+ * of the call.
+ */
 export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   const recorded = (kind: Change['kind'], objects: ObjectCollection<KubeObject>): ObjectCollection<KubeObject> => ({
     get size() {
@@ -75,7 +88,7 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   }
 }
 
-/** The object of a `namespace/name`. */
+/** Looks up an object by its `namespace/name` key. */
 export function objectOf<T extends KubeObject>(objects: ObjectCollection<T> | undefined, key: string): T | undefined {
   const [name = '', namespace] = key.split('/').reverse()
   return objects?.get(name, namespace)

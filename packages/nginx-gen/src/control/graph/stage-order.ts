@@ -1,31 +1,31 @@
-// The stages of the pipeline, in the order in which they run. A cell reads only tables that earlier stages fill.
+// The stages of the ingress pipeline, in the order in which they run. A stage runs once for each of its cells, and
+// reads only tables that earlier stages fill. graph.ts explains stages, cells and tables.
 
-/** The names, each with what one cell stands for. */
+/** The names of the stages. Each comment says what one cell of that stage computes. */
 export const stageOrder = [
-  'settings', // flags, the main ConfigMap, IngressClasses and the extension
-  'gateway-scope', // what routes are resolved against
+  'settings', // the settings, from flags, the main ConfigMap, IngressClasses and the extension
+  'gateway-scope', // the options and indexes that are needed to resolve routes
   'gateway-parents', // all listeners that routes may attach to
-  'routes', // a route
-  'ingresses', // an Ingress: its own version, its last good one, or a denial
-  'ownership', // all claims of host names
-  'block-budget', // a namespace
-  'allowed-ingresses', // an Ingress, without the names that it may not use
-  'regroup', // which Ingresses can affect each other
-  'groups', // a group of those, translated
-  'layout', // what the server blocks mean for other hosts
-  'placement', // a group, put into nginx.conf or the routing table
-  'gateway-ports', // all Gateways
-  'backend-policies', // all BackendTLSPolicies
-  'served-routes', // a route, with its conditions and its rules
-  'grpc-ties', // a GRPCRoute, with the condition about HTTPRoutes that keep its calls
-  'route-entries', // the routes of a listener and hostname
-  'route-parts', // a part of a large entry
+  'routes', // one route, resolved against its parents and backends
+  'ingresses', // one Ingress: whether to use its current version, its last good one, or a denial
+  'ownership', // the owners of all host names
+  'block-budget', // one namespace: which of its Ingresses exceed the limit on server blocks
+  'allowed-ingresses', // one Ingress, without the host names that it may not use
+  'regroup', // the groups of Ingresses that can affect each other
+  'groups', // one group of Ingresses, translated into servers and backends
+  'layout', // how the server blocks affect the hosts in the routing table
+  'placement', // one group, placed in nginx.conf or in the routing table
+  'gateway-ports', // the ports and certificates of all Gateways
+  'backend-policies', // the status of all BackendTLSPolicies
+  'served-routes', // one route, with its status conditions and rendered rules
+  'grpc-ties', // one GRPCRoute: whether an HTTPRoute takes precedence for some of its calls
+  'route-entries', // the routing table entry of one listener and hostname
+  'route-parts', // one part of a large routing table entry
   'stream-routes', // all TLS, TCP and UDP routes
-  'flag-services', // the default backend, and the TCP and UDP services
-  'backends', // a backend with its endpoints
-  'frame', // nginx.conf without its settings classes
-  'stream-nginx', // the configuration and the tables of the nginx for streams
+  'flag-services', // the default backend, and the TCP and UDP services of the ConfigMaps
+  'backends', // one backend with its endpoints
+  'frame', // the base configuration: nginx.conf without the named locations that routes share
+  'stream-nginx', // the configuration and the target files of the TCP/UDP nginx
 ] as const
 
-/** The name of a stage. */
 export type StageName = (typeof stageOrder)[number]
