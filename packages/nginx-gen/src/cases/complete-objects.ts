@@ -1,14 +1,16 @@
-// What an API server would fill in: uids, creation times in list order, versions of the API. Validation is left out:
-// hostile cases hold what a server would refuse.
+// Adds the metadata that an API server would set (uid and creation time) to the objects of a test scenario. Used by
+// run-ingress-case.ts. Objects are not validated, because some scenarios deliberately contain objects that an API
+// server would reject.
 
 import type { KubeObject } from '@kubewire/kube-model'
 
 const firstMs = Date.parse('2026-01-01T00:00:00Z')
 
 /**
- * Completes objects; each call goes on one second after the other.
+ * Returns a function that fills in a missing `uid` and `creationTimestamp`. Each call uses a time one second after the
+ * previous call, so objects count as created in the order in which they are passed.
  *
- * @param begin - how many there were before
+ * @param begin - the number of objects that were completed earlier
  */
 export function createObjectCompleter(begin = 0): (object: KubeObject) => KubeObject {
   let count = begin

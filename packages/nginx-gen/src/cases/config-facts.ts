@@ -1,19 +1,24 @@
-// Facts about a rendered configuration: lines, blocks, directives that must not be there, order of servers, size.
+// Checks a rendered nginx.conf against the `config` assertions of a test scenario: required and forbidden lines, the
+// contents of blocks, the order of servers, and the size. Used by run-ingress-case.ts.
 
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainLine, plainTree } from '../language/syntax/plain.ts'
 import type { ConfigSpec } from './ingress-case.ts'
 
-/** One fact and what is wrong with it (`undefined`: nothing). */
+/**
+ * The result of one assertion. `fact` describes the assertion, and `complaint` says why it failed (`undefined` if it
+ * passed).
+ */
 export interface CheckedFact {
   readonly fact: string
   readonly complaint: string | undefined
 }
 
 /**
- * Checks every fact but `valid`, which needs an nginx.
+ * Checks the text of an nginx.conf against every assertion of `spec` except `valid`, which needs a real nginx.
  *
- * @param isField - the field suite means parts of the text where the other one means whole lines
+ * @param isField - whether the scenario belongs to the `field` test suite, where the top-level `contains` and `absent`
+ * also match substrings. Otherwise they match whole lines, or a `/regex/`.
  */
 export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolean): readonly CheckedFact[] {
   const { value, problems } = parseConfig(text)
@@ -46,7 +51,8 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
 
 type BlockFacts = NonNullable<ConfigSpec['blocks']>[number]
 
-// A line counts for a location also when an outer block has it and the location has none of that name: nginx inherits.
+// Checks the assertions about one server or location block. As nginx inherits directives, `contains` also accepts a
+// line of an enclosing block if no block further in has a directive of that name.
 function checkBlock(tree: readonly PlainNode[], block: BlockFacts): CheckedFact[] {
   const where = `${block.server}${block.location === undefined ? '' : ` location ${block.location}`}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
@@ -80,6 +86,7 @@ function fact(text: string, complaint: string | undefined): CheckedFact {
   return { fact: text, complaint }
 }
 
+/** Reports whether `line` equals `wanted`, or matches it if `wanted` is written as `/regex/` or `/regex/i`. */
 function isLine(wanted: string, line: string): boolean {
   const pattern = /^\/(.*)\/(i?)$/s.exec(wanted)
   return pattern === null ? wanted === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)

@@ -1,15 +1,19 @@
-// `{{cert:NAME}}`, `{{key:NAME}}`, `{{n}}`, `{{repeat:TEXT:COUNT}}`, `{{list:TEXT:COUNT}}` in texts of a case. Other
-// double braces are literal.
+// Expands the placeholders in the strings of a test scenario. Used by run-ingress-case.ts. Any other text in double
+// braces is left unchanged.
+// - `{{cert:NAME}}`, `{{key:NAME}}`: the PEM certificate or key of that name, in base64
+// - `{{n}}`: the number of the current repetition of a request
+// - `{{repeat:TEXT:COUNT}}`: TEXT, repeated COUNT times
+// - `{{list:TEXT:COUNT}}`: COUNT copies of TEXT joined by commas, with `%d` replaced by 1, 2, …
 
-/** What placeholders stand for. */
+/** The values that `fillPlaceholders` substitutes. */
 export interface PlaceholderValues {
-  /** PEM texts by certificate name. */
+  /** PEM key pairs by name, for `{{cert:NAME}}` and `{{key:NAME}}`. */
   readonly certificates: ReadonlyMap<string, { readonly cert: string; readonly key: string }>
-  /** Number of the repetition. */
+  /** The value of `{{n}}`: the number of the current repetition of a request. */
   readonly n?: number
 }
 
-/** A value with the placeholders of all its texts filled in. */
+/** Returns a deep copy of `value` with the placeholders expanded in all strings and object keys. */
 export function fillPlaceholders<T>(value: T, values: PlaceholderValues): T {
   if (typeof value === 'string') return fillText(value, values) as T
   if (Array.isArray(value)) return value.map((item) => fillPlaceholders(item, values)) as T

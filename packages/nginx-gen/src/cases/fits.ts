@@ -1,8 +1,10 @@
-// How a scenario spells what it wants: a text as it stands, or an expression between slashes.
+// Compares actual values with the expected values of a test scenario, which are either literal text or a `/regex/`.
+// Used by the assertions in this directory.
 
 /**
- * Whether a found text is the wanted one. Between slashes stands an expression (a closing `i` ignores letter case),
- * unless all that stands there could be a path: `/img/` is a path, `/^(404|503)$/` an expression.
+ * Reports whether `found` equals `wanted`, or matches it if `wanted` is written as `/regex/` (`/regex/i` ignores case).
+ * Text between slashes that consists only of path characters is literal: `/img/` is a path, and `/^(404|503)$/` is a
+ * regex.
  */
 export function fits(wanted: unknown, found: string | undefined): boolean {
   if (found === undefined) return false
@@ -13,7 +15,7 @@ export function fits(wanted: unknown, found: string | undefined): boolean {
   return new RegExp(inside, pattern[2]).test(found)
 }
 
-/** Whether a text contains the wanted one; between slashes always stands an expression. */
+/** Reports whether `found` contains `wanted`. Unlike in `fits`, text between slashes is always a regex. */
 export function holds(wanted: string, found: string | undefined): boolean {
   if (found === undefined) return false
   const pattern = /^\/(.*)\/(i?)$/s.exec(wanted)

@@ -1,17 +1,20 @@
-// Header assertions of a scenario, checked against a simulated request.
+// Checks the header assertions of a test scenario against the trace of a simulated request. Used by simulate-probe.ts.
 
 import type { Trace } from '../simulate/trace.ts'
 import { fits } from './fits.ts'
 import type { RequestSpec } from './ingress-case.ts'
 
-/** What checking some assertions found. */
+/** Collects the assertions of one request that did not pass. */
 export interface Findings {
   readonly failures: string[]
   /** Assertions that only a running nginx can evaluate. */
   readonly unevaluated: string[]
 }
 
-/** Checks the headers of the response and of the request to the backend. */
+/**
+ * Checks the response headers and the headers sent to the backend, and adds every mismatch to `findings`. A mismatch
+ * counts as unevaluated instead of failed if the simulator cannot know the real value.
+ */
 export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Findings): void {
   const { expect = {} } = spec
   const { outcome, responseHeaders } = trace
@@ -23,7 +26,7 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Findings
   }
   for (const [name, wanted] of expected({ ...expect.headers, ...expect.responseHeaders }, expect.absentHeaders)) {
     const found = name === 'location' && outcome.kind === 'answer' ? outcome.location : responseHeaders[name]
-    // The backend and nginx itself add headers that the configuration does not name.
+    // A missing header is not a failure: the backend and nginx add headers that the configuration does not mention.
     compare(`response header ${name}`, wanted, found, found !== undefined)
   }
   if (outcome.kind !== 'proxy') return
@@ -38,6 +41,7 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Findings
   }
 }
 
+/** Returns pairs of lower-case header name and expected value, with `undefined` for headers that must be absent. */
 function expected(
   present: { readonly [name: string]: string } = {},
   absent: readonly string[] = [],

@@ -1,7 +1,8 @@
-// The format of Ingress scenarios
+// The entry point `@kubewire/nginx-gen/cases`: the format of Ingress test scenarios, and the code that runs them
+// without nginx.
 
 export { createObjectCompleter } from './complete-objects.ts'
-// The judge
+// Assertions and the scenario format
 export { checkConfigFacts } from './config-facts.ts'
 export { fillPlaceholders, type PlaceholderValues } from './fill-placeholders.ts'
 export { fits, holds } from './fits.ts'
@@ -22,6 +23,6 @@ export {
   type StatusSpec,
   type StepSpec,
 } from './ingress-case.ts'
-// Who answers
+// Runners
 export { ingressCaseText, runIngressCase } from './run-ingress-case.ts'
 export { type SimulatedWorld, simulateProbe } from './simulate-probe.ts'

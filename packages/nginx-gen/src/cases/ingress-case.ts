@@ -1,9 +1,10 @@
-// The formats of the ingress suites as types, and the keys they know. Nothing here runs anything.
+// The file format of Ingress test scenarios, as types and as lists of allowed keys. A scenario describes cluster
+// objects, requests and the expected results. run-ingress-case.ts runs it, for example for `kubewire test`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
 
-/** One scenario. */
+/** One scenario file: the controller's flags and ConfigMap, the objects of the cluster, and the results to expect. */
 export interface IngressCase {
   readonly flags?: readonly string[]
   readonly configMap?: { readonly [key: string]: string }
@@ -21,6 +22,7 @@ export interface IngressCase {
   readonly safety?: { readonly outcome?: string; readonly apiServerAccepts?: boolean }
 }
 
+/** A certificate that the test runner generates. Secrets refer to it as `{{cert:NAME}}` and `{{key:NAME}}`. */
 export interface CertificateSpec {
   readonly name: string
   readonly cn?: string
@@ -32,6 +34,7 @@ export interface CertificateSpec {
   readonly client?: boolean
 }
 
+/** A test server that acts as an endpoint. The default role is `echo`. */
 export interface BackendSpec {
   readonly name: string
   readonly address: string
@@ -39,6 +42,7 @@ export interface BackendSpec {
   readonly role?: 'echo' | 'gate' | 'refuse' | 'tcp-echo' | 'udp-echo'
 }
 
+/** A request to send, with its expected result. */
 export interface RequestSpec {
   readonly method?: string
   readonly scheme?: 'http' | 'https'
@@ -62,13 +66,14 @@ export interface RequestSpec {
 
 type Texts = { readonly [name: string]: string }
 
+/** The assertions about one request. `backend`, `upstream` and `seen` describe what the backends receive. */
 export interface ExpectSpec {
   readonly status?: number | readonly number[] | string | null
   readonly notStatus?: readonly number[] | number
   readonly backend?: string
   readonly location?: string
   readonly responseHeaders?: Texts
-  /** The same key in the field suite. */
+  /** The name of `responseHeaders` in the `field` test suite. */
   readonly headers?: Texts
   readonly absentHeaders?: readonly string[]
   readonly upstream?: { readonly path?: string; readonly headers?: Texts; readonly absentHeaders?: readonly string[] }
@@ -87,6 +92,7 @@ export interface ExpectSpec {
   readonly refused?: boolean
 }
 
+/** A request that a test backend must have received. */
 export interface SeenSpec {
   readonly backend: string
   readonly method?: string
@@ -96,6 +102,7 @@ export interface SeenSpec {
   readonly bodyEmpty?: boolean
 }
 
+/** The expected attributes of a cookie that the response sets. */
 export interface CookieSpec {
   readonly name: string
   readonly path?: string
@@ -108,6 +115,7 @@ export interface CookieSpec {
   readonly absent?: readonly string[]
 }
 
+/** A change to the cluster, followed by requests that check its effect. */
 export interface StepSpec {
   readonly apply?: readonly KubeObject[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
@@ -116,6 +124,7 @@ export interface StepSpec {
   readonly requests?: readonly RequestSpec[]
 }
 
+/** Assertions about the generated nginx.conf. */
 export interface ConfigSpec {
   readonly contains?: readonly string[]
   readonly absent?: readonly string[]
@@ -133,6 +142,7 @@ export interface BlockSpec {
   readonly absent?: readonly string[]
 }
 
+/** A request to the admission webhook, with the expected decision. */
 export interface AdmissionSpec {
   readonly object?: KubeObject
   readonly reject?: boolean | 'either'
@@ -142,7 +152,7 @@ export interface AdmissionSpec {
   readonly httpStatus?: number | readonly number[]
 }
 
-/** Names an object of the cluster: `Kind namespace/name`. */
+/** An admission check in the `field` test suite. `object` names an object of `cluster` as `Kind namespace/name`. */
 export interface FieldAdmissionSpec {
   readonly object: string
   readonly reject?: boolean
@@ -163,17 +173,19 @@ export interface StatusSpec {
   readonly loadBalancer: readonly unknown[]
 }
 
-/** Whether a file's keys are of the ingress formats. */
+/**
+ * Reports whether a parsed scenario file is an Ingress scenario rather than a DNS or kube-proxy one, based on its keys.
+ */
 export function isIngressCase(data: Readonly<Record<string, unknown>>): boolean {
   if ('queries' in data || 'flows' in data || 'corefile' in data) return false
-  // `config` of a proxy case describes a node; health check cases have `requests` too.
+  // kube-proxy scenarios can have `requests` too (for health checks), but their `config` describes a node.
   if (typeof data['config'] === 'object' && data['config'] !== null && 'nodeName' in data['config']) return false
   const own = ['backends', 'requests', 'configMap', 'certificates', 'admission', 'flagErrors']
   const steps: readonly (StepSpec | null)[] = Array.isArray(data['steps']) ? data['steps'] : []
   return 'cluster' in data && (own.some((key) => key in data) || steps.some((step) => step?.requests !== undefined))
 }
 
-/** The keys of the `expect` of a request. */
+/** The keys that are allowed in the `expect` of a request. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = {
   ...anyOf(
     'status notStatus backend location responseHeaders headers absentHeaders upstreamLacks notSeen distribution',
@@ -190,9 +202,10 @@ const requestKeys: CaseKeys = {
 }
 
 /**
- * The keys of a file, for `unknownKeys`.
+ * The keys that are allowed in a scenario file, in the form that `unknownKeys` takes.
  *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
+ * values.
  */
 export const ingressCaseKeys: CaseKeys = {
   ...anyOf('scenario about flags configMap env cluster deviation platform note beyondOriginal'),
@@ -211,7 +224,7 @@ export const ingressCaseKeys: CaseKeys = {
   safety: anyOf('outcome apiServerAccepts'),
 }
 
-/** A key pair as PEM. */
+/** A certificate and its private key, both in PEM format. */
 export interface KeyPair {
   readonly cert: string
   readonly key: string

@@ -1,5 +1,6 @@
-// The part of a case that needs no nginx: facts about the configuration that the library renders, the round trip of its
-// text, each hostile object also alone, and requests whose answer the simulator knows for sure.
+// Runs the parts of an Ingress test scenario that need no nginx; `kubewire test` uses it. It checks the assertions
+// about the rendered nginx.conf, admission decisions, and the requests whose result the simulator can determine. It
+// also checks that the printed configuration parses back to the same tree (the "round trip").
 
 import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
@@ -29,10 +30,13 @@ import { checkRequest } from './simulate-probe.ts'
 import { createStepModels } from './step-models.ts'
 
 /**
- * Runs what can be run in process; what cannot is skipped with the reason.
+ * Runs a scenario in this process and returns one result for each check. Checks that need a running nginx or controller
+ * are reported as skipped, with the reason.
  *
- * @param certificates - key pairs by name; without them Secrets hold placeholders, and hosts the default certificate
- * @param routes - whether requests are asked of servers, or of the router and its classes; facts always of servers
+ * @param certificates - key pairs by name. Without them, Secrets keep their placeholders and hosts get the default
+ * certificate.
+ * @param routes - `static` simulates requests against one server block per host, and `data` against dynamic routing
+ * (the Lua routing table). Assertions about nginx.conf always use the static form.
  */
 export function runIngressCase(
   file: Pick<CaseFile, 'data' | 'suite'>,
@@ -88,6 +92,9 @@ function requestName({ method = 'GET', scheme = 'http', host = '', path = '/' }:
   return `${prefix} ${method} ${scheme}://${host}${path.slice(0, 80)}`
 }
 
+/**
+ * Repeats the round trip with each Ingress as the only one, so that another Ingress cannot hide its malicious values.
+ */
 function hostileAlone(objects: readonly KubeObject[], data: IngressCase): ProbeResult[] {
   return objects
     .filter((one) => one.kind === 'Ingress')
@@ -119,6 +126,7 @@ function configMapOf(data: { readonly [key: string]: string }): KubeObject {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: configMapName, data } as KubeObject
 }
 
+/** Returns the objects after the deletions and updates of a step. Updated objects keep their uid and creation time. */
 function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
   const applied = [...(step.apply ?? []), ...(step.configMap === undefined ? [] : [configMapOf(step.configMap)])]
   const isSame = (one: KubeObject, other: KubeObject): boolean => one.kind === other.kind && keyOf(one) === keyOf(other)
@@ -137,7 +145,8 @@ function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly
   ]
 }
 
-// The library decides about admission; only raw bodies need the server.
+// Checks one admission decision with `admitIngress`. A request given as a raw body needs the webhook server and is
+// skipped.
 function runAdmission(
   probe: string,
   spec: AdmissionSpec,
@@ -161,6 +170,7 @@ function runAdmission(
 
 interface Rendered {
   readonly text: string
+  /** The rendered tree as JSON. Parsing `text` must give the same tree. */
   readonly wanted: string
   readonly tree: ConfigTree
   readonly model: Model
@@ -186,7 +196,7 @@ function renderModel(value: Model): Rendered {
   return { text: printConfig(tree), wanted: JSON.stringify(plainTree(tree)), tree, model: value }
 }
 
-/** The configuration of some objects with the flags of a case, a server for each host. */
+/** Returns the nginx.conf for `objects` under the flags of a scenario, with one server block per host. */
 export function ingressCaseText(objects: readonly KubeObject[], data: IngressCase): string {
   return renderObjects(objects, data).text
 }

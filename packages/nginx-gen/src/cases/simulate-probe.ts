@@ -1,5 +1,6 @@
-// Requests of a case through the simulator instead of nginx: what the rendered tree alone decides is compared, the rest
-// is skipped with its reason. A disagreement is a bug of the simulator or of the configuration.
+// Checks one request of a test scenario (a "probe") with the nginx simulator. Used by run-ingress-case.ts. Assertions
+// that follow from the configuration alone are evaluated; the others are skipped with a reason. If a scenario passes on
+// real nginx and fails here, the simulator or the configuration has a bug.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -21,24 +22,27 @@ import { fits } from './fits.ts'
 import { checkHeaders, type Findings } from './header-assertions.ts'
 import { type BackendSpec, type ExpectSpec, expectKeys, type RequestSpec } from './ingress-case.ts'
 
-/** What the requests of a case are asked about. */
+/** The configuration and test backends against which `simulateProbe` runs a request. */
 export interface SimulatedWorld {
   readonly tree: readonly SourceNode[]
   readonly model: Model
-  /** Stands in for Lua; the model's own unless given. */
+  /** Simulates the Lua code in nginx. Default: `modelLua(model)`. */
   readonly lua?: LuaPort
   readonly backends: readonly BackendSpec[]
 }
 
 type Served = Pick<SimulatedWorld, 'model' | 'backends'>
 
-/** One request in process. */
+/** Simulates one request against `world.tree` and checks its `expect`. `probe` is the name of the result. */
 export function simulateProbe(probe: string, spec: RequestSpec, world: SimulatedWorld): ProbeResult {
   const lua = world.lua ?? modelLua(world.model)
   return checkRequest(probe, spec, world, (request) => simulateSource(world.tree, request, { lua }))
 }
 
-/** The same for any form of the configuration. `traceIngresses` gets the requests that no Gateway takes. */
+/**
+ * Simulates one request and checks its `expect`, with either static or dynamic routing. `traceIngresses` simulates the
+ * requests that no Gateway handles.
+ */
 export function checkRequest(
   probe: string,
   spec: RequestSpec,
@@ -62,7 +66,7 @@ export function checkRequest(
     ...(spec.scheme === undefined ? {} : { scheme: spec.scheme }),
     ...(spec.client === undefined ? {} : { clientAddress: spec.client }),
   }
-  // A listener has the port of the URL, and the Ingresses have nginx's own.
+  // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? (spec.scheme === 'https' ? 443 : 80))
   const { gateway, branches } = askController(model, { ...request, port }, undefined, () => traceIngresses(request))
   const open = gateway?.isUncertain
@@ -97,6 +101,7 @@ function printResult({ outcome, steps }: Trace): string {
   return printOutcome(outcome) + (cause === undefined ? '' : `: ${cause.what} (add its workload or an EndpointSlice)`)
 }
 
+/** The keys of `expect` that only a running nginx can evaluate. */
 const runtimeKeys: readonly (keyof ExpectSpec)[] = [
   'seen',
   'notSeen',
@@ -112,7 +117,10 @@ const runtimeKeys: readonly (keyof ExpectSpec)[] = [
   'refused',
 ]
 
-/** With a weighted canary an assertion must hold for both backends.  */
+/**
+ * Checks status, redirect, backend and upstream path. With a weighted canary, each assertion must hold for both
+ * backends.
+ */
 function checkOutcome(
   { expect = {} }: RequestSpec,
   serving: readonly ServingBackend[],
@@ -133,6 +141,7 @@ function checkOutcome(
   }
 }
 
+/** Checks `expect.distribution` against the expected number of requests per backend: probability times `repeat`. */
 function checkDistribution(
   { expect = {}, repeat = 1 }: RequestSpec,
   serving: readonly ServingBackend[],
@@ -150,7 +159,7 @@ function checkDistribution(
   }
 }
 
-// Kinds of probes that only running parts can answer.
+// Returns why this kind of request cannot be simulated, or `undefined` if it can.
 function whyNot(spec: RequestSpec): string | undefined {
   if (spec.tcp !== undefined || spec.udp !== undefined) return 'stream services need a running nginx'
   if (spec.jar !== undefined) return 'cookies need a running nginx'
@@ -159,12 +168,13 @@ function whyNot(spec: RequestSpec): string | undefined {
   return undefined
 }
 
+/** Returns why the simulator could not determine the outcome, or `undefined` if it could. */
 function whyUndecided(decision: Decision, { outcome }: Trace): string | undefined {
   switch (decision.kind) {
     case 'proxied':
       return decision.isPassthrough ? 'SSL passthrough needs a running nginx' : undefined
     case 'needs-credentials':
-      // A request without a password is answered.
+      // nginx rejects a request without credentials itself, so that outcome is known.
       return outcome.kind === 'answer' ? undefined : 'the result depends on authentication'
     case 'unknown':
       if (decision.by === 'regex') return 'a regex cannot be simulated'
@@ -176,7 +186,7 @@ function whyUndecided(decision: Decision, { outcome }: Trace): string | undefine
   }
 }
 
-// What the tree alone does not decide.
+// Returns why the real result may differ from the simulated one (TLS handshake, rate limits, …), or `undefined`.
 function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
@@ -190,7 +200,7 @@ function whatIsOpen(trace: Trace, spec: RequestSpec, { model }: Served): string 
   )
   if (isForwarded && (settings['use-forwarded-headers'] || settings['enable-real-ip']))
     return 'the real-IP module needs a running nginx'
-  // With dynamic routing the paths are not in the tree.
+  // The paths are read from the model, because with dynamic routing they are not in the configuration tree.
   const paths = model.servers.find(({ host, usesRegex }) => usesRegex && host === spec.host)?.locations ?? []
   if (paths.some(({ route }) => mayHitMatchLimit(route.path, spec.path ?? ''))) return 'a regex cannot be simulated'
 
@@ -235,8 +245,8 @@ function complaintsOf(expect: ExpectSpec, outcome: RequestOutcome, world: Served
   return complaints
 }
 
-// An echo answers 200; other servers are left to the real run. A scenario without backends of its own takes every
-// endpoint for an echo.
+// Predicts the backend's status: 200 for an echo server, 404 for the built-in default backend, otherwise `undefined`.
+// In a scenario without `backends`, every endpoint counts as an echo server.
 function echoStatus(outcome: RequestOutcome, world: Served): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
   const backend = world.model.backends.find(({ name }) => name === outcome.upstream)
@@ -244,7 +254,8 @@ function echoStatus(outcome: RequestOutcome, world: Served): number | undefined 
   return echoNames(outcome.upstream, world).length === 0 ? undefined : 200
 }
 
-// What a backend may be called: its echo servers, the Service (`shop/tea`, `shop/tea:http`), the upstream itself.
+// Returns the names by which a scenario may refer to an upstream: its echo servers, its Service (`shop/tea` or
+// `shop/tea:http`), and the upstream's own name.
 function namesOf(upstream: string, world: Served): readonly string[] {
   const { service, port } = world.model.backends.find((one) => one.name === upstream) ?? {}
   const key = service === undefined ? [] : [`${service.namespace}/${service.name}`]

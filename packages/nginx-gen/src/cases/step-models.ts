@@ -1,4 +1,6 @@
-// The models of a scenario's steps. As in the controller, a rejected update leaves the last good version served.
+// Translates the objects of a test scenario after each of its steps. Used by run-ingress-case.ts. It runs the
+// controller's incremental `Pipeline`, so the last good version of an Ingress stays in service when an update is
+// rejected.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { Pipeline } from '../control/pipeline/pipeline.ts'
@@ -7,7 +9,9 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 
-/** Returns a function that takes the objects of one step after another. */
+/**
+ * Returns a function to call once per step, in order. It takes all objects of the cluster and returns the served model.
+ */
 export function createStepModels(): (objects: readonly KubeObject[], options: Partial<ControllerOptions>) => Model {
   let snapshot = snapshotOf([])
   let slicesOf = indexSlices(snapshot)

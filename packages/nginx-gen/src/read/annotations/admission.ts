@@ -1,4 +1,6 @@
-// Whom a rule admits: its source ranges, and the logins that it requires. An open session is checked against it.
+// Works out which clients an Ingress rule admits: its source ranges and the authentication that it requires. The
+// controller (control/sessions/) uses this to re-authorize open sessions, such as WebSockets, after a rule changes. It
+// is unrelated to the admission webhook.
 
 import { type Cidr, type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -13,22 +15,22 @@ import { externalAuth } from './external-auth.ts'
 import { snippets } from './snippets.ts'
 import { sourceRanges } from './source-ranges.ts'
 
-/** A kind of login. Another password file or auth URL is still the same kind. */
+/** A kind of authentication. The kind stays the same when only the password file or the auth URL changes. */
 export type Login = 'basic' | 'external'
 
-/** What a rule demands of a client. */
+/** The access requirements of one rule. */
 export interface Admission {
-  /** An empty list bars nobody. */
+  /** CIDRs and addresses. An empty list allows every client. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
-  /** The ConfigMap's `block-cidrs`. */
+  /** The ranges of the ConfigMap key `block-cidrs`. */
   readonly blocked: readonly string[]
   readonly logins: readonly Login[]
-  /** Whether an allowed address or one of the logins suffices. */
+  /** Whether either an allowed address or one successful authentication is enough (`satisfy any`). */
   readonly satisfiesAny: boolean
 }
 
-/** What the rule with these annotations and this path demands. */
+/** Returns the access requirements of a rule, given its parsed annotations and its path. */
 export function readAdmission(
   features: FeatureValues,
   path: string,
@@ -52,27 +54,31 @@ function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
   return texts.flatMap(snippetDirectives).find(({ name }) => name === 'satisfy')?.args[0]
 }
 
-/** One of the lists of addresses. */
+/** The name of one of the address lists of `Admission`. */
 export type RangeList = 'allowed' | 'denied' | 'blocked'
 
-/** The word by which a worker tells that it has applied a list. */
+/** Returns the token with which an nginx worker reports that it applied an address list: the list's name and a hash. */
 export function rangesWord(list: RangeList, ranges: readonly string[]): string {
   return `${list}:${hashRanges(ranges)}`
 }
 
 const hashRanges = oncePerObject((ranges: readonly string[]) => hashText(ranges.join()).slice(0, 16))
 
-/** The same for `auth-tls-match-cn`. */
+/** Returns the token with which an nginx worker reports that it applied an `auth-tls-match-cn` pattern. */
 export function subjectWord(pattern: string): string {
   return `subject:${hashText(pattern).slice(0, 16)}`
 }
 
-/** What `allow` and `deny` say about an address: `unlisted` where no rule is about it. */
+/**
+ * Evaluates an address as nginx's `allow` and `deny` would. Returns `unlisted` if it is not denied and there is no
+ * allow list.
+ */
 export function checkAddress(
   { allowed, denied, blocked }: Pick<Admission, RangeList>,
   address: string,
 ): 'allowed' | 'denied' | 'unlisted' {
-  // nginx takes an IPv4-mapped address for the IPv4 one only if it has a rule for IPv4, such as `deny all`.
+  // nginx treats an IPv4-mapped address as IPv4 only if it has an IPv4 rule, such as the `deny all` after an allow
+  // list.
   const staysIpv6 = address.includes(':') && allowed.length === 0 && !hasIpv4(blocked) && !hasIpv4(denied)
   const parsed = parseIp(unmapped(address))
   const ip = parsed?.family === 4 && staysIpv6 ? ipOf(6, 0xffff_0000_0000n | parsed.value) : parsed
@@ -81,7 +87,7 @@ export function checkAddress(
   return isListed(allowed, ip) ? 'allowed' : 'denied'
 }
 
-/** The IPv4 address of an IPv4-mapped one; any other as it is. */
+/** Converts an IPv4-mapped address (`::ffff:10.0.0.1`) to IPv4. Returns other addresses unchanged. */
 export function unmapped(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '')
 }
@@ -94,7 +100,10 @@ function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
   return [...bySize].some(([size, starts]) => starts.has(`${ip.family} ${ip.value - (ip.value % size)}`))
 }
 
-/** The first addresses of the ranges of each size. A list may have thousands of ranges, but only a few sizes. */
+/**
+ * Groups the first addresses of the ranges by range size. A list may have thousands of ranges but only a few sizes, so
+ * a lookup needs few steps.
+ */
 const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigint, ReadonlySet<string>> => {
   const bySize = new Map<bigint, Set<string>>()
   for (const { family, first, last } of parseRanges(ranges)) {
@@ -104,7 +113,7 @@ const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigin
   return bySize
 })
 
-/** CIDRs and single addresses, each as a CIDR. */
+/** Parses CIDRs and single addresses (as /32 or /128). Skips invalid entries. */
 export const parseRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePerObject((ranges: readonly string[]) =>
   ranges.flatMap(
     (text) => parseCidrSloppy(text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`) ?? [],

@@ -1,4 +1,5 @@
-// affinity and session-cookie-*: a client keeps its endpoint by a cookie.
+// Parses the annotations `affinity` and `session-cookie-*`, which pin a client to one endpoint with a cookie.
+// registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/sessionaffinity.
 
 import { anyLine, basic, flag, oneOf, url, type ValueParser } from '../../language/values/values.ts'
@@ -6,7 +7,7 @@ import { defineAnnotation } from '../model/annotation.ts'
 import type { CookieAffinity } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-/** What an Ingress says about affinity; joined per backend in read/translate/backends.ts. */
+/** The affinity settings of one Ingress. read/translate/backends.ts merges those of Ingresses that share a backend. */
 export interface AffinityWish {
   readonly isOn: boolean
   readonly mode: CookieAffinity['mode'] | undefined
@@ -14,7 +15,8 @@ export interface AffinityWish {
   readonly cookie: Omit<CookieAffinity, 'mode' | 'locations'>
 }
 
-// COMPAT: `0` is tested at the start and other numbers at the end only, so odd texts pass; we take whole numbers.
+// COMPAT: the regex of ingress-nginx anchors `0` only at the start and other numbers only at the end, so it accepts
+// some text that is not a number. This parser accepts only integers.
 const seconds: ValueParser<number> = {
   expected: 'a number of seconds',
   parse: (text) => (/^(?:0|-?[1-9][0-9]{0,9})$/.test(text) ? Number(text) : undefined),
@@ -162,7 +164,9 @@ const changeOnFailure = defineAnnotation({
   tier: 2,
 })
 
-/** See the file header. */
+/**
+ * The annotation family for cookie affinity. It renders no directives, because the Lua balancer applies the settings.
+ */
 export const affinity: BuiltInFamily<AffinityWish> = {
   name: 'affinity',
   annotations: [
@@ -200,7 +204,10 @@ export const affinity: BuiltInFamily<AffinityWish> = {
   }),
 }
 
-/** COMPAT: any case is accepted, and what is not spelled like this is not written (lua-resty-cookie, bake). */
+/**
+ * COMPAT: the annotation is valid in any letter case, but only these exact spellings reach the cookie
+ * (lua-resty-cookie, bake).
+ */
 function spelledSameSite(text: string | undefined): string | undefined {
   return text === 'None' || text === 'Lax' || text === 'Strict' ? text : undefined
 }

@@ -1,4 +1,6 @@
-// What the families share that keep their values out of a settings class.
+// Helpers for annotations whose values can be stored in the Lua routing table instead of nginx.conf. With dynamic
+// routing, all paths with equal directives share one named location, called a settings class. A value that is kept out
+// of the settings class can change without a reload. Used by proxy.ts, rate-limit.ts, source-ranges.ts and others.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, type ConfigNode, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -7,12 +9,15 @@ import { nestedDirectives, snippetDirectives } from '../../language/syntax/snipp
 import { featureOf, perRoute, type RenderContext } from '../model/annotation.ts'
 import { snippets } from './snippets.ts'
 
-/** Whether Lua may replace directives: no snippet has one of the `related` ones, which nginx would combine with them. */
+/**
+ * Reports whether Lua may apply a setting in place of its directives. That requires dynamic routing, and that no
+ * snippet contains a directive matching `related`, because nginx would combine the two.
+ */
 export function mayBeData(context: RenderContext, related: RegExp): boolean {
   return context.hasRouteData === true && !isInSnippets(context, related)
 }
 
-/** Whether a snippet that applies to the location has a directive with such a name. */
+/** Reports whether a snippet that applies to the location contains a directive whose name matches `names`. */
 export function isInSnippets({ location, server, settings }: RenderContext, names: RegExp): boolean {
   const texts = [
     settings['http-snippet'],
@@ -25,13 +30,16 @@ export function isInSnippets({ location, server, settings }: RenderContext, name
   return nestedDirectives(inherited).some(({ name }) => names.test(name))
 }
 
-/** A text whose start travels with the route. From its first variable on it stays in the class, and is read at the same time as ever. */
+/**
+ * Returns an argument whose literal prefix is stored in the routing table. The rest, from the first `$` on, stays in
+ * nginx.conf, so that nginx evaluates its variables at the usual time.
+ */
 export function carriedStart(name: `route_${string}`, text: string): Argument {
   const [start = ''] = text.split('$')
   return list('', perRoute(name, literal(start)), interpolated(text.slice(start.length)))
 }
 
-/** A hash of directives that ignores what `carriedStart` takes out of them. */
+/** Hashes directives, ignoring the text that is stored in the routing table (see `carriedStart`). */
 export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
   return hashText(
     JSON.stringify(nodes.map((node) => replaceTexts(node, (one) => (one.carrier ? { ...one, text: '' } : one)))),

@@ -1,6 +1,8 @@
-// auth-keepalive*: questions to an authentication service over connections that stay. nginx keeps none for the questions
-// of its own module, so Lua asks instead; Lua cannot ask within HTTP/2, so use-http2 must be off.
-// Source: ingress-nginx 1.15 annotations/authreq, template shouldApplyAuthUpstream, lua/nginx/ngx_conf_external_auth.lua.
+// The annotations `auth-keepalive*`, which reuse connections to an external auth service. Used by external-auth.ts and
+// external-auth-render.ts. nginx's `auth_request` does not keep connections alive, so Lua sends the auth subrequest
+// instead. Lua cannot send subrequests under HTTP/2, so `use-http2` must be off.
+// Source: ingress-nginx 1.15 annotations/authreq, template shouldApplyAuthUpstream,
+// lua/nginx/ngx_conf_external_auth.lua.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
@@ -17,11 +19,14 @@ import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveC
 import type { BackendEndpoint } from '../model/backend.ts'
 import { luaAsk, luaQuestionUpstream } from './lua-directives.ts'
 
-/** Connections that are kept to the service of one question. */
+/** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
-  /** Name of the upstream in the text: one for each Ingress, scheme, address and wish. */
+  /** The name of the `upstream` block. It is unique for each Ingress, scheme, address and set of keepalive settings. */
   readonly upstream: string
-  /** Name of the backend that stands for the service; no Service has a colon in its name. */
+  /**
+   * The name of the backend that represents the auth service. It has colons, so it cannot collide with a Service's
+   * backend.
+   */
   readonly backend: string
   readonly endpoint: BackendEndpoint
   readonly connections: number
@@ -70,7 +75,7 @@ const timeout = defineAnnotation({
   gatewayApi: '',
 })
 
-/** The annotations of this file. */
+/** The `auth-keepalive*` annotations, which belong to the `externalAuth` family. */
 export const authKeepaliveAnnotations: readonly Annotation<unknown>[] = [
   connections,
   sharesVariables,
@@ -78,7 +83,10 @@ export const authKeepaliveAnnotations: readonly Annotation<unknown>[] = [
   timeout,
 ]
 
-/** Reads them; `undefined` where each question has a connection of its own. */
+/**
+ * Reads the `auth-keepalive*` annotations. Returns `undefined` if keepalive is off, or with a warning if it is not
+ * possible.
+ */
 export function readAuthKeepalive(
   read: AnnotationReader,
   url: string,
@@ -117,7 +125,7 @@ function whyNoKeepalive(
   return hasLua(options) ? undefined : 'needs the Lua module'
 }
 
-/** Where the service listens; `undefined` with a variable in host or port. */
+/** Returns the host and port of an auth URL, or `undefined` if either contains a variable. */
 function endpointOf(url: string): BackendEndpoint | undefined {
   const [, scheme, host, port] = /^(https?):\/\/([^/:?#$]+)(?::([0-9]{1,5}))?(?=[/?]|$)/i.exec(url) ?? []
   if (host === undefined) return undefined
@@ -125,7 +133,7 @@ function endpointOf(url: string): BackendEndpoint | undefined {
   return { address: host, port: port === undefined ? fallback : Number(port) }
 }
 
-/** Upstream of the questions, for `http`. */
+/** Renders the `upstream` block of the auth service, for the `http` context. */
 export function renderAuthUpstream(value: AuthKeepalive): ConfigNode {
   return block(
     'upstream',
@@ -139,7 +147,10 @@ export function renderAuthUpstream(value: AuthKeepalive): ConfigNode {
   )
 }
 
-/** What a location does to ask: Lua reads the variables, and sets those of the cookie and the headers. */
+/**
+ * Renders the directives with which a location has Lua send the auth subrequest. Lua reads its parameters from these
+ * variables, and stores the response's cookie and headers in `$auth_cookie` and `$authHeaderN`.
+ */
 export function renderLuaQuestion(
   value: AuthKeepalive,
   path: TextArgument,
@@ -147,7 +158,7 @@ export function renderLuaQuestion(
 ): readonly ConfigNode[] {
   return [
     directive('set', '$auth_cookie', literal('')),
-    // COMPAT: without `always`, whatever auth-always-set-cookie says (template).
+    // COMPAT: as in the ingress-nginx template, there is no `always`, regardless of `auth-always-set-cookie`.
     directive('add_header', 'Set-Cookie', '$auth_cookie'),
     ...responseHeaders.map((_, i) => directive('set', `$authHeader${i}`, literal(''))),
     directive('set', '$auth_path', path),
@@ -157,7 +168,9 @@ export function renderLuaQuestion(
   ]
 }
 
-/** The connection of the location that asks. `url` keeps its path; the upstream takes the place of the host. */
+/**
+ * Renders the connection directives of the internal auth location. The keepalive upstream replaces the host of `url`.
+ */
 export function renderKeptTarget(value: AuthKeepalive, url: string): readonly ConfigNode[] {
   const [, scheme = 'http', rest = ''] = /^(https?):\/\/[^/?]*(.*)$/i.exec(url) ?? []
   const path = rest === '' || rest.startsWith('?') ? `/${rest}` : rest

@@ -1,5 +1,7 @@
-// backend-protocol, fastcgi-index, fastcgi-params-configmap, upstream-vhost, connection-proxy-header: how the request
-// to the backend is spelled. Source: ingress-nginx 1.15 annotations/{backendprotocol,fastcgi,upstreamvhost,connection}.
+// Parses and renders the annotations that decide how a request is passed to the backend: `backend-protocol`,
+// `fastcgi-index`, `fastcgi-params-configmap`, `upstream-vhost` and `connection-proxy-header`. registry.ts lists this
+// family (group of related annotations).
+// Source: ingress-nginx 1.15 annotations/{backendprotocol,fastcgi,upstreamvhost,connection}.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { argument, basic, hostWithVariables, oneOf, textOf, validatedText } from '../../language/values/values.ts'
@@ -11,10 +13,10 @@ import { entriesWithCaptures } from './captures.ts'
 import { foreignObject, missingObject } from './reference-faults.ts'
 import { unknownVariable, withKnownVariables } from './variables.ts'
 
-/** Protocol towards the backend. */
+/** The protocol between nginx and the backend. `AUTO_HTTP` uses the scheme of the client's request. */
 export type BackendProtocol = 'HTTP' | 'HTTPS' | 'AUTO_HTTP' | 'GRPC' | 'GRPCS' | 'FCGI'
 
-/** See the file header. */
+/** The parsed annotations. `host` and `connection` override the request headers of those names. */
 export interface Upstreaming {
   readonly protocol: BackendProtocol
   readonly host: string | undefined
@@ -98,7 +100,10 @@ function isParameter(value: string): boolean {
   return parameterValue.parse(value) !== undefined && unknownVariable(value) === undefined
 }
 
-/** See the file header. */
+/**
+ * The annotation family that renders `proxy_pass`, `grpc_pass` or `fastcgi_pass`, and the Host and Connection
+ * overrides.
+ */
 export const upstreaming: BuiltInFamily<Upstreaming> = {
   name: 'upstreaming',
   annotations: [backendProtocol, upstreamVhost, connectionProxyHeader, fastcgiIndex, fastcgiParamsConfigMap],
@@ -120,7 +125,7 @@ export const upstreaming: BuiltInFamily<Upstreaming> = {
       if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
       return { ...base, fastcgiParams: [] }
     }
-    // COMPAT: it is read whatever the protocol (fastcgi/main.go Parse).
+    // COMPAT: the ConfigMap is read and checked even if the protocol is not FCGI (fastcgi/main.go Parse).
     const found = context.snapshot.configMaps.get(name, namespace)
     if (found === undefined) context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
     const entries = entriesWithCaptures(found?.data ?? {}, context)
@@ -146,7 +151,7 @@ export const upstreaming: BuiltInFamily<Upstreaming> = {
   },
 }
 
-/** Whether the location speaks gRPC to its backend. The default backend is always plain HTTP. */
+/** Reports whether the location uses gRPC to reach its backend. The default backend always gets plain HTTP. */
 export function speaksGrpc(value: Upstreaming, backend: string): boolean {
   return backend !== defaultBackendName && (value.protocol === 'GRPC' || value.protocol === 'GRPCS')
 }
@@ -179,7 +184,7 @@ function renderFastcgi(value: Upstreaming, target: string): ConfigNode[] {
   ]
 }
 
-/** What nginx's own `fastcgi_params` file holds. */
+/** Parameters from the `fastcgi_params` file that ships with nginx. */
 const fastcgiParams: readonly (readonly [string, string])[] = [
   ['QUERY_STRING', '$query_string'],
   ['REQUEST_METHOD', '$request_method'],

@@ -1,4 +1,5 @@
-// load-balance, upstream-hash-by*, service-upstream: how a backend is balanced.
+// Parses the annotations that choose a backend's load balancing: `load-balance`, `upstream-hash-by*` and
+// `service-upstream`. read/translate/backends.ts applies the result.
 // Source: ingress-nginx 1.15 annotations/{loadbalancing,upstreamhashby,serviceupstream}, lua/balancer.lua.
 
 import { flag, integer, validatedText, variablesWithSpaces } from '../../language/values/values.ts'
@@ -8,7 +9,7 @@ import type { Balancing } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** What an Ingress says about the balancing of its backends; the first Ingress that mentions a backend counts. */
+/** The load balancing settings of one Ingress. If several Ingresses use a backend, the first one decides. */
 export interface BalancingWish {
   readonly balancing: Balancing
   readonly usesClusterIp: boolean
@@ -20,7 +21,7 @@ const loadBalance = defineAnnotation({
   group: 'balancing',
   scope: 'location',
   risk: 'Low',
-  // The original takes chash, chashsubset and sticky_* too, which do nothing without their settings.
+  // ingress-nginx also accepts chash, chashsubset and sticky_*, which have no effect without their own annotations.
   value: validatedText(
     /^(?:round_robin|ewma|chash|chashsubset|sticky_balanced|sticky_persistent)$/,
     'one of round_robin, ewma',
@@ -83,7 +84,7 @@ const serviceUpstream = defineAnnotation({
   tier: 1,
 })
 
-/** See the file header. */
+/** The annotation family for load balancing. `upstream-hash-by` takes precedence over `load-balance`. */
 export const balancing: BuiltInFamily<BalancingWish> = {
   name: 'balancing',
   annotations: [loadBalance, upstreamHashBy, hashSubset, hashSubsetSize, serviceUpstream],
@@ -92,7 +93,7 @@ export const balancing: BuiltInFamily<BalancingWish> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings } = context
-    // Lua reads an unknown variable as empty; only the `hash` directive rejects it.
+    // Lua treats an unknown variable as empty. Only nginx's `hash` directive, used without Lua, rejects it.
     const key = hasLua(context.options)
       ? read(upstreamHashBy)
       : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
@@ -104,7 +105,7 @@ export const balancing: BuiltInFamily<BalancingWish> = {
         key !== undefined
           ? { kind: 'hash', key, subsetSize: usesSubset ? (size <= 0 ? 3 : size) : undefined }
           : { kind: algorithm === 'ewma' ? 'ewma' : 'round-robin' },
-      // COMPAT: what is there and neither true nor false is false, whatever the ConfigMap says (serviceupstream, Parse).
+      // COMPAT: a blank or invalid value means false, regardless of the ConfigMap (serviceupstream, Parse).
       usesClusterIp:
         read(serviceUpstream) ??
         (context.has(serviceUpstream) || context.isBlank(serviceUpstream) ? false : settings['service-upstream']),

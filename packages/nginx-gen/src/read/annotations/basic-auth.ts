@@ -1,4 +1,6 @@
-// auth-type, auth-secret, auth-secret-type, auth-realm: passwords of a Secret. Whatever is wrong with them denies.
+// Parses and renders the annotations for basic authentication: `auth-type`, `auth-secret`, `auth-secret-type` and
+// `auth-realm`. They fail closed: if the Secret is missing or unusable, the paths of the Ingress return 503.
+// registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/auth.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
@@ -19,12 +21,12 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isTooCostly } from './password-cost.ts'
 import { foreignObject, missingObject } from './reference-faults.ts'
 
-/** Password check of a location. */
+/** The basic authentication of a location. */
 export interface BasicAuth {
   readonly realm: string
-  /** Name of a file in `Model.files`. */
+  /** The name of the htpasswd file in `Model.files`. */
   readonly file: string
-  /** Set where `no-auth-locations` does not apply. */
+  /** Whether authentication is required even on the paths that `no-auth-locations` exempts. */
   readonly isMandatory?: boolean
 }
 
@@ -83,7 +85,7 @@ const authRealm = defineAnnotation({
   tier: 1,
 })
 
-/** See the file header; `undefined` where no password is asked for. */
+/** The annotation family for basic authentication. Its value is `undefined` if the Ingress does not use it. */
 export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   name: 'basic-auth',
   annotations: [authType, authSecret, authSecretType, authRealm],
@@ -127,12 +129,15 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   },
 }
 
-/** To nginx `off` is no realm: nobody would be asked for a password, also where the word comes from a variable. */
+/**
+ * Appends a space to the realm `off`. nginx would otherwise disable authentication, even if `off` comes from a
+ * variable.
+ */
 function withoutKeyword(realm: string): string {
   return realm === 'off' ? 'off ' : realm
 }
 
-/** The entries whose hashes are within `--max-password-cost`. */
+/** Removes the htpasswd entries whose hash is more expensive than `--max-password-cost`, and warns about them. */
 function affordable(entries: string, context: ResolveContext): string {
   const { maxPasswordCost = budgets.passwordCost } = context.options
   const lines = entries.split('\n')
@@ -146,6 +151,10 @@ function affordable(entries: string, context: ResolveContext): string {
   return kept.join('\n')
 }
 
+/**
+ * Returns the contents of the htpasswd file from a Secret. On any error, denies the Ingress's paths and returns
+ * `undefined`.
+ */
 function passwords(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
@@ -163,7 +172,7 @@ function passwords(name: string, type: 'auth-file' | 'auth-map', context: Resolv
     return text
   }
   const lines = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
-  // A value with a line break would add users (reference: quirks).
+  // A line break in a value would add further users to the file.
   const isGood = lines.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
   if (!isGood) {
     context.deny(authSecret, `Secret ${name} holds a user or password that spans lines`)

@@ -1,5 +1,6 @@
-// canary and canary-*: this Ingress is an alternative of the ordinary Ingress of the same host and path.
-// Source: ingress-nginx 1.15 annotations/canary; where the alternative attaches is read/translate/canary.ts.
+// Parses the annotations `canary` and `canary-*`. A canary Ingress receives part of the traffic of the ordinary Ingress
+// with the same host and path. read/translate/canary.ts attaches it to that Ingress.
+// Source: ingress-nginx 1.15 annotations/canary.
 
 import { compiles } from '../../language/values/compiles.ts'
 import { basic, basicWithSpace, flag, integer, regexText } from '../../language/values/values.ts'
@@ -102,7 +103,10 @@ const canaryByCookie = defineAnnotation({
   gatewayApi: 'HTTPRoute: matches.headers on Cookie with RegularExpression, where the implementation supports it',
 })
 
-/** The policy of a canary Ingress; `undefined` for an ordinary one. */
+/**
+ * The annotation family for canaries. Its value says which requests go to the canary, and is `undefined` for an
+ * ordinary Ingress.
+ */
 export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
   name: 'canary',
   annotations: [

@@ -1,12 +1,17 @@
-// Named capture groups. nginx makes each a variable for all servers, which replaces a built-in one such as
-// `$cookie_session`. So a tenant's group gets a name of ours, and the references of its Ingress follow.
+// Renames the named capture groups in the regexes of an Ingress. nginx turns each named group into a variable for all
+// servers, which would shadow a built-in one such as `$cookie_session` for other tenants. So every group gets a
+// generated name, and references in the same Ingress are rewritten to match. Used wherever such regexes are read or
+// rendered.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
 import type { ResolveContext } from '../model/annotation.ts'
 
-/** Lower-case names of the groups in the paths and annotations of an Ingress. Snippets name their own variables. */
+/**
+ * Returns the lower-case names of the groups in the paths and annotations of an Ingress. Snippets are skipped, because
+ * they may define any variable.
+ */
 export function captureNames({ spec, metadata }: Ingress, prefix: string): ReadonlySet<string> {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ path }) => path ?? ''))
   const texts = Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
@@ -15,18 +20,18 @@ export function captureNames({ spec, metadata }: Ingress, prefix: string): Reado
   return new Set([...paths, ...texts].filter((text) => text.includes('(?')).flatMap(namedGroups))
 }
 
-/** The variable of a group. PCRE allows 32 characters. */
+/** Returns the generated name of a group. It is a hash, because PCRE limits names to 32 characters. */
 export function captureVariable(name: string): string {
   return `capture_${hashText(name.toLowerCase()).slice(0, 16)}`
 }
 
 /**
- * What stands before the name of a group: a definition, a back reference, a call, a condition or a variable. The regex
- * is not parsed, so no comment or quoting can hide a definition.
+ * Matches a name together with the syntax before it: a group definition, back reference, subroutine call, condition or
+ * variable. This is a plain text search, so a regex comment or quoting cannot hide a definition.
  */
 const named = /(\(\?(?:P?<|'|P[=>]|&|\((?:R&|[<'])?)|\\[kg][<'{]|\$\{?|\bngx\.var\.)(\w+)/g
 
-/** The text with our names for these groups. */
+/** Replaces the definitions of, and references to, the groups in `names` with their generated names. */
 export function withCaptureVariables(text: string, names: ReadonlySet<string>): string {
   if (names.size === 0) return text
   return text.replaceAll(named, (whole, before: string, name: string) =>
@@ -34,17 +39,23 @@ export function withCaptureVariables(text: string, names: ReadonlySet<string>): 
   )
 }
 
-/** A path regex as nginx.conf may have it. */
+/** Returns a path regex with generated group names, which makes it safe to write to nginx.conf. */
 export function privatePattern(pattern: string): string {
   return withCaptureVariables(pattern, new Set(namedGroups(pattern)))
 }
 
-/** The regex with numbered groups in place of named ones. It no longer compiles if it refers to a name. */
+/**
+ * Turns the named groups of a regex into numbered ones. The result does not compile if the regex refers to a group by
+ * name.
+ */
 export function withoutCaptureNames(pattern: string): string {
   return pattern.replaceAll(/\\.|\(\?(?:P?<\w+>|'\w+')/g, (found) => (found.startsWith('(') ? '(' : found))
 }
 
-/** The entries of a ConfigMap that an Ingress names, with its references to capture groups. */
+/**
+ * Returns the entries of a ConfigMap that an Ingress refers to, with references to the Ingress's capture groups
+ * renamed.
+ */
 export function entriesWithCaptures(
   data: { readonly [key: string]: string },
   { ingress = {}, options }: ResolveContext,

@@ -1,5 +1,7 @@
-// auth-tls-*: certificates that clients must show. Applies to whole hosts; whatever is wrong with the Secret answers
-// 403 to everything on the host. Source: ingress-nginx 1.15 annotations/authtls.
+// Parses and renders the annotations `auth-tls-*`, which verify client certificates (mutual TLS). They apply to whole
+// hosts, and fail closed: if the CA Secret is missing or unusable, every request to those hosts gets 403. registry.ts
+// lists this family (group of related annotations).
+// Source: ingress-nginx 1.15 annotations/authtls.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { isWholeBundle, pemBlocks } from '../../language/encoding/certificate.ts'
@@ -107,7 +109,10 @@ const authTlsMatchCn = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header; `undefined` where the Ingress asks for no certificates. */
+/**
+ * The annotation family for client certificates. Its value is `undefined` without `auth-tls-secret`. `render` adds only
+ * the headers for the backend; the verification itself is part of the server block.
+ */
 export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
   name: 'client-certificates',
   annotations: [
@@ -160,6 +165,9 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
   },
 }
 
+/**
+ * Returns the CA bundle and the optional revocation list from a Secret, or the reason why the Secret cannot be used.
+ */
 function readAuthority(
   name: string,
   context: ResolveContext,

@@ -1,6 +1,8 @@
-// What an annotation is, what a family of annotations is, and how a family says which directives it wants where.
-// A family reads its annotations (checked one by one), resolves them with what they name in the cluster into plain
-// data, and renders that data. The model holds the data under the family's name.
+// The types and helpers with which annotations are defined, both in read/annotations/ and in extensions.
+//
+// A family is a group of related annotations, such as all `cors-*` ones. Its `resolve` combines their parsed values,
+// and any objects that they refer to, into plain data, which the model stores under the family's name. Its `render`
+// turns that data into nginx directives and says where they belong.
 
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { Argument, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -12,7 +14,7 @@ import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { FeatureValues, Location } from './location.ts'
 import type { Server } from './server.ts'
 
-/** Chapter of the reference an annotation is listed in. */
+/** The chapter of the annotation reference that lists an annotation. */
 export type AnnotationGroup =
   | 'routing'
   | 'canary'
@@ -25,15 +27,18 @@ export type AnnotationGroup =
   | 'other'
 
 /**
- * What happens when a value does not parse: `ignore` the annotation (its default holds), `refuse` the whole Ingress,
- * or `deny` its locations (503). Whatever would weaken access control never is `ignore`.
+ * What happens when a value is invalid: `ignore` uses the default, `refuse` rejects the whole Ingress, and `deny` makes
+ * its locations return 503. An annotation must not use `ignore` if that would weaken access control.
  */
 export type InvalidValue = 'ignore' | 'refuse' | 'deny'
 
-/** What is wrong with an annotation, with the facts that tools decide on. */
+/** An error in an annotation: a message, and optional fields (such as the missing object) that tools can act on. */
 export type AnnotationFault = Pick<Problem, 'message' | 'missing' | 'needsSetting' | 'reason'>
 
-/** One annotation. The first name counts, further ones are aliases that are read when it is absent. */
+/**
+ * The definition of one annotation. The first of `names` is the main name; the others are aliases, read only if it is
+ * absent.
+ */
 export interface Annotation<T> {
   readonly names: readonly [string, ...string[]]
   readonly group: AnnotationGroup
@@ -41,77 +46,94 @@ export interface Annotation<T> {
   readonly risk: RiskLevel
   readonly value: ValueParser<T>
   readonly invalid: InvalidValue
-  /** Whether it restricts access. An invalid value then denies, rejects, or falls back to the strictest setting. */
+  /**
+   * Whether the annotation restricts access. An invalid value must then deny, reject, or fall back to the strictest
+   * setting.
+   */
   readonly protective?: boolean
-  /** Whether a change of it can affect access. An extension may omit it, which means `not-simulated`. */
+  /** Whether changing the annotation can affect access. If an extension omits this, it counts as `not-simulated`. */
   readonly access?: AccessEffect
-  /** The default in words, for the reference page and the fallback of a problem. */
+  /** A description of the default, shown in the reference and in the problem that reports an ignored value. */
   readonly fallback: string
   readonly summary: string
   readonly tier: 1 | 2 | 3
-  /** What does the same in Gateway API, if that is not what its family says; empty if nothing does. */
+  /** The Gateway API equivalent, if it differs from that of the family. Empty if there is none. */
   readonly gatewayApi?: string
-  /** How it differs from ingress-nginx on purpose, whatever its value. `kubewire audit` then calls it `changed`. */
+  /**
+   * Describes a deliberate difference from ingress-nginx that applies to every value. `kubewire audit` then reports the
+   * annotation as `changed`.
+   */
   readonly difference?: string
 }
 
-/** Checks a definition's type; returns it as it is. */
+/** Returns its argument unchanged. It exists to type-check the definition and infer the type of the value. */
 export function defineAnnotation<T>(annotation: Annotation<T>): Annotation<T> {
   return annotation
 }
 
-/** Reads a family's own annotations: the value, or `undefined` when absent, empty or (with `ignore`) not valid. */
+/**
+ * Returns the parsed value of one of the family's annotations, or `undefined` if it is absent, empty, or invalid and
+ * ignored.
+ */
 export type AnnotationReader = <T>(annotation: Annotation<T>) => T | undefined
 
-/** What a family may look at and say while it resolves. */
+/** The inputs of a family's `resolve`, and its methods for reporting errors. */
 export interface ResolveContext {
-  /** Whether this is the built-in `/` of the catch-all server, to which no default of the ConfigMap applies. */
+  /**
+   * Whether this is the built-in `/` location of the catch-all server, to which the ConfigMap's defaults do not apply.
+   */
   readonly isBuiltIn: boolean
-  /** Absent for the built-in `/` of the catch-all server. */
+  /** The Ingress being read. `undefined` for the built-in `/` location of the catch-all server. */
   readonly ingress: Ingress | undefined
   readonly namespace: string
-  /** `namespace/name` of the Ingress, for names derived by hash. */
+  /** The `namespace/name` of the Ingress. Generated names are hashes of it. */
   readonly key: string
   readonly snapshot: ClusterSnapshot
   readonly settings: Settings
   readonly options: ControllerOptions
-  /** Whether the annotation is there, valid or not. */
+  /** Reports whether the annotation is set, even if its value is invalid. */
   has(annotation: Annotation<unknown>): boolean
-  /** Whether the annotation is there under its first name, with nothing in it. */
+  /** Reports whether the annotation is present under its main name with an empty value. */
   isBlank(annotation: Annotation<unknown>): boolean
-  /** Reports a problem with an annotation that has no effect on the others. */
+  /** Reports a warning; the Ingress is still served. `fallback` describes what happens instead. */
   warn(annotation: Annotation<unknown>, message: string | AnnotationFault, fallback: string): void
-  /** Reports an annotation that this nginx has no module for. */
+  /** Reports that the annotation needs an nginx module that is not installed. */
   unavailable(annotation: Annotation<unknown>, fallback: string): void
-  /** Lets every location of the Ingress answer 503; `effect` where a user meets another answer first. */
+  /**
+   * Makes every location of the Ingress return 503. `effect` describes the result if clients see something else, such
+   * as 403.
+   */
   deny(annotation: Annotation<unknown>, reason: string | AnnotationFault, effect?: string): void
-  /** Sets the whole Ingress aside. */
+  /** Rejects the whole Ingress. */
   refuse(annotation: Annotation<unknown>, reason: string | AnnotationFault): void
-  /** Adds a file to the model; the answer is its name. */
+  /** Adds a file to `Model.files` and returns its name. */
   addFile(kind: 'passwd' | 'ca' | 'crl' | 'pair', content: string): string
 }
 
-/** What rendering a location may look at besides the family's value. */
+/** The inputs of a family's `render`, apart from the family's own value. */
 export interface RenderContext {
   readonly location: Location
   readonly server: Server
   readonly settings: Settings
   readonly options: ControllerOptions
-  /** Path of a file of `Model.files`. */
+  /** Returns the path on disk of a file of `Model.files`. */
   readonly filePath: (name: string) => string
-  /** Folder for what nginx keeps on disk. */
+  /** The directory for nginx's temporary files. */
   readonly tempDir: string
-  /** `grpc_set_header` or `proxy_set_header`, as the location proxies. */
+  /** The directive that sets a request header in this location, which depends on the backend protocol. */
   readonly setHeader: 'grpc_set_header' | 'proxy_set_header'
-  /** Set for a settings class, whose routes can carry what differs between applications. */
+  /**
+   * True when rendering a settings class: a named location that many routes share under dynamic routing. Values that
+   * differ between those routes can then be stored in the routing table.
+   */
   readonly hasRouteData?: boolean
-  /** Whether Lua may count `limit-connections`, in place of nginx. */
+  /** Whether Lua may enforce `limit-connections` instead of nginx. */
   readonly mayCountConnections?: boolean
 }
 
 /**
- * Ordered places in a location. Within the rewrite phase nginx follows the order of the file, so the order here is the
- * order of effect (reference: order in which a request is processed).
+ * The sections of a location, in the order in which they are printed. nginx runs the directives of the rewrite phase in
+ * file order, so this is also the order in which they take effect.
  */
 export const slots = [
   'variables',
@@ -131,10 +153,12 @@ export const slots = [
   'after-pass',
 ] as const
 
-/** Name of an ordered place in a location. */
+/** The name of a section of a location. */
 export type Slot = (typeof slots)[number]
 
-/** A directive and where it belongs. */
+/**
+ * Rendered output together with the nginx context in which it belongs. Create it with `at`, `inServer` and the like.
+ */
 export type Placed =
   | { readonly kind: 'location'; readonly slot: Slot; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'server'; readonly nodes: readonly ConfigNode[] }
@@ -142,55 +166,59 @@ export type Placed =
   | { readonly kind: 'request-header'; readonly name: string; readonly value: Argument }
   | ({ readonly kind: 'host-redirect' } & HostRedirect)
 
-/** An answer of the whole host to one path, before its locations are looked at. */
+/** A redirect for one path that applies to the whole host, before nginx selects a location. */
 export interface HostRedirect {
   readonly path: string
   readonly status: number
   readonly target: TextArgument
 }
 
-/** Directives in a slot of the location. */
+/** Places directives in a section of the location. */
 export function at(slot: Slot, ...nodes: readonly ConfigNode[]): Placed {
   return { kind: 'location', slot, nodes }
 }
 
-/** Directives of the server around the location; equal ones of several locations are written once. */
+/** Places directives in the enclosing `server` block. Identical ones from several locations are written once. */
 export function inServer(...nodes: readonly ConfigNode[]): Placed {
   return { kind: 'server', nodes }
 }
 
-/** Directives of `http`; equal ones of several locations are written once. */
+/** Places directives in the `http` block. Identical ones from several locations are written once. */
 export function inHttp(...nodes: readonly ConfigNode[]): Placed {
   return { kind: 'http', nodes }
 }
 
-/** A header of the request to the backend; replaces one of the same name. */
+/** Sets a header of the request to the backend, replacing any header of the same name. */
 export function requestHeader(name: string, value: Argument): Placed {
   return { kind: 'request-header', name, value }
 }
 
-/** An answer of the whole host to one path. */
+/** Redirects one path for the whole host, before nginx selects a location. */
 export function hostRedirect(path: string, status: number, target: TextArgument): Placed {
   return { kind: 'host-redirect', path, status, target }
 }
 
 /**
- * A text that belongs to the route: it stands in the location where there is one for each path, and where routes are data
- * it travels with them, so that another value is no other class of settings. What is not marked belongs to the class.
+ * Marks an argument as specific to one route. With static routing it is printed in the path's location as usual. With
+ * dynamic routing it is stored in the routing table and read through a variable, so changing it needs no reload.
+ * Unmarked arguments become part of the named location that routes with equal settings share.
  *
- * @param name - of an nginx variable of its own
- * @param pattern - whose groups the text may name
+ * @param name - the nginx variable that carries the value; it must not be used for anything else
+ * @param pattern - the regex whose capture groups the text may refer to
  */
 export function perRoute(name: `route_${string}`, text: TextArgument, pattern?: string): TextArgument {
   return { ...text, carrier: { kind: 'variable', name, pattern } }
 }
 
-/** A pattern that the router has matched already where routes are data. */
+/** Marks a regex that, with dynamic routing, the Lua router has already matched, so nginx need not match it again. */
 export function matchedPerRoute(pattern: TextArgument): TextArgument {
   return { ...pattern, carrier: { kind: 'matched' } }
 }
 
-/** Annotations that are read, resolved and rendered together. */
+/**
+ * A group of related annotations. `resolve` turns them into a value of type `V`, and `render` turns that into
+ * directives.
+ */
 export interface Family<V> {
   readonly name: string
   readonly annotations: readonly Annotation<unknown>[]
@@ -198,18 +226,23 @@ export interface Family<V> {
   render?(value: V, context: RenderContext): readonly Placed[]
 }
 
-/** Checks a definition's type; returns it as it is. */
+/** Returns its argument unchanged. It exists to type-check the definition and infer the type of the value. */
 export function defineFamily<V>(family: Family<V>): Family<V> {
   return family
 }
 
-/** The value of a family in a location or Ingress; every family in the registry has one. */
+/**
+ * Returns a family's resolved value from the `features` of a location or Ingress. Throws if the family is not
+ * registered.
+ */
 export function featureOf<V>(features: FeatureValues, family: Family<V>): V {
   if (!Object.hasOwn(features, family.name)) throw new Error(`no value of family ${family.name}`)
   return features[family.name] as V
 }
 
-/** Reference of the object an annotation names, in the Ingress's namespace unless it says otherwise. */
+/**
+ * Parses `name` or `namespace/name` from an annotation. A bare name is looked up in `namespace`, that of the Ingress.
+ */
 export function referenceOf(name: string, namespace: string): ObjectRef & { readonly namespace: string } {
   const slash = name.indexOf('/')
   return slash < 0

@@ -1,48 +1,50 @@
-// What every family of the registry must say about itself, so that the pipeline, `diff` and `audit` need no list of
-// annotations.
+// The extra information that each built-in annotation family (group of related annotations) must provide. With it, the
+// controller, `kubewire diff` and `kubewire audit` need no lists of annotations of their own.
 
 import type { Settings } from '../config-map/registry.ts'
 import type { Family, RenderContext } from './annotation.ts'
 import type { RouteData } from './route-data.ts'
 
-/** Absent or 0 means that there is no such protection. */
+/** The access controls and limits of one rule. A value that is absent or 0 means that the protection is not set. */
 export interface Protections {
-  /** A hash of the users and passwords. */
+  /** A hash of the whole htpasswd file. */
   readonly basicAuth: string | undefined
-  /** A hash of each user with its password. */
+  /** A hash of each htpasswd entry (user and password). */
   readonly passwords?: readonly string[]
   readonly authUrl: string | undefined
-  /** Headers that come from the authentication service and never from the client. */
+  /** The request headers that are set from the auth service's response, and that a client therefore cannot forge. */
   readonly authHeaders: readonly string[]
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
   readonly satisfiesAny: boolean
-  /** By the name of the annotation. */
+  /** The limits by annotation name. */
   readonly limits: { readonly [annotation: string]: number }
-  /** The body limit is only the default of Ingresses. */
+  /** Whether the body size limit is only the default for all Ingresses. */
   readonly hasDefaultBodyLimit?: boolean
 }
 
-/** The rule whose protections are asked for. */
+/** The context that `protections` needs about the rule. */
 export interface ProtectedRule {
   readonly settings: Settings
-  /** Whether `no-auth-locations` exempts its path from authentication. */
+  /** Whether `no-auth-locations` exempts the rule's path from authentication. */
   readonly isExempt: boolean
-  /** The content of a file that `resolve` added. */
+  /** Returns the content of a file that `resolve` added. */
   readonly readFile: (name: string) => string
 }
 
-/** A family of the registry. */
+/** An annotation family that is listed in read/annotations/registry.ts, as opposed to one from an extension. */
 export interface BuiltInFamily<V> extends Family<V> {
-  /** What does the same in Gateway API, for the annotations that name nothing themselves; empty if nothing does. */
+  /** The Gateway API equivalent, for annotations that do not state their own. Empty if there is none. */
   readonly gatewayApi: string
   /**
-   * Whether the value changes the backends of its Ingress. Other Ingresses with the same Service share those backends,
-   * so the pipeline then translates them together.
+   * Reports whether the value changes the backends of its Ingress. Other Ingresses with the same Service share those
+   * backends, so the controller must then translate them together.
    */
   changesBackends(value: V): boolean
-  /** What the value demands of a request. `kubewire diff` reports it when a change loses or weakens it. */
+  /**
+   * Returns the protections that the value gives a rule. `kubewire diff` reports a change that removes or weakens one.
+   */
   protections(value: V, rule: ProtectedRule): Partial<Protections>
-  /** What `render` leaves to Lua in this context. */
+  /** Returns the settings that `render` omits in this context because Lua applies them from the routing table. */
   routeData?(value: V, context: RenderContext): RouteData | undefined
 }

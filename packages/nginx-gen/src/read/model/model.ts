@@ -1,4 +1,5 @@
-// The translated model: everything the configuration and the data plane are made of, and nothing of Kubernetes else.
+// Defines `Model`, the result of translating a cluster's objects. It contains everything that generate/ needs to
+// produce nginx.conf and the data for Lua, and no other Kubernetes state.
 
 import type { Settings } from '../config-map/registry.ts'
 import type { Backend } from './backend.ts'
@@ -9,14 +10,17 @@ import type { NamePattern, Server, WwwRedirect } from './server.ts'
 import type { StreamService } from './stream.ts'
 import type { ConfigFile, TlsModel } from './tls.ts'
 
-/** Result of `translateIngresses`: plain data, equal input gives equal output. */
+/** The result of `translateIngresses`. It is plain data, and equal input gives an equal model. */
 export interface Model {
   readonly options: ExtendedOptions
   readonly settings: Settings
   readonly global: GlobalFeatures
-  /** What a location has that no annotation changes. */
+  /** The annotation values of the built-in `/` location of the catch-all server, which has no Ingress. */
   readonly defaults: FeatureValues
-  /** Values of an Ingress without annotations; the built-in location lacks some defaults of the ConfigMap. */
+  /**
+   * The annotation values of an Ingress without annotations. Unlike `defaults`, they include all defaults from the
+   * ConfigMap.
+   */
   readonly plain: FeatureValues
   readonly servers: readonly Server[]
   readonly wwwRedirects: readonly WwwRedirect[]
@@ -25,25 +29,31 @@ export interface Model {
   readonly stream: readonly StreamService[]
   readonly streamSnippets: readonly string[]
   readonly files: readonly ConfigFile[]
-  /** Present where Gateway API is on and its kinds exist. */
+  /** Present if Gateway API support is enabled and its resource kinds exist. */
   readonly gateway?: GatewayModel
-  /** In a model of part of a cluster: names of the rest, as far as the server blocks of this part could take them. */
+  /**
+   * Set in a model of only part of a cluster: the host names of the rest that this part's server blocks could also
+   * match.
+   */
   readonly tableNames?: readonly TableName[]
 }
 
-/** A name that the routing table serves. */
+/** A host name that is served from the Lua routing table instead of a server block. */
 export interface TableName extends NamePattern {
   readonly isRoute?: boolean
 }
 
-/** What ConfigMaps named by settings contain. */
+/** The contents of the ConfigMaps and Secrets that the main ConfigMap refers to, and of its session ticket key. */
 export interface GlobalFeatures {
   /** `proxy-set-headers`: request headers for every backend. */
   readonly requestHeaders: readonly (readonly [name: string, value: string])[]
   /** `add-headers`: headers of every response. */
   readonly responseHeaders: readonly (readonly [name: string, value: string])[]
-  /** Name of a file of `Model.files` with the parameters of `ssl-dh-param`. */
+  /** The name of the file in `Model.files` that contains the DH parameters of `ssl-dh-param`. */
   readonly dhParamFile: string | undefined
-  /** Name of a file of `Model.files` with the session ticket key (base64 text of the setting, decoded by the daemon). */
+  /**
+   * The name of the file in `Model.files` that contains the session ticket key. It is base64 text, which the daemon
+   * decodes.
+   */
   readonly ticketKeyFile: string | undefined
 }

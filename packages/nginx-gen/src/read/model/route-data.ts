@@ -1,11 +1,11 @@
-// Settings that differ for each application, and that no nginx variable can carry. Under dynamic routing they are an entry of
-// the routing table, which lua/kubewire/route_data.lua applies to Ingresses and routes alike.
+// Settings that differ between applications but cannot be passed to nginx in a variable. With dynamic routing they are
+// stored in the routing table, and lua/kubewire/route_data.lua applies them to both Ingresses and Gateway API routes.
 
-/** Each field replaces the directives of one annotation family. */
+/** The settings that Lua applies to one route. Each field replaces the directives of one annotation family. */
 export interface RouteData {
-  /** CIDRs and addresses. An empty `allowed` bars nobody. */
+  /** CIDRs and addresses. An empty `allowed` allows every client. */
   readonly ranges?: Readonly<Record<'denied' | 'allowed', readonly string[]>>
-  /** A regex, letter case ignored. The router sets `$route_cors` if `Origin` matches. */
+  /** A case-insensitive regex of CORS origins. The router sets `$route_cors` if the `Origin` header matches. */
   readonly origins?: string
   readonly timeoutSeconds?: readonly [connect: number, send: number, read: number]
 }

@@ -1,11 +1,13 @@
-// An open session, as a worker of nginx describes it to the controller: fields with a tab between them. One field names its
-// socket for the worker, and ends with the port of nginx. control/sessions/decode-session.ts reads them.
+// The format in which an nginx worker describes an open session (a long-running request or a stream) to the controller,
+// which re-authorizes it when the rules change. Fields are separated by tabs. One field identifies the socket for the
+// worker and ends with nginx's port. control/sessions/decode-session.ts parses the format.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
- * The fields of a request that are the same variables in every location. Three come before them: `@` with the protections of
- * the location, the client, and the subject of its certificate. Only the last three can hold a tab.
+ * The fields of an HTTP session that use the same nginx variables in every location. Three other fields precede them:
+ * `@` followed by the location's protections, the client address, and the subject of the client certificate. Only the
+ * last three fields of this list can contain a tab.
  */
 export const requestFields: readonly string[] = [
   '$realip_remote_addr $realip_remote_port $server_addr $server_port',
@@ -24,53 +26,69 @@ export const requestFields: readonly string[] = [
 ]
 
 interface CommonSession {
-  /** The port of nginx. */
+  /** The port on which nginx accepted the connection. */
   readonly port: number
-  /** Empty while nginx has not worked out the address. */
+  /** The client's address. Empty if nginx has not determined it yet. */
   readonly client: string
-  /** For a stream, the server name of TLS; empty without one. */
+  /** The host of the request. For a stream, the TLS server name (SNI), or empty if there is none. */
   readonly host: string
-  /** The Ingress or route that took it, or has taken it over. The kind of an HTTPRoute or GRPCRoute may be just `route`. */
+  /**
+   * The Ingress or route that accepted the session or has since taken it over. For an HTTPRoute or GRPCRoute, the kind
+   * may be just `route`.
+   */
   readonly owner: ObjectRef | undefined
-  /** The Service of its rule. Passthrough on an HTTPS port names all that the rule has. */
+  /** The Service of the matched rule. For passthrough on an HTTPS port, all Services of the rule. */
   readonly services: readonly ObjectRef[]
 }
 
-/** A request that is being proxied: a WebSocket, a gRPC call, an event stream, or just a slow one. */
+/** A request that is still being proxied: a WebSocket, a gRPC call, an event stream or a slow request. */
 export interface RequestSession extends CommonSession {
   readonly protocol: 'http' | 'https'
   readonly method: string
-  /** The path by which nginx chose the rule. */
+  /** The request path by which nginx chose the rule. */
   readonly uri: string
-  /** It may hold a token, so the controller neither keeps nor prints it. */
+  /** The query string. It may contain a token, so the controller neither stores nor prints it. */
   readonly args: string
   readonly rulePath: string
-  /** The backend that got it. That of a canary differs from the rule's. */
+  /** The backend that received the request. For a canary, this differs from the rule's backend. */
   readonly backend: string
-  /** The protections that its worker applied, as words. A worker of 0.3.0 does not tell. */
+  /**
+   * Tokens for the protections that the worker applied. `undefined` for workers of version 0.3.0, which do not report
+   * them.
+   */
   readonly applied: readonly string[] | undefined
-  /** The logins that it has passed, and `certificate` if its server asked for one. */
+  /**
+   * The kinds of authentication that the request passed, plus `certificate` if its server requested a client
+   * certificate.
+   */
   readonly logins: readonly string[]
   readonly hasVerifiedCertificate: boolean
   readonly subject: string | undefined
-  /** Every header that it has, with a value only if a match has tested it. Absent if no match has tested any. */
+  /**
+   * All request headers, with values only for those that a route match tested. `undefined` if no match tested a header.
+   */
   readonly headers: ReadonlyMap<string, string | undefined> | undefined
 }
 
-/** A TCP or UDP session of a stream listener or of SSL passthrough. That of a stream ConfigMap has no owner. */
+/**
+ * A TCP or UDP session of a stream listener or of SSL passthrough. Sessions of the TCP and UDP ConfigMaps have no
+ * `owner`.
+ */
 export interface StreamSession extends CommonSession {
   readonly protocol: 'TCP' | 'UDP'
 }
 
-/** Either kind. */
+/** An open HTTP request or stream. */
 export type Session = RequestSession | StreamSession
 
-/** The last field of a stream: its route or Ingress, and its Services. */
+/**
+ * Prints the last field of a stream session: the kind, namespace and name of its route or Ingress, then its Services.
+ */
 export function printOrigin(owner: ObjectRef, services: readonly ObjectRef[] = []): string {
   return [owner.kind, ...[owner, ...services].flatMap(({ namespace, name }) => [namespace, name])].join(' ')
 }
 
-/** The reverse of `printOrigin`. */
+/** Parses the output of `printOrigin`. */
 export function parseOrigin(text: string): Pick<Session, 'owner' | 'services'> {
   const [kind = '', ...words] = text.split(' ')
   const refs: ObjectRef[] = []
