@@ -1,4 +1,5 @@
-// Gateway API on nginx: options, simulation, and what a controller writes to the cluster
+// The entry point `@kubewire/nginx-gen/gateway`: the options for Gateway API, request simulation, and the statuses,
+// Services and EndpointSlices that a Gateway controller writes to the cluster.
 
 export { protectionsOf } from './control/gateway/protections.ts'
 export { type InfrastructureWrite, planGatewayServices, planGatewaySlices } from './control/gateway/services.ts'

@@ -1,12 +1,16 @@
-// The Ingresses that are not selected because the input lacks something. A controller sees the whole cluster and ignores
-// them silently; a program that gathers its own objects has more likely forgotten one.
+// Warns about Ingresses that are not selected because the input lacks something, such as their IngressClass. A
+// controller sees the whole cluster and ignores them silently, but a program that passes its own objects, as to
+// `generateNginx`, has more likely forgotten one.
 
 import { type ClusterSnapshot, type Problem, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { ownClass } from '../read/translate/select.ts'
 
-/** An Ingress whose IngressClass names another controller is not among them. */
+/**
+ * Returns a warning for each Ingress that is ignored because its class or its Namespace is missing or undeclared. An
+ * Ingress whose IngressClass names another controller gets no warning.
+ */
 export function leftOutProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
   const isOurs = ownClass(snapshot, options)
   return sortedObjects(snapshot.ingresses).flatMap((ingress): Problem | [] => {

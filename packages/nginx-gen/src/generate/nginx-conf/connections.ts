@@ -1,14 +1,23 @@
-// The connections of a worker, and the share of them that TCP and UDP sessions may hold.
+// Computes `worker_connections`, and the `limit_conn` directives that restrict TCP and UDP sessions to a share of those
+// connections. Used for both the HTTP nginx and the separate TCP/UDP nginx.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { defaultConnections } from '../../read/config-map/workers.ts'
 import type { Model } from '../../read/model/model.ts'
 import { listenAddresses } from './listeners.ts'
 
-/** What the nginx for streams holds whatever its ports: three listening sockets, the channel, the resolver and a timer. */
+/**
+ * The connections that the TCP/UDP nginx uses regardless of its ports: three listening sockets, the channel to the
+ * master process, the resolver and a timer.
+ */
 const ownConnections = 6
 
-/** COMPAT: 0 means three quarters of the files that a worker may open, 1,024 of them left aside (nginx.go generateTemplate). */
+/**
+ * Returns the value of `worker_connections`.
+ *
+ * COMPAT: `max-worker-connections: 0` means three quarters of the files that a worker may open. By default, that is the
+ * open-file limit minus 1,024 (nginx.go generateTemplate).
+ */
 export function connectionsOf({ settings, options }: Model): number {
   const wanted = settings['max-worker-connections']
   if (wanted !== 0 || options.openFiles === undefined) return wanted
@@ -17,8 +26,9 @@ export function connectionsOf({ settings, options }: Model): number {
 }
 
 /**
- * The connections of a worker of the nginx for streams. Each listening socket takes one, so these come on top of the setting.
- * They count twice: with a sixteenth left, nginx closes connections whose request is not yet read, such as a health check's.
+ * Returns `worker_connections` for the TCP/UDP nginx. Each listening socket uses one connection, so the sockets are
+ * added to the configured value. They are added twice, as headroom: when only a sixteenth of the connections is free,
+ * nginx closes connections whose request it has not yet read, such as a health check's.
  */
 export function streamConnectionsOf(model: Model): number {
   const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
@@ -26,7 +36,10 @@ export function streamConnectionsOf(model: Model): number {
   return (connectionsOf(model) || defaultConnections) + 2 * held
 }
 
-/** The counters, for the `stream` block. Each worker has its own connections, so the keys have its process ID. */
+/**
+ * Renders the `limit_conn_zone` session counters for the `stream` block. `worker_connections` applies to each worker
+ * separately, so every key contains the worker's process ID.
+ */
 export function renderSessionZones(): readonly ConfigNode[] {
   return [
     directive('limit_conn_zone', '$pid', 'zone=stream_sessions:1m'),
@@ -36,12 +49,15 @@ export function renderSessionZones(): readonly ConfigNode[] {
 }
 
 /**
- * The budget of a stream server. UDP leaves half of the connections to TCP. Beside HTTP, streams leave it a quarter. In an nginx
- * of their own, a port that is full, as in a loop, leaves an eighth to the other ports.
+ * Renders the session limits of one stream server. UDP may use half of the connections, which leaves the rest for TCP.
+ * One TCP port may use three quarters. All sessions together may use three quarters if this nginx also serves HTTP, and
+ * seven eighths otherwise, so a saturated port (in a proxy loop, for example) leaves an eighth for the other ports.
+ *
+ * @param isAlone - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */
 export function renderSessionLimits(isUdp: boolean, model: Model, isAlone: boolean): readonly ConfigNode[] {
   const connections = connectionsOf(model) || defaultConnections
-  // A session holds two connections, and nginx counts to 65,535.
+  // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
   const sessions = Math.min(connections / 2, 65_535)
   const limit = (zone: string, share: number): ConfigNode => directive('limit_conn', zone, Math.ceil(sessions * share))
   return [

@@ -1,5 +1,8 @@
-// TLSRoutes on an HTTPS port. As in passthrough.ts, a first hop reads the server name and adds a PROXY header, and a second
-// hop removes it for the backends. Each port of a Gateway has one second hop, which applies its source ranges.
+// Renders the stream servers for TLSRoutes that share a port with HTTPS listeners. Called by stream.ts.
+//
+// As in passthrough.ts, a connection passes through two stream servers. The first hop reads the SNI name and adds a
+// PROXY protocol header. The second hop removes the header and connects to the backend. Each port of a Gateway has one
+// second hop, which also applies the Gateway's source ranges.
 
 import { printRef } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -16,10 +19,13 @@ import { renderHeadlessPass, tableName } from './stream-script.ts'
 import { type Hop, renderChoice, renderPass } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
-/** A first hop keeps a half-closed connection for days, so the kernel must find the clients that are gone. */
+/**
+ * The TCP keepalive parameter of a first hop's `listen`. A first hop keeps a half-closed connection for days, so it
+ * relies on the kernel to detect clients that have disappeared.
+ */
 export const firstHopKeepalive = 'so_keepalive=10m:1m:5'
 
-/** The address of the second hop. */
+/** Returns the address of the Unix socket on which the second hop of this Gateway port listens. */
 export function secondHop(one: GatewayPassthrough, streamDir: string): Argument {
   return literal(`unix:${streamDir}/${idOf(one)}.sock`)
 }
@@ -28,7 +34,12 @@ function idOf({ gateway, port }: GatewayPassthrough): string {
   return hashText(`${printRef(gateway)} ${port}`).slice(0, 16)
 }
 
-/** The maps and servers, for the `stream` block. Some are repeated. On the shared address, the first hop is that of passthrough.ts. */
+/**
+ * Renders the maps and servers of all passthrough ports, for the `stream` block. The result may contain duplicates. A
+ * Gateway that shares the address of the Ingresses gets no first hop here, because it uses the one in passthrough.ts.
+ *
+ * @param isNoted - whether the njs script records the sessions that are passed through
+ */
 export function renderGatewayPassthrough(model: Model, paths: ConfigPaths, isNoted: boolean): readonly ConfigNode[] {
   return (model.gateway?.passthrough ?? []).flatMap((one) => [
     ...renderFirstHop(one, model, paths.streamDir, isNoted),
@@ -66,7 +77,7 @@ function renderFirstHop(
     directive('proxy_protocol', 'on'),
     ...source.server,
     directive('proxy_half_close', 'on'),
-    // The second hop and the HTTPS server have the timeouts.
+    // The real idle timeouts are set in the second hop and in the HTTPS server.
     directive('proxy_timeout', '7d'),
     noted.pass,
   ]
@@ -98,13 +109,16 @@ function renderSecondHop(one: GatewayPassthrough, model: Model, paths: ConfigPat
   ]
 }
 
-/** A server has one resolver, and that of the second hop is for ExternalNames. So the script runs in a third. */
+/**
+ * Returns a third hop for a headless Service, in which the njs script picks an endpoint. The script cannot run in the
+ * second hop, because a server has only one resolver and the second hop needs its resolver for ExternalName Services.
+ */
 function headlessHop({ backend }: StreamTarget, { settings, options }: Model, paths: ConfigPaths): Hop | undefined {
   if (!backend?.isHeadless || paths.streamScript === undefined) return undefined
   const address = `unix:${paths.streamDir}/${tableName(backend).slice(0, 16)}.sock`
   const server = [
     directive('listen', literal(address)),
-    // The second hop has checked and logged the client.
+    // The second hop has already checked the source ranges and written the access log.
     directive('allow', 'all'),
     directive('access_log', 'off'),
     directive('proxy_half_close', 'on'),

@@ -1,4 +1,5 @@
-// The stream servers of the TLS, TCP and UDP listeners of Gateways.
+// Renders the stream servers for the TLS, TCP and UDP listeners of Gateways. Called by stream.ts; the SSL passthrough
+// code reuses the source ranges and the connect timeout.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
@@ -9,15 +10,21 @@ import { renderScriptedPass } from './stream-script.ts'
 import { renderChoice, renderPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
 
-/** Not `proxy-connect-timeout`: that is a setting of HTTP, and a change of it must not reload the nginx for streams. */
+/**
+ * The connect timeout of stream servers. It does not follow `proxy-connect-timeout`, because that is an HTTP setting
+ * and changing it must not reload the TCP/UDP nginx.
+ */
 export const connectTimeout: ConfigNode = directive('proxy_connect_timeout', '5s')
 
-/** The hostnames of a port with their targets; none while the protections of the ConfigMap cannot be applied. */
+/**
+ * Returns the hostnames of a port with their targets. The list is empty while all Gateway traffic is denied because the
+ * ConfigMap's access settings cannot be applied.
+ */
 export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): GatewayStream['hosts'] {
   return gateway?.denied === undefined ? hosts : []
 }
 
-/** The server of one port, and what it needs in the `stream` block. */
+/** Renders the server of one port, preceded by the upstreams and maps that it needs in the `stream` block. */
 export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
@@ -25,7 +32,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
     ? { nodes: [], pass: renderScriptedPass(options) }
     : renderTargets(stream, model)
   const isProxied = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
-  // Without reuseport, the datagrams of one session would reach different workers.
+  // Without `reuseport`, the datagrams of one UDP session would reach different workers.
   const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : isProxied ? ['proxy_protocol'] : []
   const trusted = isProxied ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const server = [
@@ -42,7 +49,10 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
   return [...nodes, block('server', [], server)]
 }
 
-/** The targets as text: `pass` for the server, and `nodes` for the `stream` block. */
+/**
+ * Renders the targets directly into the configuration, for an nginx without the njs script. `pass` belongs in the
+ * server, and `nodes` in the `stream` block.
+ */
 function renderTargets(
   stream: GatewayStream,
   model: Model,
@@ -68,7 +78,10 @@ function renderTargets(
   return { nodes: [...nodes, byName], pass: renderPass(interpolated(variable), options) }
 }
 
-/** The access rules of a port: those of its Gateway, or else of the ConfigMap. An empty `allowed` bars nobody. */
+/**
+ * Returns the allowed and denied source ranges of a port: the Gateway's own, or else those of the ConfigMap.
+ * `block-cidrs` is always denied. An empty `allowed` list allows every client that is not denied.
+ */
 export function rangesOf(
   { sourceRanges }: Pick<GatewayStream, 'sourceRanges'>,
   { settings }: Model,
@@ -78,7 +91,7 @@ export function rangesOf(
   return { allowed, denied: [...settings['block-cidrs'], ...denied] }
 }
 
-/** The same as directives. */
+/** Renders the result of `rangesOf` as `deny` and `allow` directives. */
 export function renderSourceRanges(stream: Pick<GatewayStream, 'sourceRanges'>, model: Model): readonly ConfigNode[] {
   const { allowed, denied } = rangesOf(stream, model)
   return [
@@ -88,7 +101,10 @@ export function renderSourceRanges(stream: Pick<GatewayStream, 'sourceRanges'>, 
   ]
 }
 
-/** A UDP session lasts two minutes (RFC 4787, REQ-5). It counts against the budget, so one of DNS or NTP ends with its response. */
+/**
+ * Renders the timeouts of a stream server. An idle UDP session is kept for two minutes (RFC 4787, REQ-5). Idle sessions
+ * count against the session limit, so a DNS or NTP session ends with its first response instead.
+ */
 function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: Model): readonly ConfigNode[] {
   const ports = [port, ...hosts.flatMap(({ targets }) => targets).map(({ backend }) => backend?.port)]
   if (protocol === 'UDP')

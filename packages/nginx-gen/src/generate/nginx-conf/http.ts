@@ -1,4 +1,4 @@
-// The `http` block: what holds for all servers, then the servers.
+// Renders the `http` block for render.ts: first the directives that apply to all servers, then the servers.
 // Source: ingress-nginx 1.15 template, http part.
 
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -33,13 +33,19 @@ import { renderTempPaths } from './temp-paths.ts'
 import { renderUpstreams } from './upstreams.ts'
 import { renderVariables } from './variables.ts'
 
-/** What serves the hosts that are data. */
+/**
+ * The server block for hosts that have no block of their own. Lua looks their routes up in the routing table in shared
+ * memory.
+ */
 export interface Router extends RenderedServer {
-  /** The server for the names that a server block could take, and those names. */
+  /**
+   * An additional server that lists the routing table's names that another server block could otherwise match, together
+   * with those names.
+   */
   readonly listing?: { readonly server: ConfigNode; readonly names: readonly NamePattern[] } | undefined
 }
 
-/** The whole block. */
+/** Renders the complete `http` block. `router` is given only with dynamic routing. */
 export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
   const { model, paths } = render
   const listed = router?.listing?.names ?? []
@@ -114,7 +120,7 @@ function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
   ]
 }
 
-/** Hash sizes that depend on the names in the file. */
+/** Renders hash table sizes that are large enough for the server names in this configuration. */
 function renderHash({ settings, servers, wwwRedirects }: Model, listed: readonly NamePattern[]): ConfigNode[] {
   const names = [
     ...listed.map(({ name }) => name),
@@ -122,8 +128,8 @@ function renderHash({ settings, servers, wwwRedirects }: Model, listed: readonly
     ...wwwRedirects.map(({ from }) => from),
   ]
   const longest = names.reduce((most, { length }) => Math.max(most, length), 0)
-  // nginx keeps a name with three pointers in a bucket; buckets are powers of two. Among many names several meet in one:
-  // nginx would try every size of the table and warn.
+  // A bucket must hold a name and three pointers, and its size is a power of two. With many names, several collide in
+  // one bucket. Without room for them, nginx would try every table size and then log a warning.
   const room = names.length > 500 ? 8 * (longest + 26) : longest + 26
   const computed = 2 ** Math.ceil(Math.log2(Math.max(room, 64)))
   const bucket = settings['server-name-hash-bucket-size'] || computed
@@ -166,7 +172,10 @@ function renderResponse({ settings, global }: Model): ConfigNode[] {
   ]
 }
 
-/** Counters for exporters on the same host; what changes anything is behind a socket of ours. */
+/**
+ * Renders the status server, which serves health checks and counters to exporters on the same host. It is read-only:
+ * endpoints that change state are on the control socket.
+ */
 function renderStatusServer({ options, settings }: Model): ConfigNode {
   return block(
     'server',
@@ -176,7 +185,7 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
       ...withoutErrorPages(settings),
       ...withoutModsecurity(settings, options),
       directive('access_log', 'off'),
-      // Only proxied requests and auth subrequests have these headers.
+      // Rejects requests that nginx itself sent here: only proxied requests and auth subrequests have these headers.
       ...['$http_x_real_ip', '$http_x_forwarded_for'].map((name) => block('if', [name], [directive('return', 444)])),
       block('location', ['=', literal(options.healthCheckPath)], [directive('return', 200)]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),
@@ -186,7 +195,7 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
   )
 }
 
-/** Answers 404 where no default backend is configured. */
+/** Renders the built-in default backend, which answers 404. It is used if no default backend Service is configured. */
 function renderDefaultServer(render: RenderModel): ConfigNode {
   const { options, settings } = render.model
   const reuse = settings['reuse-port'] ? ['reuseport'] : []
@@ -197,8 +206,8 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
       directive('listen', listenArgument('127.0.0.1', options.defaultServerPort), 'default_server', ...reuse),
       ...withoutErrorPages(settings),
       ...renderOwnBodyLimit(render),
-      // Here so that nginx knows the variables. No other server sets them: a subrequest runs through its server's
-      // rewrite rules again and would reset what the request has found.
+      // These variables are set here only to declare them. No other server may set them at server level, because a
+      // subrequest runs its server's rewrite directives again and would reset the values of the main request.
       directive('set', '$proxy_upstream_name', literal('internal')),
       directive('set', '$proxy_alternative_upstream_name', literal('')),
       ...renderSessionDeclarations(render.model),

@@ -1,5 +1,6 @@
-// What is equal everywhere stands once in `http`; a location repeats only what differs. nginx inherits all directives
-// of one name together, so they are compared by name as a whole.
+// Keeps nginx.conf small: default directives are written once in `http` ("hoisted"), and a location contains only those
+// that differ. nginx inherits all directives of one name together or not at all, so they are compared as a group. Used
+// when locations are rendered.
 
 import type { ConfigNode, Directive } from '../../language/syntax/node.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
@@ -11,10 +12,10 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 
-/** Directives of an outer block by name, in text form. */
+/** The directives of an outer block. Maps each directive name to the serialized arguments of all its occurrences. */
 export type Inherited = ReadonlyMap<string, string>
 
-/** Prepares the comparison with the directives of an outer block. */
+/** Indexes the directives of an outer block for `withoutInherited`. */
 export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
   const lists = new Map<string, Directive[]>()
   for (const node of nodes) {
@@ -24,7 +25,7 @@ export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
   return new Map([...lists].map(([name, list]) => [name, textOf(list)]))
 }
 
-/** The nodes without those that say what the outer block says already. */
+/** Removes the directives that a block would inherit unchanged from its outer block. */
 export function withoutInherited(nodes: readonly ConfigNode[], outer: Inherited): readonly ConfigNode[] {
   const own = new Map<string, Directive[]>()
   for (const node of nodes) {
@@ -39,8 +40,9 @@ function textOf(list: readonly Directive[]): string {
 }
 
 /**
- * Whether defaults may move to `http` without changing behaviour. Snippets and the helper locations of authentication,
- * mirroring and error pages would inherit them, which they do not in ingress-nginx.
+ * Reports whether the location defaults can be moved to `http` without changing behaviour. They cannot if there are
+ * snippets, or helper locations for authentication, mirroring or error pages. Those would inherit the defaults, which
+ * they do not in ingress-nginx.
  */
 export function mayHoist({ settings, servers }: Model): boolean {
   if (settings['http-snippet'] || settings['server-snippet'] || settings['location-snippet']) return false

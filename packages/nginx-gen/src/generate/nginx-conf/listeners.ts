@@ -1,4 +1,5 @@
-// `listen` lines. The catch-all server carries the socket options; nginx takes them once per address.
+// Renders `listen` directives, for both HTTP and stream servers. nginx accepts socket options only once per address, so
+// among the HTTP servers only the catch-all server has them.
 
 import { familyOf } from '@kubewire/kube-model'
 import { type ConfigNode, directive, list, literal, type TextArgument, word } from '../../language/syntax/node.ts'
@@ -8,12 +9,12 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 
-/** Listeners of a server for http and https. */
+/** Renders the HTTP and HTTPS `listen` directives of the server for `host`. */
 export function renderListeners(model: Model, host: string): readonly ConfigNode[] {
   return host === catchAllHost ? listenersOf(model, true) : ordinaryListeners(model)
 }
 
-// The same in thousands of servers.
+// Cached per model, because thousands of servers have the same listeners.
 const ordinaryListeners = oncePerObject((model: Model) => listenersOf(model, false))
 
 function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
@@ -29,7 +30,7 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   const addresses = listenAddresses(model)
   const tls = (address: string): ConfigNode =>
     directive('listen', listenArgument(address, https), ...proxied, ...common, 'ssl', ...http2)
-  // The passthrough listener forwards to the loopback address, whatever `bind-address` says.
+  // The SSL passthrough listener always forwards to 127.0.0.1, even if `bind-address` does not include it.
   const needsLoopback = options.sslPassthrough && !['', '0.0.0.0', '127.0.0.1'].some((one) => addresses.includes(one))
   return [
     ...addresses.flatMap((address) => [
@@ -41,7 +42,10 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   ]
 }
 
-/** Addresses to listen on: those of `bind-address`, else all; an empty text is every IPv4 address. */
+/**
+ * Returns the addresses to listen on: those of `bind-address`, or the wildcard address for a family that has none
+ * there. The empty string represents all IPv4 addresses.
+ */
 export function listenAddresses({ settings, options }: Model): readonly string[] {
   const hasIpv6 = options.ipv6 && !settings['disable-ipv6']
   const bound = settings['bind-address']
@@ -50,19 +54,22 @@ export function listenAddresses({ settings, options }: Model): readonly string[]
   return [...(ipv4.length > 0 ? ipv4 : ['']), ...(hasIpv6 ? (ipv6.length > 0 ? ipv6 : ['::']) : [])]
 }
 
-/** `port`, `address:port` or `[address]:port`. */
+/** Formats the first argument of `listen` as `port`, `address:port` or `[address]:port`. */
 export function listenArgument(address: string, port: number): ReturnType<typeof list> | TextArgument {
   if (address === '') return word(port)
   const host = familyOf(address) === 6 ? `[${address}]` : address
   return list(':', literal(host), word(port))
 }
 
-/** The `backlog=` parameter, where the kernel's limit is known. */
+/** Returns the `backlog=` parameter of `listen`, or nothing if the kernel's limit is unknown. */
 export function backlogOf({ backlog }: ControllerOptions): readonly string[] {
   return backlog === undefined ? [] : [`backlog=${backlog}`]
 }
 
-/** For a stream server. A connection counts against no session limit before its PROXY header, and nginx would wait 30 s. */
+/**
+ * Renders `proxy_protocol_timeout` for a stream server that expects the PROXY protocol. No session limit applies to a
+ * connection until its header arrives, so nginx's default wait of 30 s is too long.
+ */
 export function renderHeaderTimeout(isProxied: boolean, settings: Model['settings']): readonly ConfigNode[] {
   return isProxied ? [directive('proxy_protocol_timeout', literal(settings['proxy-protocol-header-timeout']))] : []
 }

@@ -1,5 +1,8 @@
-// One location: its route (variables of its own) and its settings (what its features decided). The settings part names
-// neither host nor path nor backend, so that equal settings are equal text.
+// Renders one `location` block, for server.ts and for dynamic routing. A location has two parts: `set` directives that
+// identify its route, and its settings, which are the directives produced by its annotations. The settings part names
+// no host, path or backend, so locations with equal settings get identical text and can share it.
+//
+// A "family" is a group of related annotations, and a location's `features` are the parsed values of each family.
 
 import {
   type Argument,
@@ -42,14 +45,14 @@ import { overridesHsts, renderReadVariables, withSnippetContext } from './snippe
 import { renderStaticRedirect, renderStaticUnavailable, upstreamArgument } from './static-balancing.ts'
 import { withTlsPool } from './tls-pools.ts'
 
-/** A location with what it needs around it. */
+/** A `location` block, with the directives that it needs in the enclosing `server` and `http` blocks. */
 export interface RenderedLocation {
   readonly location: ConfigNode
   readonly server: readonly ConfigNode[]
   readonly http: readonly ConfigNode[]
 }
 
-/** Renders one location of a server. */
+/** Renders a location with both its route variables and its settings. */
 export function renderLocation(location: Location, server: Server, render: RenderModel): RenderedLocation {
   const settings = locationSettings(location, server, render)
   return {
@@ -62,7 +65,10 @@ export function renderLocation(location: Location, server: Server, render: Rende
   }
 }
 
-/** The settings of a location without its route. Equal ones are rendered once: thousands of locations share a handful. */
+/**
+ * Returns the settings part of a location. The result is cached, because thousands of locations share a handful of
+ * distinct settings.
+ */
 export function locationSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   if (location.denied !== undefined) return deniedSettings(location, server, render)
   let known = render.rendered.get(location.features)
@@ -74,14 +80,19 @@ export function locationSettings(location: Location, server: Server, render: Ren
   let found = known.get(key)
   if (found === undefined) {
     found = renderSettingsPart(location, server, render)
-    // Some keys have a path in them, and the features outlive it.
+    // Bounds the cache: some keys contain a path, and a features object can outlive its paths.
     if (known.size >= 256) known.clear()
     known.set(key, found)
   }
   return found
 }
 
-/** COMPAT: logs and the redirects of the host are those of a location that is not denied (nginx.tmpl, Logs, Rewrite.AppRoot). */
+/**
+ * Renders the settings of a location that answers every request with 503.
+ *
+ * COMPAT: its log settings and host-wide redirects still apply, as for any other location (nginx.tmpl, Logs,
+ * Rewrite.AppRoot).
+ */
 function deniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const placed = placedBy(
     location.features,
@@ -119,8 +130,9 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
 }
 
 /**
- * What families read of a location and its server besides their values: a number for what most have, a text for more.
- * There are several locations for each of thousands of hosts.
+ * Returns the cache key for a location's settings. It covers everything that the families read from the location and
+ * its server, apart from their own values. The common case is a number of bit flags, which is cheaper than a string
+ * when there are thousands of hosts with several locations each.
  */
 function dependencies({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
   const { settings, options } = model
@@ -155,7 +167,10 @@ function locationBlock(location: Location, children: readonly ConfigNode[]): Con
   return { kind: 'block', name: 'location', args, children, origin: { object: ingress, path: location.field } }
 }
 
-/** What all families want for a location, in registry order. */
+/**
+ * Collects the output of every annotation family for a location, in registry order. Each item says in which block it
+ * belongs.
+ */
 function placedBy(
   features: FeatureValues,
   context: RenderContext,
@@ -165,7 +180,7 @@ function placedBy(
   return all.flatMap((family) => family.render?.(featureOf(features, family), context) ?? [])
 }
 
-/** The context that families render in. */
+/** Builds the argument for the `render` function of each annotation family. */
 function renderContext(
   location: Location,
   server: Server,
@@ -180,7 +195,7 @@ function renderContext(
     filePath,
     tempDir: paths.tempDir,
     hasRouteData: form === 'route-data',
-    // An extension may build on the directives of nginx.
+    // An extension may rely on nginx's own directives, so Lua does not take over connection counting if there is one.
     mayCountConnections: watchesSessions(model.options) && model.options.hasExtension !== true,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
   }
@@ -193,7 +208,7 @@ function locationArguments({ route }: Location): Argument[] {
 
 const exactSign = literal('=')
 
-/** What a route says about itself, in variables that logs, metrics and error pages read. */
+/** The nginx variables that identify a location's route. Logs, metrics and error pages read them. */
 export const routeVariables: readonly RouteVariable[] = [
   { name: 'namespace', of: ({ ingress }) => ingress?.namespace ?? '' },
   { name: 'ingress_name', of: ({ ingress }) => ingress?.name ?? '' },
@@ -217,14 +232,20 @@ function withRouteOf(
 }
 
 /**
- * COMPAT: locations send it and servers do not, so that what a server answers by itself has none (template, header filter).
+ * Renders the Strict-Transport-Security header.
+ *
+ * COMPAT: the header is set in locations and not in servers, so a response that a server generates itself does not have
+ * it (template, header filter).
  */
 function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
   const header = interpolated('Strict-Transport-Security: $hsts')
   return model.settings.hsts && !overridesHsts(server, model) ? [directive('more_set_headers', header)] : []
 }
 
-/** Directives of the settings part, inherited ones included. */
+/**
+ * Renders the directives of the settings part in slot order. Those that could be inherited from `http` are still
+ * included.
+ */
 function renderSettings(placed: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
   const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))
   const headers: RequestHeader[] = []
@@ -235,12 +256,16 @@ function renderSettings(placed: readonly Placed[], context: RenderContext, rende
   bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.headers, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
-  // No directive runs after `rewrite … break`, whereas Lua always runs last.
+  // Without Lua, these directives must precede the rewrite, because none runs after `rewrite … break`. Lua always runs
+  // last, wherever it is placed.
   bySlot.get(hasLua(context.options) ? 'rewrite' : 'return')?.push(...renderDecisions(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 
-/** What is decided at each request: by Lua, or by directives where there is none. */
+/**
+ * Renders the per-request logic, such as the HTTPS redirect and the 503 for a backend without endpoints. It is a Lua
+ * call if Lua is available, and plain directives otherwise.
+ */
 function renderDecisions(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
   if (hasLua(model.options)) return [luaRewrite(countsConnections(context))]
   const { location, server } = context

@@ -1,11 +1,12 @@
-// Log formats and files of http and stream.
+// Renders `log_format`, `access_log` and `error_log` from the ConfigMap settings, for the main context and the `http`
+// and `stream` blocks.
 
 import { familyOf } from '@kubewire/kube-model'
 import { type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 
-/** Access log of http. */
+/** Renders the log format and the access log of the `http` block. */
 export function renderHttpLogs({ settings }: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const format = directive(
     'log_format',
@@ -22,7 +23,7 @@ export function renderHttpLogs({ settings }: Model, paths: ConfigPaths): readonl
   return [format, directive('access_log', target, 'upstreaminfo', ...more, 'if=$loggable')]
 }
 
-/** Access log of stream. */
+/** Renders the log format and the access log of the `stream` block. */
 export function renderStreamLogs({ settings }: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const format = directive('log_format', 'log_stream', interpolated(settings['log-format-stream']))
   if (settings['disable-access-log'] || settings['disable-stream-access-log'])
@@ -32,7 +33,7 @@ export function renderStreamLogs({ settings }: Model, paths: ConfigPaths): reado
   return [format, directive('access_log', literal(accessLogPath(path, paths)), 'log_stream', ...params.map(literal))]
 }
 
-/** Where errors go; the same in main, http and stream. */
+/** Renders `error_log`. The main context, `http` and `stream` all use the same directive. */
 export function renderErrorLog({ settings, options }: Model, paths: ConfigPaths): ConfigNode {
   const target = settings['enable-syslog'] ? syslog(settings) : literal(errorLogPath(settings, paths))
   return directive('error_log', target, options.debugLog ? 'debug' : settings['error-log-level'])

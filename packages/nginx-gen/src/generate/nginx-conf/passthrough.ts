@@ -1,5 +1,8 @@
-// SSL passthrough by SNI. The first hop adds a PROXY header for every target, since nginx cannot decide that per name; a
-// second hop removes it for backends that must see plain TLS.
+// Renders the stream servers for SSL passthrough. Called by stream.ts.
+//
+// The first hop listens on the HTTPS port and routes by SNI name, either to the HTTPS server or to a second hop. It
+// adds a PROXY protocol header to every connection, because nginx cannot enable that per name. Each passthrough backend
+// therefore has a second hop, a server on a Unix socket that removes the header so that the backend sees plain TLS.
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -18,13 +21,16 @@ import { mapKey, wildcardPattern } from './variables.ts'
 interface PassedHost {
   readonly host: string
   readonly target: string
-  /** For its second hop. */
+  /** The directives with which the host's second hop connects to the backend. */
   readonly pass: readonly ConfigNode[]
-  /** For the `stream` block. */
+  /** The blocks that `pass` needs in the `stream` block, such as an upstream. */
   readonly nodes: readonly ConfigNode[]
 }
 
-/** The map and the servers, for the `stream` block. With `isNoted`, the njs script notes each session that is passed through. */
+/**
+ * Renders the SNI map and both hops, for the `stream` block. If `isNoted` is set, the njs script records each session
+ * that is passed through.
+ */
 export function renderPassthrough(
   model: Model,
   { streamDir, streamScript }: ConfigPaths,
@@ -32,7 +38,8 @@ export function renderPassthrough(
 ): readonly ConfigNode[] {
   const { options, settings, servers } = model
   const terminate = word(`127.0.0.1:${options.passthroughProxyPort}`)
-  // Named by target: workers of the previous configuration must keep reaching the same backend.
+  // The socket is named after its target, so that after a reload the old workers still reach the same backend through
+  // it.
   const socketOf = (target: string): Argument => literal(`unix:${streamDir}/${hashText(target).slice(0, 16)}.sock`)
   const hosts = servers.flatMap(
     ({ host, passthrough, passthroughBackend: backend, locations }): readonly PassedHost[] => {
@@ -61,7 +68,7 @@ export function renderPassthrough(
   for (const one of model.gateway?.passthrough ?? [])
     if (one.own === undefined) for (const { hostname } of one.hosts) entries.set(hostname, secondHop(one, streamDir))
   const isProxied = settings['use-proxy-protocol']
-  // ingress-nginx sets no idle timeout here; nginx's default of ten minutes would cut websockets.
+  // ingress-nginx has no idle timeout here, and nginx's default of ten minutes would close idle WebSockets.
   const timeout = directive('proxy_timeout', '7d')
   const halfClose = directive('proxy_half_close', 'on')
   const source = renderHopSource(sharedSource(model), options.httpsPort, {
@@ -127,7 +134,10 @@ export function renderPassthrough(
   ]
 }
 
-/** Exact names that a wildcard among `hosts` would take from their own Ingress. */
+/**
+ * Returns the server names that match a wildcard in `hosts`. They need their own map entries, or the wildcard would
+ * pass them through instead of leaving them to their own Ingress.
+ */
 function namesUnderWildcards({ servers, wwwRedirects }: Model, hosts: readonly string[]): readonly string[] {
   const wildcards = new Set(hosts.filter((host) => host.startsWith('*.')))
   if (wildcards.size === 0) return []

@@ -1,39 +1,49 @@
-// Where the files stand that the configuration names. The daemon decides; the defaults suit Debian's package.
+// The file and socket paths that the generated nginx.conf refers to. ingress-ts passes its own; the defaults suit
+// Debian's nginx package.
 
-/** Paths of files and sockets; all absolute. */
+/**
+ * The paths of the files and sockets that nginx.conf refers to, and other details of the machine that runs nginx. Paths
+ * should be absolute.
+ */
 export interface ConfigPaths {
-  /** Folder of `Model.files`. */
+  /** The directory that contains the files of `Model.files`. */
   readonly filesDir: string
   readonly luaDir: string
   readonly modulesDir: string
   readonly mimeTypes: string
   readonly pidFile: string
-  /** Socket of the control server; its folder is closed to everybody else. */
+  /**
+   * The Unix socket through which the controller sends data to nginx. Its directory must not be accessible to other
+   * users.
+   */
   readonly controlSocket: string
-  /** PEM file with the default certificate and its key. */
+  /** A PEM file with the default certificate and its key. */
   readonly defaultCertificate: string
-  /** Folder for bodies, answers and cached authentication answers. */
+  /** The directory for buffered request bodies and responses, and for cached authentication responses. */
   readonly tempDir: string
-  /** Folder of the sockets between stream servers (SSL passthrough). */
+  /** The directory for the Unix sockets that connect the stream servers of SSL passthrough. */
   readonly streamDir: string
-  /** The daemon's njs script and the directory of its tables, while passthrough needs it. */
+  /**
+   * The controller's njs script and the directory of its target tables. Set only while SSL passthrough needs the
+   * script.
+   */
   readonly streamScript?: { readonly file: string; readonly tables: string }
-  /** Logs, where the settings do not say otherwise. */
+  /** `accessLog` and `errorLog` replace the default log files. They are not used if the ConfigMap names other files. */
   readonly accessLog: string | undefined
   readonly errorLog: string | undefined
-  /** A path that leads to standard output, for logs that name `/dev/stdout`. */
+  /** A writable path that leads to standard output. It replaces `/dev/stdout` in log settings. */
   readonly stdout?: string
-  /** Sizes of shared dictionaries whose data needs more than `lua-shared-dicts` gives them. */
+  /** Size overrides for Lua shared dictionaries whose data does not fit into the size from `lua-shared-dicts`. */
   readonly sharedDicts?: { readonly [name: string]: string }
-  /** User that workers run as; `undefined` keeps that of the master. */
+  /** The user that the workers run as. `undefined` omits the `user` directive. */
   readonly user: string | undefined
-  /** Addresses of resolvers, for names in auth-url and mirror-target. */
+  /** The addresses of the DNS servers that resolve the host names in `auth-url` and `mirror-target`. */
   readonly resolvers: readonly string[]
-  /** Most requests of a worker and second that metrics count; 0 is off. */
+  /** The maximum number of requests that each worker records for metrics per second. 0 disables recording. */
   readonly maxMetricsBatch: number
 }
 
-/** What `kubewire ingress render` uses. */
+/** The default paths of `renderConfig`, which `kubewire ingress render` also uses. They suit Debian's nginx package. */
 export const defaultConfigPaths: ConfigPaths = {
   filesDir: '/etc/ingress-controller/files',
   luaDir: '/etc/ingress-controller/lua',

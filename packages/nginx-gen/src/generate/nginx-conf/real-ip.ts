@@ -1,7 +1,12 @@
-// The client's address. Source: ingress-nginx 1.15 template; ngx_http_realip_module.
+// Renders the directives that determine the client's real IP address behind proxies, for HTTP servers and for SSL
+// passthrough. Source: ingress-nginx 1.15 template; ngx_http_realip_module.
 //
-// The module replaces the address once for a request, from one source. It tries with the server's directives when the
-// request has been read, and with the location's before the access checks. Two sources need both tries.
+// The realip module replaces the address at most once per request, from one source (a header or the PROXY protocol). It
+// makes two attempts: the "first try" uses the server's directives, just after the request is read, and the "second
+// try" uses the location's, before the access checks. A port with two possible sources uses one attempt for each.
+//
+// The "hop" is the stream server that accepts all HTTPS connections when SSL passthrough is enabled (see
+// passthrough.ts).
 
 import { parseCidrSloppy } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -9,20 +14,29 @@ import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { headerVariable } from './request-headers.ts'
 
-/** Who may name the client of a port, and how. */
+/** How a port learns the client's address, and which proxies it trusts to report that address. */
 export interface ClientSource {
   readonly trusted: readonly string[]
   readonly usesProxyProtocol: boolean
-  /** With the PROXY protocol, nginx fills this header itself. */
+  /**
+   * The request header that carries the address, if any. With the PROXY protocol, this is an internal header that nginx
+   * sets itself.
+   */
   readonly header: string | undefined
-  /** Whether HTTPS arrives from the first hop of SSL passthrough, which names its peer in a PROXY header. */
+  /**
+   * Whether HTTPS connections arrive through the first hop of SSL passthrough, which reports its peer in a PROXY
+   * header.
+   */
   readonly isBehindHop: boolean
 }
 
-/** The first hop connects from these addresses, and so tells the HTTPS server whether to believe the peer's header. */
+/**
+ * The source addresses from which the first hop connects. The choice tells the HTTPS server whether the hop's peer is a
+ * trusted proxy, whose forwarding header may be used.
+ */
 const hop = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
-/** The source of the address of the Ingresses. */
+/** Returns the client source of the address that Ingresses are served on, according to the ConfigMap. */
 export function sharedSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
   const usesProxyProtocol = settings['use-proxy-protocol']
   const readsHeader = settings['use-forwarded-headers'] || (settings['enable-real-ip'] && !usesProxyProtocol)
@@ -35,7 +49,10 @@ export function sharedSource({ settings, options }: Pick<Model, 'settings' | 'op
   }
 }
 
-/** The source of a port of a Gateway that has a Service. */
+/**
+ * Returns the client source of one port of a Gateway that has its own Service. The Gateway's parameters override the
+ * ConfigMap.
+ */
 export function gatewaySource(
   {
     parameters = {},
@@ -50,23 +67,30 @@ export function gatewaySource(
   return { trusted: trustedProxies ?? [], usesProxyProtocol, header, isBehindHop }
 }
 
-/** Whether a request without a believed header has the hop's address until the second try. */
+/**
+ * Reports whether a request without a trusted forwarding header keeps the hop's loopback address as its client address
+ * until the second try.
+ */
 export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: ClientSource): boolean {
   return isBehindHop && header !== undefined && !usesProxyProtocol
 }
 
-/** Sets `variable` to 1 if the connection comes from a proxy whose PROXY header is believed, else to 0. */
+/**
+ * Renders a `geo` block that sets `variable` to 1 if the connection comes from a proxy whose PROXY header is trusted,
+ * and to 0 otherwise.
+ */
 export function renderPeerTrust(source: ClientSource, variable: string): ConfigNode {
   return renderMembership('$realip_remote_addr', variable, proxiesOf(source))
 }
 
 /**
- * The same for the address that has sent the HTTP headers. A load balancer with the PROXY protocol only passes them on.
+ * Renders a block that sets `variable` to 1 if the sender of the HTTP headers is a trusted proxy, and to 0 otherwise. A
+ * load balancer that uses the PROXY protocol only relays the headers, so it does not count as their sender.
  *
- * @param isPeerTrusted - the variable of `renderPeerTrust`, which is read only with the PROXY protocol
+ * @param isPeerTrusted - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
  */
 export function renderSenderTrust(source: ClientSource, variable: string, isPeerTrusted: string): ConfigNode {
-  // `$remote_addr` is not final before the second try, and would keep the value of this reading.
+  // Avoids `$remote_addr`: it is not final before the second try, and nginx would cache the value read here.
   if (usesBoth(source)) {
     const entries = [directive('default', 0), directive('1:1', 1)]
     return block('map', [interpolated(`${isPeerTrusted}:$proxy_protocol_addr_trusted`), variable], entries)
@@ -79,28 +103,30 @@ function renderMembership(address: string, variable: string, ranges: readonly st
   return block('geo', [address, variable], [directive('default', 0), ...ranges.map((range) => directive(range, 1))])
 }
 
-/** Whether `isHiddenByHop` holds for some port. */
+/** Reports whether `isHiddenByHop` is true for any port. */
 export function hasHidingHop(model: Model): boolean {
   const own = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
   return [sharedSource(model), ...own].some(isHiddenByHop)
 }
 
-/** The directives of the first try, for `http` or a server. */
+/** Renders the realip directives of the first try, for the `http` block or a server. */
 export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
   const { trusted, header, isBehindHop } = source
   if (isHiddenByHop(source)) return renderTry(header, [...trusted.flatMap(withoutUntrustedHop), hop.trusted])
-  // Until nginx has filled the header, it has what the client sent.
+  // Trusts no address yet: until nginx overwrites the internal header, it contains whatever the client sent.
   if (usesBoth(source)) return renderTry(header, [])
   return trusted.length > 0 || isBehindHop ? renderTry(header, proxiesOf(source)) : []
 }
 
-/** The directives of the second try, for every location. */
+/**
+ * Renders the realip directives of the second try, which every location needs. Returns none if the first try is enough.
+ */
 export function renderSecondTry(source: ClientSource): readonly ConfigNode[] {
   if (isHiddenByHop(source)) return renderTry(undefined, [hop.both])
   return usesBoth(source) ? renderTry(source.header, proxiesOf(source)) : []
 }
 
-/** What `http` needs. */
+/** Renders the realip directives and variables of the `http` block. */
 export function renderRealIp(model: Model): readonly ConfigNode[] {
   const source = sharedSource(model)
   return [
@@ -110,7 +136,10 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
   ]
 }
 
-/** What a first hop needs in the `stream` block and in its server. `port` makes the variable unique. */
+/**
+ * Renders the directives that make a first hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
+ * Returns one list for the `stream` block and one for the hop's server. `port` makes the variable names unique.
+ */
 export function renderHopSource(
   source: ClientSource,
   port: number,
@@ -122,7 +151,7 @@ export function renderHopSource(
   return {
     stream: [
       block('geo', [byPeer], [directive('default', hop.untrusted), ...entries]),
-      // The other targets are Unix sockets.
+      // Binds only when connecting to the HTTPS server, because the other targets are Unix sockets.
       block('map', [target, bound], [directive(terminating, byPeer)]),
     ],
     server: [directive('proxy_bind', bound)],
@@ -145,7 +174,10 @@ function renderTry(header: string | undefined, trusted: readonly string[]): read
   ]
 }
 
-/** A trusted range such as 127.0.0.0/8 must not make every peer trusted. Each further bit splits off one half. */
+/**
+ * Removes `hop.untrusted` from a trusted range. Otherwise a range such as 127.0.0.0/8 would make every peer of the hop
+ * trusted. The result has one subrange for each host bit: the half that does not contain the address.
+ */
 function withoutUntrustedHop(range: string): readonly string[] {
   const cidr = parseCidrSloppy(range.includes('/') ? range : `${range}/32`)
   const address = hop.untrusted.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0)
@@ -156,7 +188,10 @@ function withoutUntrustedHop(range: string): readonly string[] {
   })
 }
 
-/** `$remote_addr` and `$realip_remote_addr` as they would be without the hop, in every phase. */
+/**
+ * Defines `$kubewire_remote_addr` and `$kubewire_realip_remote_addr`. In every phase, they have the values that
+ * `$remote_addr` and `$realip_remote_addr` would have without the hop.
+ */
 function renderAddressVariables(): readonly ConfigNode[] {
   const entries = [directive('default', 0), directive(hop.both, 1)]
   const unlessHop = (isHop: string, name: string): ConfigNode =>
@@ -166,7 +201,8 @@ function renderAddressVariables(): readonly ConfigNode[] {
       [directive('default', `$${name}`), directive('1', '$proxy_protocol_addr')],
     )
   return [
-    // It names no variable, because `$remote_addr` would keep the value of its first reading.
+    // This `geo` uses the connection's address implicitly. Naming `$remote_addr` would make nginx cache its value too
+    // early.
     block('geo', ['$kubewire_is_hop'], entries),
     block('geo', ['$realip_remote_addr', '$kubewire_was_hop'], entries),
     unlessHop('$kubewire_is_hop', 'remote_addr'),
@@ -174,7 +210,10 @@ function renderAddressVariables(): readonly ConfigNode[] {
   ]
 }
 
-/** The address of the PROXY protocol counts, after the header that it has sent if it is trusted. */
+/**
+ * Fills the internal header for a port that uses both the PROXY protocol and forwarded headers. The header gets the
+ * PROXY protocol's source address, preceded by the request's forwarded-for header if that address is trusted.
+ */
 function renderBoth(settings: Model['settings']): readonly ConfigNode[] {
   const internal = settings['forwarded-for-proxy-protocol-header']
   const chain = interpolated(`${headerVariable(settings['forwarded-for-header'])}, $proxy_protocol_addr`)

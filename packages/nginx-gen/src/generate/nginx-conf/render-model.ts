@@ -1,4 +1,5 @@
-// What is computed once per rendering and read by every server and location.
+// Builds the `RenderModel`: the values that are computed once per rendering and then read by every server and location.
+// It also carries the caches that let the next rendering reuse unchanged servers and locations.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
@@ -17,50 +18,59 @@ import { commonRequestHeaders, type RequestHeader, renderHeaders } from './reque
 import type { Neighbour } from './route-directives.ts'
 import { hasTenantDefaultContext } from './tls-context.ts'
 
-/** The model with what follows from it for all locations. */
+/** The model, with the derived values and caches that all servers and locations share. */
 export interface RenderModel {
   readonly model: Model
   readonly paths: ConfigPaths
   readonly filePath: (name: string) => string
   readonly backends: ReadonlyMap<string, Backend>
   readonly headers: readonly RequestHeader[]
-  /** Whether the directives of a location without annotations are written once, in `http`. */
+  /**
+   * Whether the directives of a location without annotations are written once in `http`, instead of in every location.
+   */
   readonly hoists: boolean
-  /** One with a routing table only where it renders settings classes; a host that keeps its server block has none. */
+  /**
+   * The form of nginx.conf being rendered. It is a form with a routing table only while settings classes (named
+   * locations shared by all routes with equal settings) are rendered, and not for a host that keeps its own server
+   * block.
+   */
   readonly form: ConfigForm
-  /** Location defaults in `http`. */
+  /** The location defaults that are written in the `http` block. */
   readonly defaults: readonly ConfigNode[]
   readonly inherited: Inherited
-  /** Settings parts rendered so far, by features and by what else they depend on. */
+  /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
   readonly rendered: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>
   readonly servers: WeakMap<Server, RenderedServer>
   readonly neighbour: Neighbour
 }
 
-/** What the settings part of a location depends on besides its features. */
+/** A cache key for the inputs of a location's settings, other than its annotation values. */
 export type SettingsKey = number | string
 
-/** A server with what it needs in `http`. */
+/** A `server` block, with the directives that it needs in the `http` block. */
 export interface RenderedServer {
   readonly server: ConfigNode
   readonly http: readonly ConfigNode[]
 }
 
-/** The settings part of a location and what it needs around it. */
+/** The settings part of a location (`body`), with the directives that it needs in the `server` and `http` blocks. */
 export interface RenderedSettings {
   readonly body: readonly ConfigNode[]
   readonly server: readonly ConfigNode[]
-  /** Answers of the whole host. */
+  /** Redirects that apply to the whole host, such as that of `app-root`. */
   readonly redirects: readonly HostRedirect[]
-  /** What the directives leave to Lua. */
+  /** Values that Lua reads from the routing table, instead of their being written into the directives. */
   readonly data?: RouteData | undefined
   readonly http: readonly ConfigNode[]
 }
 
-/** Slots whose directives nginx inherits from `http`. */
+/** The slots (sections of a location) whose directives nginx inherits from `http`. */
 const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response', 'after-pass'])
 
-/** Computes what all locations share; what was rendered `before` on the same terms is kept. */
+/**
+ * Computes the values that all locations share. The caches of `before` are reused if the options, settings and paths
+ * are unchanged.
+ */
 export function renderModelOf(
   model: Model,
   paths: ConfigPaths,
@@ -78,7 +88,7 @@ export function renderModelOf(
         rendered: new WeakMap(),
         servers: unchangedServers(before, model, backends),
       }
-    // An extension may look at more of a location than its values.
+    // An extension's annotations may depend on parts of a location that the cache key does not cover.
     const rendered = model.options.extraFamilies.length === 0 ? before.rendered : new WeakMap()
     return { ...before, model, paths, backends, rendered }
   }
@@ -110,7 +120,10 @@ export function renderModelOf(
   }
 }
 
-/** Without Lua, the text of a server also depends on the endpoints and canaries of its backends. */
+/**
+ * Returns the cached servers that are still valid, for a configuration without Lua. There a server's text also depends
+ * on the endpoints and canaries of its backends.
+ */
 function unchangedServers(
   before: RenderModel,
   model: Model,
@@ -151,12 +164,16 @@ function isOnSameTerms(before: RenderModel, model: Model, paths: ConfigPaths): b
     one.defaults,
     hasTenantDefaultContext(one),
   ]
-  // Without Lua, servers are compared by value, and those of an extension may hold anything.
+  // Without Lua, servers are compared by value, which is unreliable if an extension has stored arbitrary values in
+  // them.
   const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
   return isComparable && deepEqual(terms(before.model, before.paths), terms(model, paths))
 }
 
-/** Rendered once as HTTP and once as gRPC, since each has directives of its own. */
+/**
+ * Returns the inheritable directives of a location without annotations. The location is rendered once for HTTP and once
+ * for gRPC, because each protocol has its own directives.
+ */
 function defaultDirectives(
   model: Model,
   paths: ConfigPaths,
@@ -178,7 +195,7 @@ function defaultDirectives(
   })
   const seen = new Set<string>()
   return nodes.filter((node) => {
-    // `proxy_redirect default` belongs to one proxy_pass and cannot stand outside its location.
+    // `proxy_redirect default` refers to a `proxy_pass`, so it is invalid outside a location.
     if (node.kind === 'directive' && node.name === 'proxy_redirect' && JSON.stringify(node.args).includes('"default"'))
       return false
     const text = JSON.stringify(node)
@@ -205,7 +222,7 @@ function defaultLocation(model: Model): Location {
   }
 }
 
-/** A server without settings of its own. */
+/** A catch-all server without locations or annotations, for rendering settings that belong to no particular host. */
 export const defaultServer: Server = {
   host: catchAllHost,
   aliases: [],
@@ -221,7 +238,10 @@ export const defaultServer: Server = {
   redirectsFromWww: false,
 }
 
-/** Restores nginx's own body limit, for a location that does not proxy and must not inherit a hoisted one. */
+/**
+ * Restores nginx's default body size limit, for a location that does not proxy and must not inherit `proxy-body-size`
+ * from `http`.
+ */
 export function renderOwnBodyLimit({ hoists, model }: RenderModel): readonly ConfigNode[] {
   return hoists && model.settings['proxy-body-size'] !== '1m' ? [directive('client_max_body_size', '1m')] : []
 }

@@ -1,4 +1,5 @@
-// Model → configuration tree. Pure and total: whatever translation made can be rendered.
+// Renders the model as an nginx configuration tree with one server block per host. Dynamic routing builds on
+// `renderTree`. Rendering is pure and cannot fail: every model that translation produces can be rendered.
 
 import { definedOptions } from '@kubewire/kube-model/internal'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -17,10 +18,13 @@ import { renderSettingsOf } from './settings.ts'
 import { renderStream } from './stream.ts'
 
 /**
- * Renders a model as the tree of one nginx.conf for nginx 1.22 with Debian's modules lua, headers-more and stream.
+ * Renders a model as the tree of one nginx.conf, for nginx 1.22 with Debian's lua, headers-more and stream modules.
+ * Pass the tree to `printConfig` for text, or to `simulateRequest`.
  *
- * @param model - what `translateIngresses` returned
- * @param paths - where files and sockets stand; Debian's places for what is absent
+ * This is a lower-level call. Most programs need `generateNginx`, which returns files that stock nginx can serve.
+ *
+ * @param model - the `value` that `translateIngresses` returned
+ * @param paths - the paths of files and sockets; missing ones come from `defaultConfigPaths`
  * @example
  * console.log(printConfig(renderConfig(model)))
  */
@@ -28,13 +32,13 @@ export function renderConfig(model: Model, paths: Partial<ConfigPaths> = {}): Co
   return createRenderer().render(model, paths)
 }
 
-/** Renders one model after the other. */
+/** Renders successive models, and reuses the unchanged parts of the previous result. */
 export interface Renderer {
-  /** The same as `renderConfig` gives. */
+  /** Returns the same tree as `renderConfig`. */
   render(model: Model, paths?: Partial<ConfigPaths>): ConfigTree
 }
 
-/** Creates a renderer that keeps the trees of servers that are the same objects as in the model before. */
+/** Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again. */
 export function createRenderer(): Renderer {
   let before: RenderModel | undefined
   return {
@@ -46,7 +50,10 @@ export function createRenderer(): Renderer {
   }
 }
 
-/** The tree of what has been computed; `router` and `own` are the server for hosts that are data and the hosts that are not. */
+/**
+ * Renders the whole of nginx.conf. With dynamic routing, `router` is the server for the hosts in the routing table, and
+ * `own` contains only the hosts that keep a server block.
+ */
 export function renderTree(render: RenderModel, router?: Router, own: RenderModel = render): ConfigTree {
   const http = withSecondTry([renderHttp(own, router)], sharedSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
@@ -71,10 +78,10 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   ]
 }
 
-/** The main context after its modules, and `events`. */
+/** Renders the directives of the main context that follow `load_module`, and the `events` block. */
 export function renderProcess(model: Model, paths: ConfigPaths, snippet: string): ConfigNode[] {
   const { settings, options } = model
-  // nginx counts the processors of the machine, of which a container may use a few only.
+  // With `auto`, nginx counts all CPUs of the machine, although a container may be limited to a few of them.
   const isCounted = settings['worker-processes'] === 'auto' && options.cpus !== undefined
   const mainSettings = isCounted ? { ...settings, 'worker-processes': String(options.cpus) } : settings
   return [

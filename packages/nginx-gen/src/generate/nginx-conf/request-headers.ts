@@ -1,17 +1,16 @@
-// Headers of requests to backends. They are equal everywhere and stand once in http; a location that changes one of
-// them repeats the list, since nginx inherits it as a whole or not at all.
+// Builds the headers that nginx sends to backends. The common list is written once in `http`. A location that changes
+// one header repeats the whole list, because nginx inherits `proxy_set_header` directives all together or not at all.
 // Source: ingress-nginx 1.15 template, location part; reference: headers to the upstream.
 
 import { type Argument, type Directive, directive, interpolated, literal, word } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 
-/** A header and its value. */
 export interface RequestHeader {
   readonly name: string
   readonly value: Argument
 }
 
-/** What every backend gets. */
+/** Returns the headers that every backend receives, including those of the `proxy-set-headers` ConfigMap. */
 export function commonRequestHeaders({ settings, global }: Model): readonly RequestHeader[] {
   const chain = settings['use-forwarded-headers'] && settings['compute-full-forwarded-for']
   const common: (readonly [string, string])[] = [
@@ -29,7 +28,7 @@ export function commonRequestHeaders({ settings, global }: Model): readonly Requ
     ['X-Scheme', '$pass_access_scheme'],
     ['X-Original-Forwarded-For', headerVariable(settings['forwarded-for-header'])],
     ['X-Original-Forwarded-Host', headerVariable(settings['forwarded-host-header'])],
-    // httpoxy (CVE-2016-5385): a Proxy header becomes a proxy setting in CGI programs.
+    // Clears the header because of httpoxy (CVE-2016-5385): CGI programs would take it as their proxy setting.
     ['Proxy', ''],
   ]
   const own = common.map(([name, value]) => ({ name, value: value === '' ? literal('') : word(value) }))
@@ -39,7 +38,7 @@ export function commonRequestHeaders({ settings, global }: Model): readonly Requ
   )
 }
 
-/** The list with some headers replaced or added; names compare without case. */
+/** Returns `base` with the headers of `changes` replaced or appended. Names are compared case-insensitively. */
 export function withHeaders(
   base: readonly RequestHeader[],
   changes: readonly RequestHeader[],
@@ -51,7 +50,7 @@ export function withHeaders(
   return [...kept, ...added]
 }
 
-/** The list as directives. */
+/** Renders one `proxy_set_header` or `grpc_set_header` directive for each header. */
 export function renderHeaders(
   headers: readonly RequestHeader[],
   name: 'proxy_set_header' | 'grpc_set_header',
@@ -59,7 +58,7 @@ export function renderHeaders(
   return headers.map((header) => directive(name, literal(header.name), header.value))
 }
 
-/** nginx's variable of a request header. */
+/** Returns the nginx variable for a request header: `X-Real-IP` gives `$http_x_real_ip`. */
 export function headerVariable(header: string): string {
   return `$http_${header.toLowerCase().replaceAll('-', '_')}`
 }

@@ -1,10 +1,11 @@
-// The name servers that nginx asks itself, in http and in stream.
+// Renders the `resolver` directive of the `http` and `stream` blocks, which names the DNS servers that nginx queries at
+// run time.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { ConfigPaths } from './paths.ts'
 
-/** `resolver`, where name servers are known. */
+/** Renders `resolver`, or nothing if no DNS server is known. */
 export function renderResolver({ settings, options }: Model, { resolvers }: ConfigPaths): readonly ConfigNode[] {
   if (resolvers.length === 0) return []
   const families = settings['disable-ipv6-dns'] || !options.ipv6 ? ['ipv6=off'] : []

@@ -1,16 +1,18 @@
-// The directives of a location: its route, in variables, then its settings. Thousands of locations differ in little: the
-// two locations of a Prefix rule hold the same list, and equal directives of neighbours are one node, printed once.
+// Assembles the body of a location for location.ts: `set` directives that identify its route, followed by its settings.
+//
+// Consecutive locations differ little, so they share nodes, which are then printed only once. For example, the exact
+// and the prefix location of a Prefix rule get the same list.
 
 import { type ConfigNode, type Directive, literal, type TextArgument, word } from '../../language/syntax/node.ts'
 import type { Route } from '../../read/model/location.ts'
 
-/** A variable of a location's route. */
+/** An nginx variable that describes a route, with the function that computes its value. */
 export interface RouteVariable {
   readonly name: string
   readonly of: (route: Route) => string
 }
 
-/** The location that was made last. */
+/** A mutable cache of the most recently built location, whose nodes the next location can reuse. */
 export interface Neighbour {
   last:
     | {
@@ -22,7 +24,7 @@ export interface Neighbour {
     | undefined
 }
 
-/** One `set` for each variable of the route, then the settings. */
+/** Returns one `set` directive for each route variable, followed by `settings`. Updates `neighbour`. */
 export function withRoute(
   route: Route,
   settings: readonly ConfigNode[],
@@ -42,7 +44,7 @@ export function withRoute(
   return nodes
 }
 
-// There is one for nearly every location: its name is one argument for all of them.
+// Nearly every location sets each variable, so all of them share one argument object for the variable's name.
 function setVariable(variable: RouteVariable, value: string): Directive {
   let name = names.get(variable)
   if (name === undefined) {
@@ -54,7 +56,7 @@ function setVariable(variable: RouteVariable, value: string): Directive {
 
 const names = new WeakMap<RouteVariable, TextArgument>()
 
-// How the path is matched is no variable.
+// Ignores the match type and the matched path, because no variable contains them.
 function isSameRoute(a: Route, b: Route): boolean {
   return (
     a.ingress === b.ingress &&

@@ -1,4 +1,6 @@
-// Gives every location the second try of real-ip.ts, also those of snippets.
+// Adds realip directives to every location of a rendered tree, including the locations in snippets. They serve the
+// "second try": the realip module's second attempt to replace the client address, just before the access checks.
+// real-ip.ts explains when it is needed.
 
 import { type Argument, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
@@ -7,7 +9,10 @@ import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { oncePerTerms } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
-/** The nodes of `http` with it. Behind a hop, they also read the address from a variable that is right before that try. */
+/**
+ * Returns the nodes with the second try added to each location. If the SSL passthrough hop hides the client's address,
+ * `$remote_addr` is also replaced by `$kubewire_remote_addr`, which is correct even before the second try.
+ */
 export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource): readonly ConfigNode[] {
   const added = renderSecondTry(source)
   if (added.length === 0) return nodes
@@ -20,14 +25,15 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
     if (node.kind !== 'block') return [isHidden ? replaceTexts(node, renamed) : node]
     if (isOwnVariable(node.args.at(-1))) return [node]
     if (!isHidden && node.children.some((child) => child.kind === 'raw' && sets(child, 'real_ip_header'))) {
-      // A snippet has chosen another header, and relies on the trusted proxies of the ConfigMap unless it lists its own.
+      // A snippet here sets its own `real_ip_header`. It relies on the ConfigMap's trusted proxies unless it lists its
+      // own.
       const hasProxies = node.children.some((child) => sets(child, 'set_real_ip_from'))
       const proxies = hasProxies ? [] : added.filter((one) => sets(one, 'set_real_ip_from'))
       return [{ ...node, children: [...node.children, ...proxies] }]
     }
     const isByConnection = node.name === 'geo' && node.args.length === 1 && node.children.length > 1
     const args = [...(isByConnection ? [word('$remote_addr')] : []), ...node.args]
-    // nginx would reject a location that has these twice.
+    // nginx rejects a location that has these directives twice.
     const isAdded =
       node.name === 'location' && !node.children.some((child) => sets(child, 'real_ip_header', 'real_ip_recursive'))
     return [
@@ -46,7 +52,7 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
   return nodes.flatMap(complete)
 }
 
-/** A server that has not changed stays the same object, and is not printed again. */
+/** Cached, so that an unchanged server remains the same object and is not printed again. */
 const withSecondTryOnce = oncePerTerms((node: ConfigNode, source: ClientSource) => withSecondTry([node], source))
 
 function isOwnVariable(argument: Argument | undefined): boolean {

@@ -1,5 +1,8 @@
-// The order of server blocks. nginx prefers a wildcard name to every regex, and takes the first regex that matches. The
-// wildcard of a rule or route is a regex there, so an alias that could take its hosts becomes a later regex.
+// Orders the server blocks for http.ts, so that a `server-alias` cannot take requests from a wildcard host.
+//
+// nginx prefers any wildcard `server_name` to a regex, and otherwise takes the first regex that matches. The wildcard
+// host of an Ingress or route is rendered as a regex, so an alias that overlaps it is rewritten as a regex too, and
+// placed later.
 
 import {
   aliasPatterns,
@@ -10,13 +13,16 @@ import {
 } from '../../read/claims/name-pattern.ts'
 import type { Server } from '../../read/model/server.ts'
 
-/** The servers before and after the one that lists the names of the routing table. */
+/** The servers that go before (`early`) and after (`late`) the server that lists the names of the routing table. */
 export interface ServerOrder {
   readonly early: readonly Server[]
   readonly late: readonly Server[]
 }
 
-/** Orders the servers. `listed` are the names that the routing table serves. */
+/**
+ * Splits the servers into an early and a late group. `listed` contains the names that are served from the routing
+ * table.
+ */
 export function orderServers(servers: readonly Server[], listed: readonly NamePattern[]): ServerOrder {
   const aliased = servers.filter((server) => patternAliases(server).length > 0)
   const names = aliased.length === 0 ? [] : [...listed, ...servers.map(({ host }) => hostPattern(host))]
@@ -28,7 +34,8 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
     server.aliases.filter((alias) => patternsOf(alias).length === 0)
   const longest = (server: Server): number =>
     patternAliases(server).reduce((most, { match, name }) => Math.max(most, match === 'regex' ? 0 : name.length), 0)
-  // A wildcard host needs its early place, so its pattern aliases get a second block.
+  // A server with a wildcard host must stay in the early group, so its wildcard and regex aliases move to a second
+  // server block.
   return {
     early: servers.flatMap((server) => {
       if (patternAliases(server).length === 0) return server

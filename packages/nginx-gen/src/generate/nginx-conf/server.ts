@@ -1,4 +1,5 @@
-// One server: listeners, TLS, what its locations need around them, and the locations.
+// Renders the `server` block of one host: its listeners, TLS settings, snippets and locations. Called by http.ts and by
+// dynamic routing.
 // Source: ingress-nginx 1.15 template SERVER.
 
 import {
@@ -22,7 +23,7 @@ import { type RenderedServer, type RenderModel, renderOwnBodyLimit } from './ren
 import { renderRedirectContext, renderTlsContext } from './tls-context.ts'
 import { wildcardPattern } from './variables.ts'
 
-/** Renders one server of the model, once while the terms are the same. */
+/** Renders one server of the model. The result is cached in `render` until the options or settings change. */
 export function renderServer(server: Server, render: RenderModel): RenderedServer {
   const known = render.servers.get(server)
   if (known !== undefined) return known
@@ -46,13 +47,16 @@ function renderServerAnew(server: Server, render: RenderModel): RenderedServer {
     ...unique([...locations.flatMap((one) => one.server), ...globalErrorPages(render)]),
     ...locations.map((one) => one.location),
     ...(server.host === catchAllHost ? renderWellKnown(render) : []),
-    // COMPAT: last, so the regex locations of Ingresses are tried before those of this snippet.
+    // COMPAT: the ConfigMap's snippet comes last, so nginx tries the regex locations of Ingresses before the snippet's.
     ...(model.settings['server-snippet'] === '' ? [] : [snippetNode(model.settings['server-snippet'])]),
   ]
   return { server: block('server', [], children), http: locations.flatMap((one) => one.http) }
 }
 
-/** The server of a name that only redirects to its other form. The port is always written, a slash at the end never. */
+/**
+ * Renders the server for `from-to-www-redirect`, which redirects between a name with and without `www.`. The target URL
+ * always has a port, and never a trailing slash.
+ */
 export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel): ConfigNode {
   const { model } = render
   const target = interpolated(`$pass_access_scheme://${to}:$pass_server_port$slashless_uri`)
@@ -70,7 +74,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
   )
 }
 
-/** Nodes without structural repetition, in order. */
+/** Removes nodes that are structurally equal to an earlier one, and keeps the order. */
 export function unique(nodes: readonly ConfigNode[]): readonly ConfigNode[] {
   if (nodes.length === 0) return nodes
   const seen = new Set<string>()
@@ -117,7 +121,7 @@ function renderClientAuth(auth: ClientAuth | undefined, { filePath, model }: Ren
   return nodes
 }
 
-/** User agents and referers that are refused everywhere. */
+/** Renders the 403 responses for `block-user-agents` and `block-referers`, which apply to every server. */
 function renderBlocks({ model }: RenderModel): ConfigNode[] {
   const { settings } = model
   return [
@@ -131,7 +135,10 @@ function globalErrorPages({ model }: RenderModel): ConfigNode[] {
   return codes.map((code) => errorLocation(defaultBackendName, code, model))
 }
 
-/** Health check and counters, for those who ask the http port itself. */
+/**
+ * Renders the health check and `/nginx_status` locations of the catch-all server, for clients that request them on the
+ * HTTP port.
+ */
 function renderWellKnown(render: RenderModel): ConfigNode[] {
   const { settings, options } = render.model
   const allowed = [

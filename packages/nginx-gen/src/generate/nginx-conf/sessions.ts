@@ -1,5 +1,7 @@
-// The directives by which the daemon's workers describe their sessions, so that one that would now be refused can be ended.
-// read/model/session.ts has the format, and lua/kubewire/session_watch.lua does the rest.
+// Renders the directives with which nginx workers record each session (a long-running request or connection) and the
+// access rules that admitted it. The controller uses the records to close sessions that newer rules would reject.
+//
+// read/model/session.ts defines the record format, and lua/kubewire/session_watch.lua reports and closes the sessions.
 
 import { type Cidr, compareText } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -21,15 +23,21 @@ import type { Model } from '../../read/model/model.ts'
 import { printOrigin, requestFields } from '../../read/model/session.ts'
 import { mapKey } from './variables.ts'
 
-/** For `http`. One variable holds all fields, because each one that Lua reads costs every request. */
+/**
+ * Defines `$kubewire_request` in the `http` block. All fields are joined in one variable, because each variable that
+ * Lua reads adds cost to every request.
+ */
 export function renderSessionVariables({ options }: Model): readonly ConfigNode[] {
   if (!watchesSessions(options)) return []
-  // A request that is redirected inside nginx reads it again.
+  // `volatile` makes nginx evaluate the variable again after an internal redirect.
   const entries = [directive('volatile'), directive('default', interpolated(requestFields.join('\t')))]
   return [block('map', [literal(''), '$kubewire_request'], entries)]
 }
 
-/** For a server without clients, because nginx rejects a variable that nothing sets. A default server that denies has no location. */
+/**
+ * Declares the session variables, in a server that receives no client traffic. nginx rejects a variable that is never
+ * set, and if the catch-all server denies all requests there may be no location that sets them.
+ */
 export function renderSessionDeclarations({ options }: Model): readonly ConfigNode[] {
   if (!watchesSessions(options)) return []
   const names = [
@@ -43,7 +51,10 @@ export function renderSessionDeclarations({ options }: Model): readonly ConfigNo
   return names.map((name) => directive('set', `$${name}`, literal('')))
 }
 
-/** For the start of a location: records a request before a snippet or a rewrite can change it. */
+/**
+ * Renders the directives that record a request. They go at the start of a location, before a snippet or a rewrite can
+ * change the request.
+ */
 export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   const { location, server, settings, options } = context
   if (!watchesSessions(options)) return []
@@ -60,7 +71,10 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   return isAddressLate ? [record, at('variables', directive('set', '$kubewire_login', 'none'))] : [record]
 }
 
-/** Whether the client's address is final only at the access checks. `$remote_addr` keeps the value of its first reading. */
+/**
+ * Reports whether the client's address may still change before the access checks. If so, `$remote_addr` must not be
+ * read earlier, because nginx caches its first value.
+ */
 function mayChangeAddress(context: RenderContext): boolean {
   const { settings, options } = context
   const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
@@ -72,8 +86,9 @@ function mayChangeAddress(context: RenderContext): boolean {
 }
 
 /**
- * The protections of a location, as words. Lists that are route data have none, because they must not change the class. No
- * snippet bears on those, and Lua reads them as the controller does.
+ * Lists the access rules of a location as tokens for the session record. Source ranges that are stored in the routing
+ * table get no token, because changing them must not change the shared location and cause a reload. No snippet affects
+ * those ranges, and Lua interprets them as the controller does.
  */
 function listApplied(admission: Admission, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
@@ -89,8 +104,9 @@ function listApplied(admission: Admission, context: RenderContext): readonly str
 }
 
 /**
- * With `satisfy any`, nginx tries the address, then the password, then the external service, until one admits the client.
- * `$kubewire_login` tells lua/kubewire/requests.lua which login that was, or names the variable that does.
+ * Records which authentication method admitted the client under `satisfy any`, where nginx tries the address, then the
+ * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
+ * contains it. lua/kubewire/requests.lua reads it.
  */
 function renderUsedLogin(admission: Admission): readonly Placed[] {
   const [first = '', second] = admission.logins
@@ -102,12 +118,16 @@ function renderUsedLogin(admission: Admission): readonly Placed[] {
   return placed
 }
 
-/** For the class of a route with an ExternalAuth filter. */
+/** Marks requests as externally authenticated, in the shared location of a route with an ExternalAuth filter. */
 export function renderFilterLogin({ options }: Model): readonly ConfigNode[] {
   return watchesSessions(options) ? [directive('set', '$kubewire_filter_login', 'external')] : []
 }
 
-/** nginx asks an allowed address for no login. `deny` comes first there, and the longest prefix in `geo`. */
+/**
+ * Renders a `geo` block that sets `variable` to the empty string for allowed addresses, which need no authentication
+ * under `satisfy any`, and to `login` for the others. In nginx's access check `deny` takes precedence, but in `geo` the
+ * longest prefix does, so allowed ranges inside a denied range are omitted.
+ */
 function renderLoginByAddress(variable: string, { allowed, denied, blocked }: Admission, login: string): ConfigNode {
   const barred = [...parseRanges(blocked), ...parseRanges(denied)]
   const isBarred = ({ family, first, last }: Cidr): boolean =>
@@ -119,7 +139,10 @@ function renderLoginByAddress(variable: string, { allowed, denied, blocked }: Ad
   return block('geo', ['$remote_addr', variable], [directive('default', literal(login)), ...entries])
 }
 
-/** The names that each HTTPS port passes through, each with its `printOrigin`. */
+/**
+ * Returns the SNI names that each HTTPS port passes through. Each name maps to its Ingress or route and its Services,
+ * as formatted by `printOrigin`.
+ */
 function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
   const byPort = new Map<number, Map<string, string>>()
   const add = (port: number, name: string, origin: string): void =>
@@ -131,19 +154,19 @@ function passedNames({ servers, gateway, options }: Model): ReadonlyMap<number, 
   }
   for (const { own, hosts } of gateway?.passthrough ?? [])
     for (const { hostname, route, targets } of hosts) {
-      // The first hop does not know which of them the second one chooses.
+      // Lists all Services, because the first hop does not know which one the second hop will choose.
       const services = targets.flatMap(({ backend }) => backend?.service ?? [])
       if (route !== undefined) add(own?.localPort ?? options.httpsPort, hostname, printOrigin(route, services))
     }
   return byPort
 }
 
-/** Whether the first nginx has sessions for the njs script to note. */
+/** Reports whether the HTTP nginx has SSL passthrough sessions that the njs script must record. */
 export function notesPassthrough(model: Model): boolean {
   return watchesSessions(model.options) && passedNames(model).size > 0
 }
 
-/** For the `stream` block: what the script needs to note the sessions of SSL passthrough. */
+/** Renders the variables with which the njs script records SSL passthrough sessions, for the `stream` block. */
 export function renderPassthroughNotes(model: Model): readonly ConfigNode[] {
   const byPort = passedNames(model)
   const byName = [...byPort].map(([port, names]) => {
@@ -161,8 +184,9 @@ export function renderPassthroughNotes(model: Model): readonly ConfigNode[] {
 }
 
 /**
- * What a first hop passes to, and what that needs in the `stream` block. The script notes a connection when nginx reads the
- * variable, so it does not run for those that go on to the HTTPS server.
+ * Renders the `proxy_pass` of a first hop, and the map that it needs in the `stream` block. The script records a
+ * connection when nginx evaluates `$stream_note`. The map omits that variable for connections that go to the HTTPS
+ * server (`terminating`), so the script does not run for them.
  */
 export function renderNotedTarget(
   target: string,

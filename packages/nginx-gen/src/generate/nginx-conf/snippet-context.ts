@@ -1,4 +1,4 @@
-// What a location needs so that snippets behave as they do in the template of ingress-nginx.
+// Adjusts a location so that its snippets behave as they do in the template of ingress-nginx. Called by location.ts.
 
 import { type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
 import { definedVariables, snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -6,17 +6,22 @@ import { escapedRequestUri } from '../../read/annotations/external-auth-render.t
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 
-/** ingress-nginx computes these after the snippets have run, so a `set` in a snippet does not last. */
+/**
+ * ingress-nginx computes these variables after the snippets have run, so a `set` in a snippet has no lasting effect.
+ */
 const computedVariables = ['best_http_host', 'pass_access_scheme', 'pass_port']
 
-/** What a session is recorded as. */
+/** The variables that record a session for later re-authorization. A snippet must not change them. */
 const sessionVariables = ['kubewire_session', 'kubewire_login']
 
-/** Tuning directives that nginx accepts once per block. */
+/** Matches the tuning directives that nginx accepts only once per block. */
 const singleValued =
   /^(?:client_\w+_size|(?:proxy|grpc)_\w+_timeout|proxy_(?:buffer\w*|busy_buffers_size|max_temp_file_size|request_buffering|http_version|next_upstream_tries)|port_in_redirect|absolute_redirect)$/
 
-/** The directives of a location, adjusted to the snippets among them. */
+/**
+ * Adjusts a location's directives to its snippets. Drops a generated directive if a snippet sets the same single-valued
+ * one, and restores protected variables after a snippet that sets them.
+ */
 export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
   const texts = body.flatMap((node) => (node.kind === 'raw' ? [node.text] : []))
   if (texts.length === 0) return body
@@ -38,7 +43,10 @@ function yieldsToSnippet({ name, args }: Directive): boolean {
   return singleValued.test(name) || (/^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name) && args.length === 1)
 }
 
-/** Variables that ingress-nginx sets in every location and that cost time on each request: set only where they are read. */
+/**
+ * Sets the variables that ingress-nginx sets in every location, but only if the configuration reads them. Setting them
+ * costs time on each request.
+ */
 export function renderReadVariables(body: readonly ConfigNode[], server: Server, model: Model): readonly ConfigNode[] {
   const text = `${JSON.stringify(body)} ${server.snippet} ${globalText(model)}`
   return [
@@ -57,7 +65,10 @@ function globalText({ settings, global }: Model): string {
   ].join(' ')
 }
 
-/** Whether an outer block sets or clears Strict-Transport-Security; in ingress-nginx that overrides the `hsts` setting. */
+/**
+ * Reports whether the `server` or `http` block sets or clears Strict-Transport-Security. In ingress-nginx, that
+ * overrides the `hsts` setting.
+ */
 export function overridesHsts(server: Server, { settings, global }: Model): boolean {
   const isHsts = (text: string): boolean => /^strict-transport-security\b/i.test(text)
   const outer = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(snippetDirectives)
