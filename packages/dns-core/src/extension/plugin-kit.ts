@@ -1,4 +1,5 @@
-// What an extension file is given, since a file in a ConfigMap cannot import packages.
+// The helpers for writing a custom plugin. `createPlugins` passes them to an extension file as an argument, because a
+// file in a ConfigMap cannot import packages.
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, foldName, isUnder, type Name } from '../message/name.ts'
@@ -8,7 +9,7 @@ import { rcode, rrType } from '../message/record-types.ts'
 import { definePlugin } from './define-plugin.ts'
 import { buildReply, type ReplyParts } from './reply-parts.ts'
 
-/** Everything needed to write a plugin. */
+/** `definePlugin`, and the helpers with which a plugin builds records and outcomes. */
 export interface PluginKit {
   readonly definePlugin: typeof definePlugin
   /**
@@ -22,13 +23,13 @@ export interface PluginKit {
   readonly next: Outcome
   /** Sends no response. */
   readonly drop: Outcome
-  /** An A or AAAA record, depending on the address. Throws when the address is invalid. */
+  /** Creates an A or AAAA record, depending on the address. Throws if the address is invalid. */
   addressRecord(name: Name, ttlSeconds: number, address: string): DnsRecord
-  /** A CNAME, PTR or NS record. */
+  /** Creates a CNAME, PTR or NS record. */
   nameRecord(name: Name, type: number, ttlSeconds: number, target: Name): DnsRecord
-  /** A TXT record. Each string is encoded as UTF-8, and split if it has more than 255 bytes. */
+  /** Creates a TXT record. Each string is encoded as UTF-8, and split if it has more than 255 bytes. */
   textRecord(name: Name, ttlSeconds: number, strings: readonly string[]): DnsRecord
-  /** Whether a name equals a zone or is below it. Letter case and the final dot do not matter. */
+  /** Reports whether a name equals a zone or is below it. Letter case and the final dot do not matter. */
   isInZone(name: string, zone: string): boolean
   /** Response codes by name, such as `rcode.NXDOMAIN`. */
   readonly rcode: typeof rcode
@@ -57,7 +58,10 @@ export const pluginKit: PluginKit = {
   rrType,
 }
 
-/** The character-strings of a text (RFC 1035 §3.3), with one character for each byte. */
+/**
+ * Encodes a text as UTF-8 and splits it into character-strings of at most 255 bytes (RFC 1035 §3.3). Each character of
+ * the result represents one byte.
+ */
 function wireStrings(text: string): readonly string[] {
   const bytes = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('')
   return bytes.match(/.{1,255}/gs) ?? ['']

@@ -1,11 +1,15 @@
-// The argument of `dns.reply`, which may be spelled as a `Reply` or as a packet of dns-packet.
+// Converts the argument of `pluginKit.reply` to a `Reply`. A plugin may use the field names of `Reply` (`answer`) or
+// those of the dns-packet library (`answers`).
 
 import type { Answer } from 'dns-packet'
 import type { DnsRecord } from '../message/record.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
 import { toOwnRecord } from '../packet/packet-record.ts'
 
-/** The fields of a reply. Each section has two names, and takes the records of dns-packet and those of the kit. */
+/**
+ * The fields of a reply. Each section has a singular and a plural name, and accepts both dns-packet records and
+ * `DnsRecord`s.
+ */
 export type ReplyParts = Partial<Omit<Reply, 'answer' | 'authority' | 'additional'>> & {
   readonly [section in 'answers' | 'authorities' | 'additionals' | 'answer' | 'authority' | 'additional']?:
     | readonly (Answer | DnsRecord)[]
@@ -24,12 +28,16 @@ const replyFields: { readonly [field in keyof Reply]-?: unknown } = {
   encoded: undefined,
 }
 
-/** @throws Error when the reply would lose what the plugin meant to say */
+/**
+ * Builds a reply, which is authoritative by default.
+ *
+ * @throws Error if the argument is malformed, or if a misspelled key would silently drop data
+ */
 export function buildReply(parts: ReplyParts): Reply {
   if (typeof parts !== 'object' || Array.isArray(parts) || parts instanceof Promise)
     throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
   const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
-  // A stray key beside valid ones is harmless, unless it holds records.
+  // An unknown key is an error if it contains records, or if all keys are unknown.
   const unknown = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
   const lost =
     unknown.length === Object.keys(parts).length ? unknown[0] : unknown.find(([, value]) => holdsRecords(value))

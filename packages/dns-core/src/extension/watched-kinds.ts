@@ -1,10 +1,11 @@
-// The kinds that a plugin declares, and the API resources that they stand for.
+// Validates the `watch` option of a custom plugin, and resolves its kinds to API resources (group, versions and plural)
+// for define-plugin.ts.
 
 import { parseSelector, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
-/** A kind to watch: its name, such as `ConfigMap`, or that with a scope. */
+/** A kind to watch: either its name, such as `ConfigMap`, or an object that adds a namespace or selector. */
 export type PluginWatch =
   | string
   | ({
@@ -41,7 +42,11 @@ const olderVersions: { readonly [kind: string]: readonly string[] } = {
   TLSRoute: ['v1alpha3', 'v1alpha2'],
 }
 
-/** @throws Error for a kind that is unknown or named twice, and for an invalid scope */
+/**
+ * Resolves each entry of `watch` to an API resource.
+ *
+ * @throws Error if a kind is unknown or repeated, or its namespace or selector is invalid
+ */
 export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedResource[] {
   if (!Array.isArray(watches)) throw new Error("expected watch to be a list of kinds, such as ['ConfigMap']")
   const resources = watches.map(resourceOf)
@@ -50,7 +55,10 @@ export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedRe
   return resources
 }
 
-/** The keys that have no effect, such as `fieldSelector`. The plugin then gets more objects than its author expects. */
+/**
+ * Returns the unsupported keys in `watch`, such as `fieldSelector`. They are ignored, so the plugin may get more
+ * objects than its author expects.
+ */
 export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly string[] {
   const known = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural', 'trim', 'onlyFor']
   return watches
@@ -58,7 +66,10 @@ export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly stri
     .filter((key) => !known.includes(key))
 }
 
-/** The collection of a snapshot that holds a resource's objects, if there is one. */
+/**
+ * Returns the field of a cluster snapshot that lists a resource's objects, such as `services`, or `undefined` if there
+ * is none.
+ */
 export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
   const names: { readonly [kind: string]: string } = { ...snapshotKinds, ...gatewayKinds }
   return groups[kind] === group ? names[kind] : undefined

@@ -1,4 +1,5 @@
-// A reply → the ready answer that is kept of it.
+// Encodes a reply as a `HotEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
+// running the plugin chain.
 
 import { foldName, isUnder, joinName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
@@ -11,21 +12,24 @@ import { type HotEntry, headBytes, type Rotation } from './hot-entry.ts'
 import { hashOfQuestion } from './hot-question.ts'
 import type { HotTable } from './hot-table.ts'
 
-/** How an entry is to be made. */
+/** The fields of a new entry that the caller supplies. `isShuffled` is set if `loadbalance` reorders the addresses. */
 export interface HotForm
   extends Pick<HotEntry, 'group' | 'subject' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'> {
   readonly isShuffled: boolean
 }
 
 /**
- * Makes an entry. An answer of the kubernetes plugin is compressed and takes the letters of whoever asks; one of the cache
- * stays as it would be sent, and so does one for a subtree, since the length of its question varies.
+ * Creates an entry and stores its bytes in `table`.
+ *
+ * A reply of the kubernetes plugin is compressed, so its names point into the question and take on the client's letter
+ * case. A cached reply is encoded as it would normally be sent. So is a reply that covers a subtree, because the length
+ * of its question varies.
  */
 export function createHotEntry(query: Query, reply: Reply, form: HotForm, table: HotTable): HotEntry {
   const { group, subject, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = form
   const repeat = typeof subject === 'string' ? undefined : subject
   const isCached = repeat !== undefined
-  // As over a stream: whole, without an OPT record.
+  // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
   const asked = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
   const spelled = isCached || asked.name === query.name ? reply : foldReply(reply)
   const bytes = borrowEncodedReply(asked, spelled, isCached || coversSubtree ? 'original' : 'compressed')
@@ -64,14 +68,14 @@ export function createHotEntry(query: Query, reply: Reply, form: HotForm, table:
 }
 
 /**
- * Whether a reply behind `loadbalance` can be told from one with its addresses turned around. The order of glue is nothing
- * that clients choose by.
+ * Reports whether rotating the address records can stand in for the shuffling of `loadbalance`. Glue records are
+ * ignored, because clients do not choose by their order.
  */
 export function isTurnable({ answer }: Reply): boolean {
   const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
   const [first, ...others] = shuffled
   if (first === undefined || others.length === 0) return true
-  // One block of records of one length, which is how they are arranged.
+  // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
   const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
   const at = answer.indexOf(first)
   return first.type !== rrType.MX && isAlike && answer[at + others.length] === others[others.length - 1]
@@ -83,7 +87,7 @@ function leastTtlSeconds({ answer, authority }: Reply): number {
   return (answer.length > 0 ? answer : authority).reduce((least, { ttlSeconds }) => Math.min(least, ttlSeconds), 3600)
 }
 
-/** Flags and counts of a reply as they go out: what comes from the question is left clear. */
+/** Stores the flags and record counts of an encoded reply. The bits that depend on the query are cleared. */
 function writeHead(bytes: Uint8Array, memory: Uint8Array, at: number): void {
   memory[at] = (bytes[2] as number) & 0x86
   memory[at + 1] = (bytes[3] as number) & 0xaf
@@ -94,14 +98,19 @@ function variantOf({ edns, checkingDisabled, authenticData }: Query): number {
   return (edns?.dnssecOk === true ? 4 : 0) | (authenticData ? 2 : 0) | (checkingDisabled ? 1 : 0)
 }
 
+/** Reports whether the encoded reply is valid only for a question in the same letter case. */
 function dependsOnLetters({ name }: Query, reply: Reply): boolean {
   if (reply.answer.length > 0) return !reply.answer.every(({ data }) => data.kind === 'address')
-  // More than the zone of the SOA's names would point into the question, and so take its letters.
+  // Compression would make more than the zone part of the SOA's names point into the question, and so take on its
+  // letter case.
   const zone = foldName(reply.authority[0]?.name ?? '.')
   return ['dns', 'hostmaster'].some((label) => isUnder(joinName(label, zone), foldName(name)))
 }
 
-/** The reply as a question in lower case would have got it: owners and the names of a SOA have the question's letters. */
+/**
+ * Returns the reply that a lower-case question would get. Only owner names and the names in a SOA depend on the
+ * question's case.
+ */
 function foldReply(reply: Reply): Reply {
   return { ...reply, answer: reply.answer.map(foldRecord), authority: reply.authority.map(foldRecord) }
 }
@@ -122,7 +131,7 @@ interface RecordOffsets {
   readonly end: number
 }
 
-/** Where the records of an encoded reply stand; `data` is the offset behind the length of the data. */
+/** Returns the offsets of the records in an encoded reply. `data` is the offset of the RDATA. */
 function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOffsets[] {
   const records: RecordOffsets[] = []
   let start = questionEnd

@@ -1,6 +1,9 @@
-// Pre-encoded responses by the bytes of their question. One from the kubernetes plugin is copied until an object changes that
-// it was made from, and for its TTL at most; one from the cache as long as the cache allows. Where other plugins change
-// responses, nothing is kept (`ServerFacts.hot`, `ServerFacts.cached`).
+// The server's fast path: a store of pre-encoded responses, keyed by the bytes of the question, which answers a
+// repeated query without decoding it or running the plugin chain. The daemon has one for each listener.
+//
+// A response of the kubernetes plugin is reused until its TTL ends or an object that it depends on changes. A response
+// of the cache plugin is reused as long as the cache allows. Nothing is stored if other plugins may change the response
+// (see `ServerFacts.hot` and `ServerFacts.cached`).
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, Repeat, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -26,11 +29,14 @@ export interface HotArrival {
 
 /** Settings of `HotAnswers`. */
 export interface HotOptions {
-  /** Beyond this all responses are dropped and learned again. Default 32 MiB. */
+  /** The memory limit. When it is reached, all responses are dropped and learned again. The default is 32 MiB. */
   readonly maxBytes?: number
-  /** Keeps a response only when `learn` has seen its name and type before. */
+  /** Whether to store a response only if `learn` has seen its name and type before. */
   readonly onlyRepeated?: boolean
-  /** The caller calls `logger` after each answer. Otherwise responses that `log` must see are not kept. */
+  /**
+   * Set this if the caller invokes `logger` after each answer. Otherwise responses that the `log` plugin must log are
+   * not stored.
+   */
   readonly callsLogger?: boolean
 }
 
@@ -53,7 +59,7 @@ export class HotAnswers {
     counters: undefined,
   }
   isDnssecOk = false
-  /** To be called with the query of the last answer, if `log` applies to it. */
+  /** Set if the `log` plugin applies to the last response. The caller must then invoke it with the query. */
   logger: QueryLogger | undefined
   private readonly asked: HotQuestion = {
     hash: 0,
@@ -70,7 +76,7 @@ export class HotAnswers {
   private readonly followed = new Set<ZoneIndex | SkippedPlugins>()
   private table = new HotTable()
   private groupCount = 0
-  /** The label counts of entries that cover a subtree. */
+  /** The label counts of the names whose entries cover a subtree. `findAncestor` tries only these. */
   private subtreeDepths: number[] = []
   private readonly release = (repeat: Repeat): void => this.table.deleteSubject(repeat)
 
@@ -85,8 +91,9 @@ export class HotAnswers {
   }
 
   /**
-   * Writes the answer to the first `length` bytes into `out`; its length. 0 when there is none yet, or when it has no room
-   * in `out` or for the client. Responses that depend on the client are used only if `sender` is given.
+   * Writes the response to the query in the first `length` bytes into `out`, and returns its length. Returns 0 if no
+   * response is stored, or if it is too large for `out` or for the client. Responses that depend on the client are used
+   * only if `sender` is given.
    */
   answer(
     bytes: Uint8Array,
@@ -103,7 +110,8 @@ export class HotAnswers {
     if (condition !== undefined && (sender === undefined || !condition.holdsFor(sender.client()))) return 0
     asked.udpSize = Math.min(asked.udpSize, entry.maxUdpBytes)
     let limit = isDatagram ? Math.max(512, asked.udpSize) : 65_535
-    // What stands in full would be compressed before it is cut into fragments.
+    // A cached response is stored uncompressed. If it would be fragmented, leave it to the normal path, which
+    // compresses it.
     if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
     const written = writeHotEntry(entry, bytes, asked, limit, out)
     if (written < 0) this.table.delete(entry)
@@ -115,7 +123,7 @@ export class HotAnswers {
     return written
   }
 
-  /** Keeps an answer when it may be repeated. */
+  /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
     const { hot, cached } = answer.facts
@@ -124,7 +132,7 @@ export class HotAnswers {
     else if (answer.plugin === 'kubernetes' && answer.hasOtherInputs !== true) this.learnCluster(query, answer)
   }
 
-  /** Forgets everything, as at a reload. */
+  /** Drops all responses, for example after a reload. */
   clear(): void {
     this.table = new HotTable()
     this.groups.clear()
@@ -155,7 +163,8 @@ export class HotAnswers {
     const source = facts.hot
     if (source === undefined || !isClusterReply(query, reply) || !source.index.hasSynced()) return
     const name = foldName(query.name)
-    // Names in data of other types are spelled as asked: they are learned from questions in lower case.
+    // Names in the data of other record types copy the question's letter case, so they are learned only from lower-case
+    // questions.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
     const mayCover = reply.rcode === rcode.NXDOMAIN && name === query.name
     const ancestor = mayCover ? coveringAncestorOf(name, query.type, source) : undefined
@@ -170,7 +179,8 @@ export class HotAnswers {
     const { reply, facts, repeat } = answer
     if (facts.cached === undefined || repeat === undefined) return
     const name = foldName(query.name)
-    // The alias of `autopath` is spelled as asked.
+    // The CNAME that `autopath` adds copies the question's letter case, so it is learned only from a lower-case
+    // question.
     if (facts.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seen?.repeats(name, query.type) === false) return
     if (facts.cached.isShuffled && !isTurnable(reply)) return

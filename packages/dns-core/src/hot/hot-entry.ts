@@ -1,5 +1,6 @@
-// One ready answer as bytes: the folded question, and everything behind it as it goes out, OPT left out. Writing it is a
-// copy; what changes with time (a serial, TTLs) is patched into the kept bytes when it has changed.
+// The layout of one pre-encoded response, and the code with which `HotAnswers` matches and sends it. An entry stores
+// three parts: the lower-case question, the *head* (flags and record counts) and the *tail* (all records except OPT).
+// Sending it is a byte copy. SOA serials and TTLs are patched in the stored bytes when they change.
 
 import type { QueryLogger, Repeat, RepeatCondition, ServerFacts } from '../chain/plugin.ts'
 import { rrType } from '../message/record-types.ts'
@@ -13,62 +14,62 @@ export interface HotGroup {
   readonly rcode: number
   readonly type: number
   readonly plugin: string
-  /** Room for whoever counts. */
+  /** A slot in which the caller can cache its metric counters. */
   counters: unknown
 }
 
-/** One ready answer. */
+/** One pre-encoded response. */
 export interface HotEntry {
   readonly hash: number
   readonly group: HotGroup
-  /** What it was made from: `NAMESPACE/SERVICE`, a name, or a cache entry. */
+  /** What the response depends on, which is the key for eviction: `NAMESPACE/SERVICE`, a name, or a cache entry. */
   readonly subject: string | Repeat
-  /** An NXDOMAIN for every name below its own (RFC 8020). */
+  /** Whether this is an NXDOMAIN that applies to every name below the entry's name (RFC 8020). */
   readonly coversSubtree: boolean
   readonly logger: QueryLogger | undefined
   readonly condition: RepeatCondition | undefined
-  /** Another answer with the same hash. */
+  /** The next entry with the same hash. */
   next: HotEntry | undefined
-  /** Bytes of many answers; this one's question begins at `at`, flags and counts come behind it, then the tail. */
+  /** A block that many entries share. This entry's question starts at `at`, followed by its head and tail. */
   readonly memory: Uint8Array
   readonly at: number
   readonly questionLength: number
   readonly tailLength: number
-  /** Letters of the question count, because names in the tail point to them or are spelled out. */
+  /** Whether a question must match in letter case, because names in the tail point to it or repeat it. */
   readonly isExactCase: boolean
-  /** Bits of the question that the answer depends on (`HotQuestion.variant`); -1 when it does not. */
+  /** The DO, AD and CD bits that a query must have (`HotQuestion.variant`), or -1 if they do not matter. */
   readonly variant: number
-  /** The addresses that may be turned around. */
+  /** The address records to rotate in each response, in place of the shuffling of `loadbalance`. */
   readonly rotation: Rotation | undefined
   turn: number
   /** The `bufsize` plugin's limit on the size that a client advertises. */
   readonly maxUdpBytes: number
-  /** For a response of the kubernetes plugin: its source, and when its TTL ends by the source's clock. */
+  /** For a response of the kubernetes plugin: its source. `expiresMs` is the end of its TTL on that source's clock. */
   readonly cluster: ServerFacts['hot']
   readonly expiresMs: number
-  /** Who knows the serial of the cluster in the SOA at the end of the tail. */
+  /** For a negative response: the source of the current serial for the SOA at the end of the tail. */
   readonly serials: { readonly internal: number } | undefined
-  /** Leave of the cache, and where in the tail it wants its TTL. */
+  /** For a cached response: the cache's permission to resend it. `ttlOffsets` locates its TTL fields in the tail. */
   readonly repeat: Repeat | undefined
   readonly ttlOffsets: readonly number[]
-  /** The number that stands there now: a serial or a TTL. */
+  /** The serial or TTL that was last written into the stored bytes. */
   patched: number
 }
 
-/** A block of addresses of one length in a tail. */
+/** A run of `count` address records of `size` bytes each, at offset `at` of the tail. */
 export interface Rotation {
   readonly at: number
   readonly size: number
   readonly count: number
 }
 
-/** Flags, and counts of answers, authorities and additionals. */
+/** The size of the head: the flags and the counts of the answer, authority and additional sections. */
 export const headBytes = 8
 
-/** Lengths beyond this are copied by the engine. */
+/** Copies up to this size use a loop. Longer ones use `Uint8Array.set`. */
 const maxLoopBytes = 256
 
-/** Whether two entries answer the same question. */
+/** Reports whether two entries answer the same question. */
 export function isTwin(a: HotEntry, b: HotEntry): boolean {
   if (a.questionLength !== b.questionLength || a.variant !== b.variant || a.coversSubtree !== b.coversSubtree)
     return false
@@ -76,7 +77,7 @@ export function isTwin(a: HotEntry, b: HotEntry): boolean {
   return true
 }
 
-/** Whether the question of a message, read from the label at `start`, is that of an entry. */
+/** Reports whether a message's question, starting from the label at offset `start`, matches an entry. */
 export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, asked: HotQuestion, start: number): boolean {
   const { memory, at, questionLength, isExactCase } = entry
   if (questionLength !== asked.end - start || (entry.variant >= 0 && entry.variant !== asked.variant)) return false
@@ -90,8 +91,8 @@ export function isSameQuestion(entry: HotEntry, bytes: Uint8Array, asked: HotQue
 }
 
 /**
- * Writes the answer to a message; its length. 0 when it takes more than `limit` or `out` have room for, -1 when the answer
- * may not be given any more.
+ * Writes the entry as the response to the query in `bytes`, and returns its length. Returns 0 if it exceeds `limit` or
+ * `out`, and -1 if the entry has expired.
  */
 export function writeHotEntry(
   entry: HotEntry,
@@ -124,14 +125,14 @@ export function writeHotEntry(
   return length
 }
 
-/** Brings serial and TTLs up to date; false when the answer may not be given any more. */
+/** Updates the serial and TTLs in the stored bytes. Returns false if the entry has expired. */
 function renew(entry: HotEntry): boolean {
   const { cluster, serials, repeat, memory, at, questionLength } = entry
   if (cluster !== undefined && (cluster.nowMs?.() ?? 0) >= entry.expiresMs) return false
   const tailAt = at + questionLength + headBytes
   if (serials !== undefined && serials.internal !== entry.patched) {
     entry.patched = serials.internal
-    // The SOA is the last record and ends with five numbers.
+    // The SOA is the last record, and the serial is the first of the five 32-bit numbers that end it.
     writeUint32(memory, tailAt + entry.tailLength - 20, entry.patched)
   }
   if (repeat === undefined) return true
@@ -151,7 +152,7 @@ function writeTail(entry: HotEntry, out: Uint8Array, to: number): void {
     copy(memory, from, tailLength, out, to)
     return
   }
-  // The addresses have one length: starting at another one is two copies.
+  // The address records have equal length, so rotating them takes only two copies.
   const turned = rotation.size * (entry.turn++ % rotation.count)
   const rest = rotation.size * rotation.count - turned
   copy(memory, from, rotation.at, out, to)

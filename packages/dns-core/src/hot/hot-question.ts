@@ -1,32 +1,34 @@
-// What the short way reads of a message: a plain question, and nothing behind it but an OPT record. No values are made;
-// everything else takes the ordinary way.
+// A minimal query parser that allocates nothing, for looking up pre-encoded responses in `HotAnswers`. It accepts only
+// a standard query with one question and at most an OPT record. Any other message goes to the full decoder.
 
 import { rrType } from '../message/record-types.ts'
 import { hasWholeOptions, readUint16 } from '../wire/reader.ts'
 
-/** A question as `readHotQuestion` found it; one is used again and again. */
+/** The result of `readHotQuestion`. One instance is reused for all queries. */
 export interface HotQuestion {
-  /** Over folded name and type. */
+  /** The hash of the lower-case name and the type. */
   hash: number
-  /** Offset behind the question. */
+  /** The offset of the first byte after the question. */
   end: number
   labelCount: number
   hasOpt: boolean
-  /** 0 without an OPT record. */
+  /** The advertised UDP size, or 0 without an OPT record. */
   udpSize: number
   dnssecOk: boolean
-  /** DO, CD and AD as bits: what cached answers differ by. */
+  /** The DO (4), AD (2) and CD (1) bits, on which cached responses depend. */
   variant: number
 }
 
-/** ASCII letters folded, every other byte itself. */
+/** Maps each byte to its ASCII lower case. */
 export const foldedByte: Uint8Array = Uint8Array.from({ length: 256 }, (_, code) =>
   code >= 65 && code <= 90 ? code + 32 : code,
 )
 
-/** Reads the first `length` bytes into `into`; false when it is not such a message. */
+/**
+ * Parses the first `length` bytes and stores the result in `into`. Returns false if the message needs the full decoder.
+ */
 export function readHotQuestion(bytes: Uint8Array, length: number, into: HotQuestion): boolean {
-  // QR, opcode and TC of the header must be clear; one question, and at most one more record.
+  // QR, the opcode and TC must be zero. There must be one question, and at most one record, in the additional section.
   if (length < 17 || ((bytes[2] as number) & 0xfa) !== 0 || readUint16(bytes, 4) !== 1) return false
   if (readUint16(bytes, 6) !== 0 || readUint16(bytes, 8) !== 0 || readUint16(bytes, 10) > 1) return false
   let at = 12
@@ -52,7 +54,7 @@ export function readHotQuestion(bytes: Uint8Array, length: number, into: HotQues
   return true
 }
 
-/** The hash of a folded question as a message has it: name, type, class. */
+/** Hashes the name and type of a lower-case question in wire format, as `readHotQuestion` does. */
 export function hashOfQuestion(question: Uint8Array, start: number, end: number): number {
   const nameEnd = end - 4
   let hash = hashStart
@@ -65,7 +67,8 @@ export const hashStart: number = 0x811c9dc5 | 0
 export const hashFactor = 0x01000193
 
 function readOpt(bytes: Uint8Array, at: number, length: number, into: HotQuestion): boolean {
-  // A root name, type OPT, version 0, no extended code; options may follow, none of them changes such an answer.
+  // Require the root name, type OPT, version 0 and no extended RCODE. Options are allowed, because none affects a
+  // pre-encoded response.
   if (at + 11 > length || bytes[at] !== 0 || readUint16(bytes, at + 1) !== rrType.OPT) return false
   if (readUint16(bytes, at + 5) !== 0 || at + 11 + readUint16(bytes, at + 9) > length) return false
   into.udpSize = readUint16(bytes, at + 3)

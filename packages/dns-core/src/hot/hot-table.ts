@@ -1,11 +1,12 @@
-// Pre-encoded responses by hash and by what they depend on, with the memory they take.
+// The hash table behind `HotAnswers`. It indexes pre-encoded responses by the hash of their question, and by their
+// *subject* (the Service, name or cache entry that they depend on) for eviction. It also tracks their memory use.
 
 import { type HotEntry, isTwin } from './hot-entry.ts'
 
 const blockBytes = 8192
 /** Estimated memory of an entry apart from its bytes. */
 const entryBytes = 400
-/** Names crafted to collide cannot make a lookup slower than this. */
+/** Limits the entries with one hash, so that names crafted to collide cannot slow down lookups. */
 const maxChainLength = 12
 
 /** The entries of one `HotAnswers`. */
@@ -13,17 +14,20 @@ export class HotTable {
   bytes = 0
   private readonly byHash = new Map<number, HotEntry>()
   private readonly bySubject = new Map<HotEntry['subject'], HotEntry[]>()
-  /** Entries share blocks, because a typed array of its own is larger than most responses. */
+  /**
+   * The number of entries in each block. Entries share blocks, because the overhead of a typed array exceeds the size
+   * of most responses.
+   */
   private readonly blockUsers = new Map<Uint8Array, number>()
   private block = new Uint8Array(0)
   private used = 0
 
-  /** The first entry with a hash; others follow by `next`. */
+  /** Returns the first entry with this hash. The others are linked through `next`. */
   first(hash: number): HotEntry | undefined {
     return this.byHash.get(hash)
   }
 
-  /** Room for the bytes of a new entry. */
+  /** Reserves space for the bytes of a new entry. */
   allocate(length: number): { readonly memory: Uint8Array; readonly at: number } {
     if (this.used + length > this.block.length) {
       this.block = new Uint8Array(Math.max(blockBytes, length))
@@ -47,7 +51,7 @@ export class HotTable {
     this.account(entry, 1)
   }
 
-  /** Removes an entry that is present. */
+  /** Removes an entry, which must be in the table. */
   delete(entry: HotEntry): void {
     const related = this.bySubject.get(entry.subject) ?? []
     related.splice(related.lastIndexOf(entry), 1)

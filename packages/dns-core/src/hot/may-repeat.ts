@@ -1,4 +1,5 @@
-// Which replies may be kept as ready answers, and what makes them stale.
+// The checks with which `HotAnswers` decides whether a reply may be stored as a pre-encoded response, and which cluster
+// changes evict it.
 
 import { repeatedZoneOf } from '../chain/covering-ancestor.ts'
 import type { ServerFacts } from '../chain/plugin.ts'
@@ -8,7 +9,10 @@ import type { Query } from '../message/query.ts'
 import { opcode, rcode, rrClass, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 
-/** Whether a reply has nothing of its own in header and OPT record, wherever it comes from. */
+/**
+ * Reports whether a reply is a complete NOERROR or NXDOMAIN to a standard IN query, and overrides nothing in the header
+ * or OPT record.
+ */
 export function isPlainReply(query: Query, reply: Reply, maxUdpBytes: number | undefined): boolean {
   if (query.class !== rrClass.IN || query.opcode !== opcode.QUERY || reply.truncated) return false
   if (
@@ -22,10 +26,13 @@ export function isPlainReply(query: Query, reply: Reply, maxUdpBytes: number | u
   return reply.rcode === rcode.NOERROR || reply.rcode === rcode.NXDOMAIN
 }
 
-/** Whether a plain reply of the kubernetes plugin, made without following an alias, depends on its own name alone. */
+/**
+ * Reports whether a reply of the kubernetes plugin depends only on the queried name. Replies that follow a CNAME do
+ * not.
+ */
 export function isClusterReply(query: Query, reply: Reply): boolean {
   if (!reply.authoritative) return false
-  // Name servers depend on more than one object.
+  // NS records are excluded, because they depend on more than one object.
   const types: readonly number[] = [rrType.A, rrType.AAAA, rrType.SRV, rrType.PTR]
   if (reply.answer.length > 0) return reply.answer.every((r) => types.includes(r.type) && r.name === query.name)
   return query.type !== rrType.NS && reply.authority.length === 1 && reply.authority[0]?.type === rrType.SOA
@@ -33,7 +40,10 @@ export function isClusterReply(query: Query, reply: Reply): boolean {
 
 type ClusterSource = NonNullable<ServerFacts['hot']>
 
-/** The subject of a folded name; `undefined` when changes to its answer are not reported. */
+/**
+ * Returns the eviction key (see `subjectOf`) of a lower-case name, or `undefined` if the index does not report changes
+ * to its answer.
+ */
 export function watchedSubjectOf(name: Name, source: ClusterSource): string | undefined {
   const zone = repeatedZoneOf(name, source)
   if (zone === undefined) return undefined

@@ -1,16 +1,17 @@
-// Remembers which names were queried lately, in constant memory: a Bloom filter that is emptied before it gets dense.
+// Remembers recently queried names in constant memory, so that `HotAnswers` can store responses only for names that
+// repeat. It is a Bloom filter that is cleared before it fills up.
 
 import { hashFactor, hashStart } from './hot-question.ts'
 
 const wordBits = 15
 const maxNames = 65_536
 
-/** Tells names that repeat from names seen once; errs in about one case in a hundred. */
+/** Detects repeated names, with a false positive rate of about 1%. */
 export class SeenNames {
   private readonly words = new Int32Array(2 ** wordBits)
   private count = 0
 
-  /** Records a name and type; whether they were recorded before. */
+  /** Records a name and type, and reports whether they were recorded before. */
   repeats(name: string, type: number): boolean {
     let hash = Math.imul(hashStart ^ type, hashFactor)
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), hashFactor)

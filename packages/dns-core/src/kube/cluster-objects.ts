@@ -1,15 +1,18 @@
-// The few fields that names depend on, taken out of API objects when they arrive (reference: CoreDNS
-// plugin/kubernetes/object). Small values, so that a store of 50,000 endpoints stays small.
+// Reduces Kubernetes objects to the fields that DNS needs, before zone-index.ts stores them (CoreDNS
+// plugin/kubernetes/object). This keeps an index of 50,000 endpoints small.
 
 import { type EndpointSlice, type Pod, type Service, type ServiceImport, serviceNameLabel } from '@kubewire/kube-model'
 import { foldName } from '../message/name.ts'
 import type { RecordFamily } from './go-ip.ts'
 import { recordFamily } from './go-ip.ts'
 
-/** Port number that stands for "no port declared": it has addresses but no SRV record. */
+/**
+ * The port number of a placeholder port, used when an object declares none. It yields address records but no SRV
+ * record.
+ */
 export const noPort = -1
 
-/** A named port; empty texts where the object says nothing. */
+/** A port of a Service or EndpointSlice. `name` is empty if the port has none. */
 export interface NamedPort {
   readonly name: string
   readonly port: number
@@ -28,7 +31,7 @@ export interface ClusterService {
   readonly version: string
 }
 
-/** One ready address of a slice. */
+/** One ready address of an EndpointSlice. */
 export interface EndpointAddress {
   readonly address: string
   readonly family: RecordFamily
@@ -37,19 +40,19 @@ export interface EndpointAddress {
   readonly zone: string
 }
 
-/** A slice: its ready addresses, each with all ports. */
+/** The ready addresses of an EndpointSlice, and the ports that apply to all of them. */
 export interface ClusterSlice {
   readonly name: string
   readonly namespace: string
   readonly service: string
-  /** The cluster an imported slice comes from. */
+  /** The source cluster of an imported slice. Empty for a local slice. */
   readonly cluster: string
   readonly addresses: readonly EndpointAddress[]
   readonly ports: readonly NamedPort[]
   readonly version: string
 }
 
-/** A running pod. */
+/** The fields of a Pod that Pod records, `autopath` and metadata need. */
 export interface ClusterPod {
   readonly name: string
   readonly namespace: string
@@ -65,7 +68,7 @@ const sourceClusterLabel = 'multicluster.kubernetes.io/source-cluster'
 
 const placeholder: readonly NamedPort[] = [{ name: '', port: noPort, protocol: '' }]
 
-/** Projects a Service. */
+/** Extracts the DNS-relevant fields of a Service. */
 export function clusterService(service: Service): ClusterService {
   const { spec = {}, status } = service
   const all = spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP ?? '']
@@ -75,7 +78,7 @@ export function clusterService(service: Service): ClusterService {
     name: service.metadata?.name ?? '',
     namespace: service.metadata?.namespace ?? '',
     kind,
-    // Any other text would be taken for a host name, and become a CNAME.
+    // Drop invalid cluster IPs, which would otherwise be treated as host names and become CNAMEs.
     addresses: kind === 'clusterIP' ? all.filter((text) => recordFamily(text) !== 'name') : all,
     externalAddresses: [...(spec.externalIPs ?? []), ...balancers.map((b) => b.ip || b.hostname || '')],
     externalName: spec.externalName ?? '',
@@ -84,7 +87,7 @@ export function clusterService(service: Service): ClusterService {
   }
 }
 
-/** Projects a ServiceImport; one without ports has no records at all. */
+/** Extracts the DNS-relevant fields of a ServiceImport. One without ports gets no records. */
 export function importedService(object: ServiceImport): ClusterService {
   const { spec = {} } = object
   return {
@@ -99,19 +102,22 @@ export function importedService(object: ServiceImport): ClusterService {
   }
 }
 
-/** How slices are read: by the labels of the multi-cluster API, with the topology zones of their endpoints. */
+/** Options of `clusterSlice`. `isImported` selects the labels of the multi-cluster Services API. */
 export interface SliceReading {
   readonly isImported: boolean
-  /** COMPAT: zones are kept only where zonal names are on, so elsewhere a change of them is none. */
+  /**
+   * Whether to keep the topology zones of endpoints. COMPAT: without zonal names they are dropped, so changing them
+   * does not count as a change.
+   */
   readonly keepsZones: boolean
 }
 
-/** Projects an EndpointSlice. */
+/** Extracts the ready addresses and the ports of an EndpointSlice. */
 export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: SliceReading): ClusterSlice {
   const labels = slice.metadata?.labels ?? {}
   const addresses: EndpointAddress[] = []
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
-  // An address that stands twice has the zone of the last endpoint that names one.
+  // An address that appears twice gets the zone of the last endpoint that has one.
   const zones = new Map(
     readyEndpoints.flatMap(({ zone, addresses: own = [] }) =>
       zone === undefined ? [] : own.map((address) => [address, foldName(zone)] as const),
@@ -148,7 +154,7 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   }
 }
 
-/** Projects a Pod. Since 1.15 only `status.podIPs` counts. */
+/** Extracts the DNS-relevant fields of a Pod. As in CoreDNS 1.15, only `status.podIPs` is read, not `status.podIP`. */
 export function clusterPod(pod: Pod): ClusterPod {
   return {
     name: pod.metadata?.name ?? '',

@@ -1,8 +1,8 @@
-// What the kubernetes plugin wants to see of a cluster, as a value: the shell turns it into watches, a test or the
-// command line into a filter over a snapshot.
+// Types with which plugins describe the objects that they want to watch. The daemon turns these into API watches. Tests
+// and the CLI turn them into filters on a fixed set of objects.
 
 import type { KubeObject } from '@kubewire/kube-model'
-/** Selectors of one watch, in the API's text form; empty means everything. */
+/** The selectors of one watch, in the API's string syntax. An empty selector matches everything. */
 export interface WatchScope {
   readonly labelSelector: string
   readonly fieldSelector: string
@@ -25,7 +25,7 @@ export type WatchedKind = 'Service' | 'EndpointSlice' | 'Namespace' | 'Pod' | 'S
 export interface WatchRequest {
   readonly access: ClusterAccess
   readonly kinds: { readonly [kind in WatchedKind]?: WatchScope }
-  /** How long the start of the server waits for the first lists, in milliseconds. */
+  /** How long server startup waits for the initial lists, in milliseconds. */
   readonly startupTimeoutMs: number
 }
 
@@ -33,13 +33,19 @@ export interface WatchRequest {
 export interface WatchedResource {
   readonly kind: string
   readonly group: string
-  /** The first that the API server serves is used. */
+  /** The API versions in order of preference. The first that the API server serves is used. */
   readonly versions: readonly string[]
   readonly plural: string
   readonly namespace: string
   readonly labelSelector: string
-  /** Keeps only what `apply` returns of each object. Watches of one scope with the same `id` are shared, also across reloads. */
+  /**
+   * Stores only what `apply` returns for each object. Watches with the same scope and `id` are shared, even across
+   * reloads.
+   */
   readonly trim?: { readonly id: string; apply(object: KubeObject): KubeObject | undefined }
-  /** Watches only while such an object of another watched kind exists. A list that fails then does not block readiness. */
+  /**
+   * Watches this resource only while an object of another watched kind satisfies `when`. A failed list of this resource
+   * does not block readiness.
+   */
   readonly onlyFor?: { readonly kind: string; when(object: KubeObject): boolean }
 }

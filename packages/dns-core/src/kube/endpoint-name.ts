@@ -1,15 +1,22 @@
-// The label an endpoint is known by below its service.
+// Chooses the first label of an endpoint's DNS name, `LABEL.SERVICE.NAMESPACE.svc.ZONE`, for forward and reverse
+// lookups and zone transfers.
 
 import type { EndpointAddress } from './cluster-objects.ts'
 
-/** Hostname, else (when asked for) the name of the pod, else the address with dashes. */
+/**
+ * Returns the endpoint's hostname, or else its Pod's name if `endpoint_pod_names` is set, or else its address with
+ * dashes.
+ */
 export function endpointName(address: EndpointAddress, usesPodNames: boolean): string {
   if (address.hostname !== '') return address.hostname
   if (usesPodNames && address.targetName !== '') return address.targetName
   return addressLabel(address.address)
 }
 
-/** `10-244-1-5`, `fd00--1`; a form that would end in a dash gets a zero (CoreDNS plugin/kubernetes/kubernetes.go). */
+/**
+ * Converts an address to a label such as `10-244-1-5` or `fd00--1`. A trailing dash is followed by a zero (CoreDNS
+ * plugin/kubernetes/kubernetes.go).
+ */
 function addressLabel(address: string): string {
   if (!address.includes(':')) return address.replaceAll('.', '-')
   const label = address.replaceAll(':', '-')

@@ -1,28 +1,29 @@
-// What a name stands for before a type is chosen: addresses with ports, or another name; or nothing, in two ways.
+// The intermediate result of a cluster lookup: the hosts and ports of a name, regardless of the query type.
+// service-records.ts and pod-records.ts produce it, and lookup.ts converts it to records.
 
 import type { Name } from '../message/name.ts'
 import type { RecordFamily } from './go-ip.ts'
 
-/** One pair of host and port under a name. */
+/** One host and port that a name resolves to. */
 export interface Entry {
-  /** Address text, or the external name. */
+  /** An IP address, or a host name such as a Service's `externalName`. */
   readonly host: string
   readonly family: RecordFamily
   readonly port: number
-  /** The name that SRV records point at; letters of the zone as asked. */
+  /** The target of the SRV record. Its zone has the letter case of the query. */
   readonly target: Name
 }
 
-/** `missing` is NXDOMAIN; `entries` without entries is NODATA. */
+/** The entries of a name. `missing` means NXDOMAIN, and an empty `entries` list means NODATA. */
 export type Found = { readonly kind: 'entries'; readonly entries: readonly Entry[] } | { readonly kind: 'missing' }
 
 /** The name does not exist. */
 export const missing: Found = { kind: 'missing' }
 
-/** The name exists and has nothing. */
+/** The name exists but has no records. */
 export const nothing: Found = { kind: 'entries', entries: [] }
 
-/** These entries, or a name that does not exist when there are none. */
+/** Wraps the entries, or returns `missing` if there are none. */
 export function foundOrMissing(entries: readonly Entry[]): Found {
   return entries.length === 0 ? missing : { kind: 'entries', entries }
 }

@@ -1,4 +1,4 @@
-// Names of services with external addresses → hosts and ports, for the plugin k8s_external (CoreDNS
+// Resolves names to the external addresses of Services, and builds their records, for the k8s_external plugin (CoreDNS
 // plugin/kubernetes/external.go).
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
@@ -10,25 +10,28 @@ import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isExposed, type ZoneOptions } from './zone-options.ts'
 
-/** One host behind one port. */
+/** One host and port that an external name resolves to. */
 export interface ExternalEntry {
-  /** An address or, of a load balancer, a host name. */
+  /** An IP address, or the host name of a load balancer. */
   readonly host: string
   readonly port: number
-  /** The name that SRV records for an address point at. */
+  /** The target of the SRV record if `host` is an IP address. */
   readonly target: Name
 }
 
-/** What names are looked up in. */
+/** The cluster index and the settings that a lookup uses. `hasHeadless` is the plugin's `headless` option. */
 export interface ExternalSource {
   readonly index: ZoneIndex
   readonly options: ZoneOptions
   readonly hasHeadless: boolean
-  /** TTL of address records in seconds. COMPAT: others have that of the kubernetes plugin. */
+  /** The TTL of address records. COMPAT: other records use the TTL of the kubernetes plugin. */
   readonly ttlSeconds: number
 }
 
-/** Entries of `[ENDPOINT.|_PORT._PROTO.]SVC.NS` in a zone; `undefined` when the name does not exist. */
+/**
+ * Looks up a name of the form `[ENDPOINT.|_PORT._PROTO.]SERVICE.NAMESPACE.ZONE`. Returns `undefined` if it does not
+ * exist.
+ */
 export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
   const { index, options } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
@@ -49,7 +52,7 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   return entries.length === 0 ? undefined : entries
 }
 
-/** An entry for every external address and port of a service. */
+/** Returns an entry for each combination of a Service's external addresses and ports. */
 export function addressEntries(
   service: ClusterService,
   zone: Name,
@@ -60,7 +63,10 @@ export function addressEntries(
   )
 }
 
-/** An entry for every ready endpoint and port of a service; `label` is the endpoint's name, folded. */
+/**
+ * Returns an entry for each ready endpoint of a Service and each port that `fits` accepts. `label` is the endpoint's
+ * name in lower case.
+ */
 export function endpointEntries(
   { index, options }: ExternalSource,
   service: ClusterService,
@@ -84,7 +90,7 @@ export function endpointEntries(
   )
 }
 
-/** Address records of entries in one family, each address once. */
+/** Returns the A or AAAA records of the entries, without duplicates. */
 export function externalAddresses(
   source: ExternalSource,
   entries: readonly ExternalEntry[],
@@ -95,7 +101,10 @@ export function externalAddresses(
   return [...hosts].map((host) => addressRecord(owner, source.ttlSeconds, host))
 }
 
-/** A CNAME for every entry with a host name. COMPAT: one for each of its ports, beside addresses and each other. */
+/**
+ * Returns a CNAME for each entry with a host name. COMPAT: there is one for each port, even alongside addresses and
+ * other CNAMEs.
+ */
 export function externalAliases(
   { options }: ExternalSource,
   entries: readonly ExternalEntry[],
@@ -105,7 +114,10 @@ export function externalAliases(
   return named.map(({ host }) => nameRecord(owner, rrType.CNAME, options.ttlSeconds, absoluteName(host)))
 }
 
-/** SRV records of entries, each target and port once, and the addresses that are known here. */
+/**
+ * Returns the SRV records of the entries without duplicates, and their glue records. `hosts` lists the targets that the
+ * caller must still resolve.
+ */
 export function externalServices(
   source: ExternalSource,
   entries: readonly ExternalEntry[],

@@ -1,4 +1,4 @@
-// Every record of a zone of external names, for transfers (CoreDNS plugin/k8s_external/transfer.go).
+// Lists the records of a k8s_external zone for zone transfers (CoreDNS plugin/k8s_external/transfer.go).
 
 import { absoluteName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -14,7 +14,7 @@ import {
 } from './external-entries.ts'
 import { recordFamily } from './go-ip.ts'
 
-/** Records of all services with names in a zone; SOA and name servers are the caller's. */
+/** Returns the records of all Services. The caller adds the SOA and NS records. */
 export function listExternal(source: ExternalSource, zone: Name): readonly DnsRecord[] {
   const services = [...source.index.services()]
   const seen = new Set<Name>()
@@ -24,7 +24,9 @@ export function listExternal(source: ExternalSource, zone: Name): readonly DnsRe
   })
 }
 
-/** COMPAT: of all SRV records with one owner only the first is listed. */
+/**
+ * Lists the records of a Service's external addresses. COMPAT: only the first SRV record of each owner name is listed.
+ */
 function addressListing(source: ExternalSource, service: ClusterService, zone: Name, seen: Set<Name>): DnsRecord[] {
   const once = (records: readonly DnsRecord[]): DnsRecord[] =>
     records.filter(({ name }) => !seen.has(name) && seen.add(name))
@@ -37,7 +39,9 @@ function addressListing(source: ExternalSource, service: ClusterService, zone: N
   })
 }
 
-/** COMPAT: where a port is named, a host name loses its first two labels (CoreDNS msg.Service, TargetStrip). */
+/**
+ * COMPAT: in the SRV record of a named port, a host name loses its first two labels (CoreDNS msg.Service, TargetStrip).
+ */
 function shortened(host: string): string {
   const labels = recordFamily(host) === 'name' ? labelsOf(absoluteName(host)) : []
   return labels.length > 2 ? `${labels.slice(2).join('.')}.` : host

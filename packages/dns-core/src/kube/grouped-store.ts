@@ -1,6 +1,6 @@
-// Objects by their key, with groups: by service, by address. Small enough to have no index that nobody asks for.
+// A map with one secondary index. zone-index.ts uses it to find objects by key, and also by Service or address.
 
-/** A keyed set of values, each in any number of groups. */
+/** A map whose values are also indexed under each group name that `groupsOf` returns. */
 export class GroupedStore<T> {
   private readonly values = new Map<string, T>()
   private readonly groups = new Map<string, Set<T>>()
@@ -18,12 +18,12 @@ export class GroupedStore<T> {
     return this.values.values()
   }
 
-  /** The values of a group; empty when there are none. */
+  /** Returns the values in a group, which may be empty. */
   group(name: string): Iterable<T> & { readonly size: number } {
     return this.groups.get(name) ?? nothing
   }
 
-  /** Puts a value in place of the one with this key; `undefined` removes it. */
+  /** Adds or replaces the value of a key. `undefined` removes it. */
   set(key: string, value: T | undefined): void {
     const before = this.values.get(key)
     if (before !== undefined) {

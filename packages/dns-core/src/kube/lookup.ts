@@ -1,5 +1,6 @@
-// One question in a cluster zone → records, NODATA or NXDOMAIN (CoreDNS plugin/kubernetes/handler.go and
-// plugin/backend_lookup.go). Pure but for `lookup`, which asks the server again for names outside the zone.
+// Answers a query in a cluster zone with records, NODATA or NXDOMAIN, for the kubernetes plugin (CoreDNS
+// plugin/kubernetes/handler.go and plugin/backend_lookup.go). It does no I/O, except that CNAME targets outside the
+// zone are resolved through `ZoneLookup.lookup`.
 
 import { absoluteName, foldName, isUnder, labelsOf, type Name } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -18,7 +19,7 @@ import { soaRecord } from './soa.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isExposed, isMulticlusterZone, isReverseName, type ZoneOptions } from './zone-options.ts'
 
-/** What a lookup found: `refused` only for transfers, which do not belong here. */
+/** The result of a lookup. `refused` is returned for AXFR and IXFR, which the transfer plugin handles. */
 export type LookupResult =
   | {
       readonly kind: 'records'
@@ -30,16 +31,16 @@ export type LookupResult =
   | { readonly kind: 'nxdomain' }
   | { readonly kind: 'refused' }
 
-/** A zone of the plugin together with everything a lookup reads. */
+/** The zone of a query, and everything else that a lookup needs. */
 export interface ZoneLookup {
   readonly index: ZoneIndex
   readonly options: ZoneOptions
   readonly localAddresses: readonly string[]
-  /** Folded zone that holds the question. */
+  /** The zone that contains the query name, in lower case. */
   readonly zone: Name
-  /** The same zone in the letters of the question. */
+  /** The same zone in the letter case of the query. */
   readonly askedZone: Name
-  /** Asks the whole server for a name outside the zone. */
+  /** Resolves a name outside the zone through the whole server. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
   /** Called with each alias target that the lookup reads, whether it exists or not. */
   readonly onAlias?: (target: Name) => void
@@ -48,13 +49,13 @@ export interface ZoneLookup {
 const nodata: LookupResult = { kind: 'nodata' }
 const nxdomain: LookupResult = { kind: 'nxdomain' }
 
-/** Version of the DNS specification that `dns-version` answers with, and its TTL in seconds. */
+/** The version of the Kubernetes DNS specification that the `dns-version` TXT record reports, and that record's TTL. */
 const schemaVersion = { text: '1.1.0', ttlSeconds: 28800 }
 
-/** The CNAME records a chain may have before one more is skipped. */
+/** A CNAME is not followed if more than this many precede it in the chain. */
 const maxChain = 10
 
-/** Looks a question up in the zone. */
+/** Looks up a query in the zone. The result is a promise only if a CNAME target needs a network lookup. */
 export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResult> {
   const name = foldName(query.name)
   switch (query.type) {
@@ -72,7 +73,7 @@ export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResul
     case rrType.MX:
       return find(at, name).kind === 'missing' ? nxdomain : nodata
     case rrType.SOA:
-      // COMPAT: below the apex always NODATA, also for names that do not exist.
+      // COMPAT: a SOA query below the apex always gets NODATA, even if the name does not exist.
       return name === at.zone ? answered([soaRecord(at.index, at.options, at.zone, query.name)]) : nodata
     case rrType.AXFR:
     case rrType.IXFR:
@@ -80,14 +81,14 @@ export function lookupZone(at: ZoneLookup, query: Query): Eventually<LookupResul
     case rrType.NS:
       if (name === at.zone && at.askedZone === at.zone) return nameServerAnswer(at, query)
   }
-  // COMPAT: a type we hold no records for is answered by asking for A first, so that an existing name gives NODATA
-  // and an unknown one NXDOMAIN (CoreDNS plugin/kubernetes/handler.go).
+  // COMPAT: any other type is looked up as A, so that an existing name gets NODATA and an unknown name NXDOMAIN
+  // (CoreDNS plugin/kubernetes/handler.go).
   return whenReady(addressAnswer(at, askingFor(query, query.name, rrType.A), name), (result) =>
     result.kind === 'nxdomain' ? nxdomain : nodata,
   )
 }
 
-/** What a folded name in the zone stands for, types aside. */
+/** Returns the hosts and ports of a lower-case name in the zone, regardless of the query type. */
 function find(at: ZoneLookup, name: Name): Found {
   const { index, options, zone, askedZone } = at
   if (isDefaultNameServer(at, name)) {
@@ -114,7 +115,7 @@ function find(at: ZoneLookup, name: Name): Found {
 }
 
 function isDefaultNameServer(at: ZoneLookup, name: Name): boolean {
-  // COMPAT: the zone has to be asked for in lower case (CoreDNS isDefaultNS compares letters).
+  // COMPAT: the query must spell the zone in lower case, because CoreDNS's isDefaultNS is case-sensitive.
   return at.askedZone === at.zone && name.startsWith('ns.dns.') && name.slice('ns.dns.'.length) === at.zone
 }
 
@@ -134,7 +135,10 @@ function chainResult({ records, truncated }: Followed): LookupResult {
   return records.length === 0 ? nodata : { kind: 'records', answer: records, additional: [], truncated }
 }
 
-/** The addresses among entries, each once, and what the names among them lead to; endpoints can be names, too. */
+/**
+ * Returns the distinct address records of the entries, and follows those that are host names (ExternalName Services and
+ * FQDN endpoints). `previous` is the CNAME chain so far.
+ */
 function addressesOf(
   at: ZoneLookup,
   query: Query,
@@ -159,7 +163,8 @@ function addressesOf(
     )
 }
 
-// The rules for chains, in the order of the reference, section 7.
+// Returns a CNAME to `host` followed by the target's records. It returns nothing if the target is at or below the query
+// name, or if the chain is too long or loops.
 function followAlias(at: ZoneLookup, query: Query, host: string, previous: readonly DnsRecord[]): Eventually<Followed> {
   const target = absoluteName(host)
   const record = nameRecord(query.name, rrType.CNAME, at.options.ttlSeconds, target)
@@ -193,7 +198,7 @@ function serviceAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
   const found = find(at, name)
   if (found.kind === 'missing') return nxdomain
   const entries = found.entries.filter((entry) => entry.family !== 'name')
-  // COMPAT: the weight counts entries before duplicates are removed, entries without a port included.
+  // COMPAT: the weight is computed from all entries, including duplicates and those without a port.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const { ttlSeconds } = at.options
   const records = new Map<string, DnsRecord>()
@@ -218,7 +223,8 @@ function aliasAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
 
 function reverseAnswer(at: ZoneLookup, query: Query, name: Name): LookupResult {
   const address = addressOfReverseName(name)
-  // COMPAT: the name server's own name does not exist for PTR (CoreDNS Reverse looks at records only).
+  // COMPAT: a PTR query for `ns.dns.ZONE` gets NXDOMAIN, because CoreDNS's Reverse considers only Service and Pod
+  // records.
   if (address === undefined && isDefaultNameServer(at, name)) return nxdomain
   if (address === undefined) return find(at, name).kind === 'missing' ? nxdomain : nodata
   const { ttlSeconds } = at.options

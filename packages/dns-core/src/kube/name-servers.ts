@@ -1,4 +1,5 @@
-// NS records of a zone and the addresses behind them: the server's own, or those of the services it is an endpoint of.
+// Finds the names and addresses of this DNS server, for the NS records of cluster zones and k8s_external zones. They
+// are those of the Services that it is an endpoint of, such as kube-dns, or else its own addresses.
 
 import { joinName, type Name } from '../message/name.ts'
 import { endpointName } from './endpoint-name.ts'
@@ -12,7 +13,7 @@ export interface NameServerAddress {
   readonly address: string
 }
 
-/** Name servers of a zone (CoreDNS plugin/kubernetes/ns.go), names below `zone` as given. */
+/** Returns the name servers of a zone (CoreDNS plugin/kubernetes/ns.go). Their names keep the letter case of `zone`. */
 export function nameServers(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -41,8 +42,9 @@ export function nameServers(
 }
 
 /**
- * Addresses under which the server is reached from outside: external ones of the services it is an endpoint of, with
- * `headless` the endpoints of those without a cluster address; its own when it is no endpoint.
+ * Returns the addresses at which this server is reachable from outside the cluster: the external IPs of the Services
+ * that it is an endpoint of. With `hasHeadless`, a headless Service contributes its endpoints. If the server backs no
+ * Service, its own addresses are returned.
  */
 export function externalServerAddresses(
   index: ZoneIndex,

@@ -1,4 +1,5 @@
-// Pod names → entries.
+// Resolves Pod names such as `10-244-1-5.shop.pod.cluster.local.` for lookup.ts, according to the `pods` mode of the
+// kubernetes plugin.
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
@@ -7,7 +8,7 @@ import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
-/** The entry of `POD.NS.pod.ZONE`; the namespace was checked before. */
+/** Returns the entry of `POD.NAMESPACE.pod.ZONE`. The caller must have checked that the namespace is exposed. */
 export function podEntries(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -17,7 +18,7 @@ export function podEntries(
   const address = podAddress(request.pod)
   const target = joinName(`${request.pod}.${request.namespace}.pod`, askedZone)
   const family = recordFamily(address)
-  // COMPAT: SRV of a pod name has port 0 and the name itself as target.
+  // COMPAT: the SRV record of a Pod name has port 0, and the name itself as its target.
   const found: Found = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
   switch (options.podMode) {
     case 'disabled':
@@ -30,7 +31,7 @@ export function podEntries(
   }
 }
 
-/** Three single dashes make an IPv4 address, anything else is read as IPv6. */
+/** Converts a Pod label to an address. A label with exactly three single dashes is IPv4, and any other is IPv6. */
 export function podAddress(label: string): string {
   const isIpv4 = (label.match(/-/g) ?? []).length === 3 && !label.includes('--')
   return label.replaceAll('-', isIpv4 ? '.' : ':')

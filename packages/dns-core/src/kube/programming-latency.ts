@@ -1,5 +1,5 @@
-// How long a change of endpoints took to become a name (SIG Scalability's DNS programming latency, CoreDNS
-// plugin/kubernetes/object/metrics.go).
+// Computes SIG Scalability's DNS programming latency, the time from an endpoint change until DNS reflects it. The
+// daemon exports it as a metric (CoreDNS plugin/kubernetes/object/metrics.go).
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { serviceNameLabel } from '@kubewire/kube-model'
@@ -11,11 +11,13 @@ export interface ProgrammingLatency {
   readonly seconds: number
 }
 
-/** When the endpoints controller saw what made it write a slice, RFC 3339. */
+/**
+ * The annotation in which the EndpointSlice controller records when the triggering change happened, in RFC 3339 format.
+ */
 const triggerAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 /**
- * How long an EndpointSlice change took to reach the index. Returns `undefined` if its Service or its trigger time is
+ * Returns how long an EndpointSlice change took to reach the index, or `undefined` if its Service or trigger time is
  * unknown.
  */
 export function programmingLatency(index: ZoneIndex, slice: KubeObject, nowMs: number): ProgrammingLatency | undefined {

@@ -1,8 +1,9 @@
-// Query name → what is asked in a cluster zone (Kubernetes DNS specification 1.1.0; CoreDNS plugin/kubernetes/parse.go).
+// Parses a query name in a cluster zone into its namespace, Service, endpoint and port, for lookup.ts and the plugin's
+// metadata (Kubernetes DNS specification 1.1.0; CoreDNS plugin/kubernetes/parse.go).
 
 import { labelsOf } from '../message/name.ts'
 
-/** What a name asks for. `invalid` names do not exist. */
+/** A parsed query name. An `invalid` name gets NXDOMAIN. */
 export type NameRequest =
   | { readonly kind: 'apex' }
   | { readonly kind: 'invalid' }
@@ -10,12 +11,12 @@ export type NameRequest =
   | { readonly kind: 'pod'; readonly namespace: string; readonly pod: string }
   | ServiceRequest
 
-/** A service, one of its endpoints, or one of its ports. */
+/** The name of a Service, of one of its endpoints, or of one of its ports. */
 export interface ServiceRequest {
   readonly kind: 'service'
   readonly namespace: string
   readonly service: string
-  /** Empty texts match everything. */
+  /** In this and the next three fields, an empty string matches everything. */
   readonly endpoint: string
   readonly cluster: string
   readonly port: string
@@ -23,13 +24,16 @@ export interface ServiceRequest {
   readonly zonal?: ZonalRequest
 }
 
-/** `TZ.pin._zone` or `TZ.prefer._zone` in front of a service. */
+/**
+ * The prefix `TOPOLOGY_ZONE.pin._zone` or `TOPOLOGY_ZONE.prefer._zone` of a Service name, which selects endpoints by
+ * topology zone.
+ */
 export interface ZonalRequest {
   readonly directive: 'pin' | 'prefer'
   readonly topologyZone: string
 }
 
-/** How the zone reads the labels left of a service. */
+/** The settings that determine how the labels before a Service name are parsed. */
 export interface RequestOptions {
   readonly isMulticluster: boolean
   readonly hasZonalNames: boolean
@@ -38,7 +42,7 @@ export interface RequestOptions {
 const apex: NameRequest = { kind: 'apex' }
 const invalid: NameRequest = { kind: 'invalid' }
 
-/** Reads a folded name below a folded zone. */
+/** Parses a name that is in `zone`. Both must be in lower case. */
 export function parseRequestName(name: string, zone: string, options: RequestOptions): NameRequest {
   const base = zone === '.' ? name : name.slice(0, name.length - zone.length)
   if (base === '' || base === 'svc.' || base === 'pod.') return apex
@@ -60,7 +64,7 @@ export function parseRequestName(name: string, zone: string, options: RequestOpt
   const zonal = tree === 'svc' && options.hasZonalNames && !options.isMulticluster ? zonalOf(labels) : undefined
   if (zonal !== undefined) return { ...service, zonal }
   if (labels.length > 2) return invalid
-  // COMPAT: up to two labels in front of a pod are read and ignored.
+  // COMPAT: up to two labels before a Pod name are accepted and ignored.
   if (tree === 'pod') return { kind: 'pod', namespace, pod: subject }
   const [first = '', second] = labels
   if (second === undefined) return { ...service, endpoint: first }

@@ -1,4 +1,5 @@
-// Reverse names → targets of PTR records.
+// Reverse lookups for the kubernetes and k8s_external plugins: converts a reverse name to an address, and finds the
+// Service or endpoints that have that address.
 
 import type { Name } from '../message/name.ts'
 import { joinName, labelsOf } from '../message/name.ts'
@@ -7,7 +8,10 @@ import { parseGoIp } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isExposed, primaryZone, type ZoneOptions } from './zone-options.ts'
 
-/** The address a folded reverse name stands for, canonical; `undefined` for every other name. */
+/**
+ * Returns the canonical address of a lower-case name under in-addr.arpa or ip6.arpa, or `undefined` if the name is not
+ * a complete address.
+ */
 export function addressOfReverseName(name: Name): string | undefined {
   if (name.endsWith('.in-addr.arpa.')) {
     const labels = labelsOf(name.slice(0, -'.in-addr.arpa.'.length))
@@ -22,11 +26,14 @@ export function addressOfReverseName(name: Name): string | undefined {
   return undefined
 }
 
-/** PTR targets of an address: the first service with it as cluster IP, else every ready endpoint, names once. */
+/**
+ * Returns the PTR targets of an address: the first Service with that cluster IP, or else the distinct names of all
+ * ready endpoints with that address.
+ */
 export function reverseTargets(index: ZoneIndex, options: ZoneOptions, address: string): readonly Name[] {
   const zone = primaryZone(options)
   if (zone === undefined) return []
-  // COMPAT: `namespace_labels` does not filter here, the list of `namespaces` does.
+  // COMPAT: results are filtered only if `namespaces` is set, so `namespace_labels` has no effect here.
   const isAllowed = (namespace: string): boolean =>
     options.namespaces.size === 0 || isExposed(index, options, namespace)
   for (const service of index.servicesByAddress(address)) {
@@ -34,7 +41,7 @@ export function reverseTargets(index: ZoneIndex, options: ZoneOptions, address: 
   }
   const targets = new Set<Name>()
   for (const slice of index.slicesByAddress(address)) {
-    // Slices without a service would give a name with an empty label.
+    // A slice without a Service would produce a name with an empty label.
     if (slice.service === '' || !isAllowed(slice.namespace)) continue
     for (const endpoint of slice.addresses) {
       if (endpoint.address !== address) continue

@@ -1,17 +1,20 @@
-// Which changes move the SOA serial. The rules are the original's, surprises included: some visible changes do not
-// count and some invisible ones do (CoreDNS plugin/kubernetes/controller.go).
+// Decides which object updates advance the SOA serials, for zone-index.ts. The rules match CoreDNS
+// (plugin/kubernetes/controller.go), where some updates that change records do not count, and some that change none do.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ClusterPod, ClusterService, ClusterSlice } from './cluster-objects.ts'
 
-/** Serial numbers: Unix seconds of the last relevant change; 0 before anything happened. */
+/**
+ * The SOA serials of cluster, k8s_external and multi-cluster zones. Each is the Unix time of the last relevant change
+ * in seconds, or 0 before the first.
+ */
 export interface Serials {
   internal: number
   external: number
   multicluster: number
 }
 
-/** Which serials an update of a Service moves. */
+/** Returns the serials that an update of a Service advances. */
 export function serviceUpdateMoves(before: ClusterService, after: ClusterService): readonly (keyof Serials)[] {
   const moved: (keyof Serials)[] = []
   if (!deepEqual([before.externalName, before.ports], [after.externalName, after.ports])) moved.push('internal')
@@ -20,12 +23,15 @@ export function serviceUpdateMoves(before: ClusterService, after: ClusterService
   return moved
 }
 
-/** Whether an update of an import moves the multi-cluster serial; changed addresses do not count. */
+/** Reports whether an update of a ServiceImport advances the multi-cluster serial. A change of addresses does not. */
 export function importUpdateMoves(before: ClusterService, after: ClusterService): boolean {
   return before.kind !== after.kind || !deepEqual(before.ports, after.ports)
 }
 
-/** Whether an update of a slice moves a serial: ready addresses, host names, ports, zones or cluster, by position. */
+/**
+ * Reports whether an update of a slice advances a serial. It compares the cluster, and the ports, ready addresses,
+ * hostnames and zones in order.
+ */
 export function sliceUpdateMoves(before: ClusterSlice, after: ClusterSlice): boolean {
   if (before.addresses.length !== after.addresses.length || before.cluster !== after.cluster) return true
   const differs = before.addresses.some(({ address, hostname, zone }, i) => {
@@ -35,7 +41,7 @@ export function sliceUpdateMoves(before: ClusterSlice, after: ClusterSlice): boo
   return differs || !deepEqual(before.ports, after.ports)
 }
 
-/** Whether an update of a pod moves the serial. */
+/** Reports whether an update of a Pod advances the serial. */
 export function podUpdateMoves(before: ClusterPod, after: ClusterPod): boolean {
   return !deepEqual(before.addresses, after.addresses)
 }

@@ -1,4 +1,5 @@
-// Services, their endpoints and ports → entries (CoreDNS plugin/kubernetes/kubernetes.go findServices).
+// Resolves the name of a Service, endpoint or port to hosts and ports, from which lookup.ts builds records
+// (findServices in CoreDNS plugin/kubernetes/kubernetes.go).
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
@@ -10,7 +11,10 @@ import type { ServiceRequest, ZonalRequest } from './request-name.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
-/** Entries of a service request. `zone` is folded, `askedZone` the same in the letters of the question. */
+/**
+ * Returns the hosts and ports of a parsed Service name. `zone` is in lower case, and `askedZone` is the same zone in
+ * the letter case of the query.
+ */
 export function serviceEntries(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -34,7 +38,7 @@ export function serviceEntries(
   return foundOrMissing(clusterIpEntries(service, request, target))
 }
 
-/** `SVC.NS.svc.ZONE` */
+/** Returns `SERVICE.NAMESPACE.svc.ZONE`. */
 export function serviceTarget(service: Pick<ClusterService, 'name' | 'namespace'>, zone: Name): Name {
   return joinName(`${service.name}.${service.namespace}.svc`, zone)
 }
@@ -47,7 +51,7 @@ function clusterIpEntries(service: ClusterService, request: ServiceRequest, targ
 
 function externalEntries(service: ClusterService, request: ServiceRequest, target: Name): Found {
   const hasLabels = request.endpoint !== '' || request.port !== '' || request.protocol !== ''
-  // COMPAT: an external name that parses as an address makes the service disappear.
+  // COMPAT: a Service whose `externalName` is an IP address gets NXDOMAIN.
   if (hasLabels || recordFamily(service.externalName) !== 'name') return missing
   return { kind: 'entries', entries: [{ host: service.externalName, family: 'name', port: 0, target }] }
 }
@@ -60,7 +64,7 @@ interface Naming {
 
 function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: Naming): Entry[] {
   const { options, target, isMulticluster } = naming
-  // An endpoint of another cluster is only found with its cluster's label.
+  // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
   const wantedCluster = request.cluster.toLowerCase()
   if (isMulticluster && request.endpoint !== '' && slice.cluster.toLowerCase() !== wantedCluster) return []
   const ports = slice.ports.filter((port) => matchesPort(request, port))
@@ -74,6 +78,10 @@ function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: N
   return entries
 }
 
+/**
+ * Returns a headless Service's endpoints in the requested topology zone. If there are none, `prefer` falls back to all
+ * endpoints.
+ */
 function zonalEntries(
   service: ClusterService,
   slices: readonly ClusterSlice[],

@@ -1,4 +1,4 @@
-// SOA records of cluster zones and the serial in them.
+// Builds the SOA record of a cluster zone, for SOA queries, negative responses and zone transfers.
 
 import { joinName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -6,7 +6,10 @@ import { rrClass, rrType } from '../message/record-types.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
-/** The SOA of a zone, with the zone's letters as asked; its own TTL is at most 300 s (CoreDNS plugin.SOA). */
+/**
+ * Returns the zone's SOA with the current serial. `askedZone` is the zone in the letter case of the query. The record's
+ * TTL is capped at 300 s (CoreDNS plugin.SOA).
+ */
 export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, askedZone: Name): DnsRecord {
   const { internal, multicluster } = index.serials
   return {

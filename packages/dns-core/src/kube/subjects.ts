@@ -1,5 +1,6 @@
-// What the answer for a cluster name depends on, and what a change touches, as keys that the cache and pre-encoded
-// responses share.
+// Computes the keys by which the cache plugin and the pre-encoded responses are invalidated. A *subject* identifies
+// what an answer depends on, such as `shop/tea` for all names of that Service. When an object changes, the responses
+// stored under its subjects are evicted.
 
 import { reverseNameOf } from '../corefile/zones.ts'
 import { foldName, labelsOf, longestZone, type Name } from '../message/name.ts'
@@ -9,14 +10,15 @@ import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * `NAMESPACE/SERVICE` for a name at or below that of a Service, whether it exists or not; the reverse name for an address
- * or a verified Pod; otherwise the name itself. `undefined` outside the cluster's zones.
+ * Returns the subject of a name, or `undefined` if it is outside the cluster's zones. The subject is
+ * `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists. It is the canonical
+ * reverse name for an address or a verified Pod name, and otherwise the name itself.
  */
 export function subjectOf(asked: Name, options: ZoneOptions): string | undefined {
   const name = foldName(asked)
   const zone = longestZone(options.zones, name)
   if (zone === undefined) return undefined
-  // An address can have several reverse names, as an IPv4 address has one in ip6.arpa too.
+  // Normalize, because an address can have several reverse names: an IPv4 address also has one in ip6.arpa.
   const address = addressOfReverseName(name)
   if (address !== undefined) return reverseNameOf(address) ?? name
   const [tree, namespace, label] = labelsInZone(name, zone)
@@ -25,7 +27,7 @@ export function subjectOf(asked: Name, options: ZoneOptions): string | undefined
   return tree === 'svc' ? `${namespace}/${label}` : name
 }
 
-/** The same for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
+/** Like `subjectOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
 export function externalSubjectOf(asked: Name, zones: readonly Name[]): string | undefined {
   const name = foldName(asked)
   const zone = longestZone(zones, name)
@@ -36,7 +38,7 @@ export function externalSubjectOf(asked: Name, zones: readonly Name[]): string |
   return service === undefined ? name : `${namespace}/${service}`
 }
 
-/** The subjects that a change of one object touches. */
+/** Returns the subjects that a change of one object affects. */
 export function subjectsOf({ service, addresses }: ChangedNames): readonly string[] {
   const subjects = service === undefined ? [] : [service]
   for (const address of new Set(addresses)) {
@@ -46,7 +48,10 @@ export function subjectsOf({ service, addresses }: ChangedNames): readonly strin
   return subjects
 }
 
-/** Up to three labels of a name below its zone, from right to left. */
+/**
+ * Returns up to three labels of a name below its zone, from right to left: `tea.shop.svc.ZONE` gives `['svc', 'shop',
+ * 'tea']`.
+ */
 export function labelsInZone(name: Name, zone: Name): string[] {
   if (name.includes('\\'))
     return labelsOf(zone === '.' ? name : name.slice(0, -zone.length))

@@ -1,4 +1,6 @@
-// Names and addresses → objects, kept up to date one object at a time. No clock: the time of a change is handed in.
+// The in-memory index of cluster objects from which the kubernetes plugin answers. Watches update it one object at a
+// time, and it reports which names each change affects, so that stored responses can be evicted. The caller passes the
+// time of each change, for the SOA serials.
 
 import type { EndpointSlice, KubeObject, Namespace, Pod, Service, ServiceImport } from '@kubewire/kube-model'
 import {
@@ -14,7 +16,7 @@ import type { WatchedKind } from './cluster-view.ts'
 import { GroupedStore } from './grouped-store.ts'
 import { importUpdateMoves, podUpdateMoves, type Serials, serviceUpdateMoves, sliceUpdateMoves } from './serials.ts'
 
-/** One change of one object: `object` is absent when it is gone. */
+/** An added, updated or deleted object. `object` is absent for a deletion. */
 export interface ClusterChange {
   readonly kind: WatchedKind
   readonly namespace: string
@@ -22,9 +24,12 @@ export interface ClusterChange {
   readonly object?: KubeObject
 }
 
-/** What a change touched: a service's names, addresses with reverse names; or everything. */
+/**
+ * The names whose answers a change may affect: those of one Service and the reverse names of some addresses, or all
+ * names.
+ */
 export interface ChangedNames {
-  /** `NAMESPACE/NAME` of the service whose names may answer differently. */
+  /** The affected Service as `NAMESPACE/NAME`. */
   readonly service?: string
   readonly addresses: readonly string[]
   readonly isEverything: boolean
@@ -33,7 +38,7 @@ export interface ChangedNames {
 /** The cluster's Services, endpoints, Pods and Namespaces, indexed for DNS lookups. */
 export interface ZoneIndex {
   apply(change: ClusterChange, nowMs: number): void
-  /** All first lists are in. */
+  /** Records that all initial lists have been applied. */
   markSynced(): void
   hasSynced(): boolean
   onChange(listener: (changed: ChangedNames) => void): void
@@ -160,8 +165,8 @@ function applyChange(stores: Stores, change: ClusterChange, seconds: number): Ch
 
 function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds: number): ChangedNames | undefined {
   let after = object && clusterPod(object)
-  // COMPAT: a terminating pod keeps its addresses and labels until it is deleted; one first seen terminating is never
-  // added (CoreDNS plugin/kubernetes/object/pod.go).
+  // COMPAT: a terminating Pod keeps its addresses and labels until it is deleted. A Pod that is already terminating
+  // when first seen is never added (CoreDNS plugin/kubernetes/object/pod.go).
   if (after?.isTerminating) {
     const before = stores.pods.get(key)
     if (before === undefined || before.isTerminating) return undefined
@@ -171,6 +176,10 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, seconds:
   return replace(stores.pods, key, after, stores.serials, seconds, moves, (pod) => [undefined, pod.addresses])
 }
 
+/**
+ * Stores or deletes a value, advances the serials, and returns the affected names. Returns `undefined` if nothing
+ * changed.
+ */
 function replace<T extends { readonly version: string }>(
   store: GroupedStore<T>,
   key: string,

@@ -1,4 +1,4 @@
-// Every record of a cluster zone, in the order of the original's transfer: what AXFR sends and `dns render` prints.
+// Lists all records of a cluster zone in the order of a CoreDNS zone transfer, for AXFR and `dns render`.
 
 import { compareText } from '@kubewire/kube-model'
 import { absoluteName, foldName, joinName, type Name } from '../message/name.ts'
@@ -14,8 +14,8 @@ import type { ZoneIndex } from './zone-index.ts'
 import { isExposed, isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
 /**
- * Lists a zone: SOA, name servers, then the services by name (CoreDNS plugin/kubernetes/xfr.go). No PTR records, no
- * pods, no zonal names; the closing SOA of a transfer is not repeated here.
+ * Lists a zone: the SOA, the name servers, then the Services sorted by name (CoreDNS plugin/kubernetes/xfr.go). PTR
+ * records, Pod names, zonal names and the closing SOA of a transfer are not included.
  */
 export function listZone(
   index: ZoneIndex,
@@ -51,7 +51,7 @@ function serviceListing(
     if (recordFamily(service.externalName) !== 'name') return []
     return [nameRecord(target, rrType.CNAME, options.ttlSeconds, absoluteName(service.externalName))]
   }
-  // COMPAT: an address makes it a service with addresses, whatever its type says.
+  // COMPAT: a Service with an IP address is listed as a ClusterIP Service, regardless of its type.
   if (recordFamily(service.addresses[0] ?? '') !== 'name') return clusterIpListing(service, target, options.ttlSeconds)
   const { namespace, name } = service
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
@@ -74,7 +74,7 @@ function headlessListing(slices: Iterable<ClusterSlice>, options: ZoneOptions, t
   for (const slice of slices) {
     const weight = Math.max(1, Math.floor(100 / slice.addresses.length))
     for (const endpoint of slice.addresses) {
-      // COMPAT: an endpoint that is a name has no records of its own, and its ports lead nowhere (CoreDNS xfr.go).
+      // COMPAT: an FQDN endpoint gets no address records, and the target of its SRV records is `.` (CoreDNS xfr.go).
       const isName = recordFamily(endpoint.address) === 'name'
       const name = isName ? '.' : joinName(endpointName(endpoint, usesPodNames), target)
       for (const owner of isName ? [] : [target, name]) {

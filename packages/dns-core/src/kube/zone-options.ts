@@ -1,16 +1,19 @@
-// The options of the kubernetes block that decide answers.
+// The settings of the `kubernetes` directive that affect answers, and the predicates on them that the lookups share.
 
 import type { Name } from '../message/name.ts'
 import type { ZoneIndex } from './zone-index.ts'
 
-/** What pods get names. */
+/**
+ * The `pods` setting. Pod names never resolve (`disabled`), always resolve (`insecure`), or resolve only if the Pod
+ * exists (`verified`).
+ */
 export type PodMode = 'disabled' | 'insecure' | 'verified'
 
 /** The settings of a `kubernetes` directive that affect answers. */
 export interface ZoneOptions {
-  /** Folded, in the order of the Corefile. */
+  /** The zones in lower case, in Corefile order. */
   readonly zones: readonly Name[]
-  /** Only these namespaces; empty means all. */
+  /** The namespaces to serve. An empty set means all. */
   readonly namespaces: ReadonlySet<string>
   readonly podMode: PodMode
   readonly usesPodNames: boolean
@@ -20,7 +23,7 @@ export interface ZoneOptions {
   readonly hasZonalNames: boolean
 }
 
-/** Options of `kubernetes ZONES...` without a block. */
+/** Returns the settings of `kubernetes ZONES...` without a block. */
 export function defaultZoneOptions(zones: readonly Name[]): ZoneOptions {
   return {
     zones,
@@ -34,26 +37,26 @@ export function defaultZoneOptions(zones: readonly Name[]): ZoneOptions {
   }
 }
 
-/** Whether a namespace is listed (when there is a list) and exists. */
+/** Reports whether a namespace exists and is allowed by the `namespaces` setting. */
 export function isExposed(index: ZoneIndex, options: ZoneOptions, namespace: string): boolean {
   return (options.namespaces.size === 0 || options.namespaces.has(namespace)) && index.hasNamespace(namespace)
 }
 
 /**
- * The zone of PTR targets: the first that does not lie below a reverse zone.
+ * Returns the zone to use in PTR targets: the first one that is not below in-addr.arpa or ip6.arpa.
  *
- * COMPAT: the bare zones in-addr.arpa and ip6.arpa do not lie below themselves.
+ * COMPAT: in-addr.arpa and ip6.arpa themselves are not excluded.
  */
 export function primaryZone(options: ZoneOptions): Name | undefined {
   return options.zones.find((zone) => !isReverseName(zone))
 }
 
-/** Whether a folded name lies below in-addr.arpa or ip6.arpa. */
+/** Reports whether a lower-case name is strictly below in-addr.arpa or ip6.arpa. */
 export function isReverseName(name: Name): boolean {
   return name.endsWith('.in-addr.arpa.') || name.endsWith('.ip6.arpa.')
 }
 
-/** Whether the zone's services come from other clusters. */
+/** Reports whether the zone serves ServiceImports instead of local Services. */
 export function isMulticlusterZone(options: ZoneOptions, zone: Name): boolean {
   return options.multiclusterZones.some((candidate) => candidate === zone)
 }

@@ -1,25 +1,32 @@
-// Holders of one budget that reserve nothing: any of them may use all of it. When it is full, room is made by evicting
-// the oldest claim of a holder that is failing, or else of the one that has the most.
+// Shares a memory budget among *holders*, such as the upstreams and custom plugins that queries wait for. Any holder
+// may use the whole budget. When it is full, a new reservation evicts the oldest one of a failing holder, or else of
+// the holder that uses the most. `ByteBudget.holder` creates the holders.
 
 import { type Place, WaitingList } from './waiting-list.ts'
 
-/** Bytes that are held until they are released or evicted. @beta */
+/** A reservation of bytes in a `ByteBudget`, which lasts until it is released or evicted. @beta */
 export interface Claim {
-  /** Called when another holder has taken the bytes. Whatever used them must be freed. */
+  /** Called when the reservation is evicted for another holder. The callback must free the memory. */
   onEvicted: () => void
-  /** Does nothing after an eviction. */
+  /** Returns the bytes to the budget. Does nothing after an eviction. */
   release(): void
 }
 
 /** One user of a `ByteBudget`. @beta */
 export interface FairHolder {
-  /** Its claims are not expected to be of use: they are evicted first, and it evicts only from other failing holders. */
+  /**
+   * Set while the holder's work is expected to fail. Its reservations are then evicted first, and it can evict only
+   * those of other failing holders.
+   */
   isFailing: boolean
-  /** Undefined when the bytes do not fit and no other holder has to give way. */
+  /**
+   * Reserves bytes, and evicts other holders' reservations if necessary. Returns `undefined` if that cannot make enough
+   * room.
+   */
   claim(bytes: number): Claim | undefined
 }
 
-/** A holder as the others see it. */
+/** A holder with the state that other holders need to evict from it. */
 export interface Holding extends FairHolder {
   used: number
   readonly claims: WaitingList<Claim>
@@ -30,7 +37,11 @@ interface Bytes {
   release(bytes: number): void
 }
 
-/** @param busy - the holders of this budget that have a claim */
+/**
+ * Creates a holder of `budget`.
+ *
+ * @param busy - the budget's holders that currently have a reservation
+ */
 export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): FairHolder {
   let amongBusy: Place<Holding> | undefined
   const own: Holding = {
@@ -64,6 +75,10 @@ export function createFairHolder(budget: Bytes, busy: WaitingList<Holding>): Fai
 
 function ignore(): void {}
 
+/**
+ * Chooses the holder to evict from: a failing one if `own` is healthy, or else the largest in the same state that uses
+ * more than `own` would.
+ */
 function victimFor(own: Holding, bytes: number, busy: Iterable<Holding>): Holding | undefined {
   let largest: Holding | undefined
   for (const other of busy) {

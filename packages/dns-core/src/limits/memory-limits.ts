@@ -1,19 +1,19 @@
-// Divides a memory limit among everything that traffic can make grow. The rest is left to the runtime, the cluster's
-// objects and garbage that is not collected yet.
+// Divides the daemon's memory limit among the structures that grow with traffic. The remainder is left for the runtime,
+// the cluster's objects and uncollected garbage.
 
 import { createFairHolder, type FairHolder, type Holding } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'
 
 /** A part of a `ByteBudget` that other holders cannot use up. @beta */
 export interface BudgetShare {
-  /** Reserves bytes; false, with nothing reserved, when they do not fit. */
+  /** Reserves bytes. Returns false and reserves nothing if they do not fit. */
   take(bytes: number): boolean
   release(bytes: number): void
   /** Gives up the guarantee. Bytes that are still held can be released later. */
   close(): void
 }
 
-/** A number of bytes shared by many holders. @beta */
+/** A memory budget that several users reserve bytes from. @beta */
 export class ByteBudget {
   readonly total: number
   private free: number
@@ -26,7 +26,7 @@ export class ByteBudget {
     this.free = bytes
   }
 
-  /** Reserves bytes; false, with nothing reserved, when they do not fit. */
+  /** Reserves bytes. Returns false and reserves nothing if they do not fit. */
   take(bytes: number): boolean {
     if (bytes > this.free) return false
     this.free -= bytes
@@ -37,7 +37,9 @@ export class ByteBudget {
     this.free += bytes
   }
 
-  /** A holder that may use every free byte, and gives way to smaller holders when none is free. */
+  /**
+   * Creates a holder that may use all free bytes. When the budget is full, smaller holders can evict its reservations.
+   */
   holder(): FairHolder {
     return createFairHolder(this, this.busy)
   }
@@ -73,9 +75,9 @@ export class ByteBudget {
 
 /** How much memory, and how many connections, each part of a server may use. @beta */
 export interface MemoryLimits {
-  /** All `cache` plugins together. */
+  /** The total for all `cache` plugins. */
   readonly cacheBytes: number
-  /** Pre-encoded responses of all listeners together. */
+  /** The total for the pre-encoded responses of all listeners. */
   readonly hotBytes: number
   /** Queries that wait for an upstream. */
   readonly pendingQueries: ByteBudget

@@ -1,14 +1,15 @@
-// Items that come and go with every forwarded query, oldest first. A long-lived Set costs more: it replaces its table every few
-// changes, and an outdated table keeps its successors alive until the next full garbage collection.
+// A queue with constant-time removal, for the memory reservations and upstream connections that change with every
+// forwarded query. A long-lived Set would use more memory: it replaces its table every few changes, and each outdated
+// table keeps its successors alive until the next full garbage collection.
 
-/** The place of an item in a `WaitingList`. */
+/** A node of a `WaitingList`. `add` returns it as the handle for `remove`. */
 export interface Place<T> {
   readonly item: T
   older: Place<T> | undefined
   newer: Place<T> | undefined
 }
 
-/** A doubly linked list. */
+/** A doubly linked list, ordered from oldest to newest. */
 export class WaitingList<T> {
   private first: Place<T> | undefined
   private last: Place<T> | undefined
@@ -25,7 +26,7 @@ export class WaitingList<T> {
     return place
   }
 
-  /** False if the place was removed before. */
+  /** Removes a node. Returns false if it was already removed. */
   remove(place: Place<T>): boolean {
     const { older, newer } = place
     if (older === undefined && place !== this.first) return false
@@ -38,7 +39,7 @@ export class WaitingList<T> {
     return true
   }
 
-  /** Stop iterating after a removal. */
+  /** Yields the items from oldest to newest. The caller must stop iterating after a removal. */
   *[Symbol.iterator](): Iterator<T> {
     for (let place = this.first; place !== undefined; place = place.newer) yield place.item
   }

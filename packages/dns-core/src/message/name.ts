@@ -1,20 +1,21 @@
-// Domain names as absolute presentation text (`web.shop.svc.cluster.local.`), letter case kept, RFC 1035 §5.1 escapes
-// (`\.`, `\092`). Comparisons fold case with `foldName`; everything else here expects folded input where it says so.
+// Helpers for domain names, used throughout the package. A name is absolute text such as `web.shop.svc.cluster.local.`,
+// with its letter case preserved and with the escapes of RFC 1035 §5.1 (`\.`, `\092`). Comparisons are case-sensitive,
+// so callers first *fold* names to lower case with `foldName`.
 
 /** An absolute domain name in presentation form; always ends with an unescaped dot. */
 export type Name = string
 
-/** The name in lower case, the form in which names are compared (RFC 4343). */
+/** Converts a name to lower case, the form in which names are compared (RFC 4343). */
 export function foldName(name: Name): Name {
   return name.toLowerCase()
 }
 
-/** Adds the final dot that makes a name absolute, unless an unescaped one is there. */
+/** Appends the final dot, unless the text already ends with an unescaped one. */
 export function absoluteName(text: string): Name {
   return text.endsWith('.') && !isEscapedAt(text, text.length - 1) ? text : `${text}.`
 }
 
-/** The labels of a name from left to right, escapes kept; none for the root. */
+/** Splits a name into labels from left to right, keeping escapes. The root has no labels. */
 export function labelsOf(name: Name): string[] {
   if (name === '.' || name === '') return []
   if (!name.includes('\\')) return (name.endsWith('.') ? name.slice(0, -1) : name).split('.')
@@ -31,7 +32,7 @@ export function labelsOf(name: Name): string[] {
   return labels
 }
 
-/** Whether `name` equals `zone` or is below it. Both must be in lower case and end with a dot. */
+/** Reports whether `name` equals `zone` or is below it. Both must be in lower case and end with a dot. */
 export function isUnder(zone: Name, name: Name): boolean {
   if (zone === '.') return true
   if (!name.endsWith(zone)) return false
@@ -39,12 +40,12 @@ export function isUnder(zone: Name, name: Name): boolean {
   return cut === 0 || (name[cut - 1] === '.' && !isEscapedAt(name, cut - 1))
 }
 
-/** Whether any of the folded `zones` is `name` or lies below it. */
+/** Reports whether any of the `zones` equals `name` or is below it. All must be in lower case. */
 export function hasZoneUnder(name: Name, zones: readonly Name[]): boolean {
   return zones.some((zone) => isUnder(name, zone))
 }
 
-/** The longest of the folded `zones` that holds the folded `name`. */
+/** Returns the longest of the `zones` that contains `name`. All must be in lower case. */
 export function longestZone(zones: readonly Name[], name: Name): Name | undefined {
   let best: Name | undefined
   for (const zone of zones) {
@@ -53,20 +54,22 @@ export function longestZone(zones: readonly Name[], name: Name): Name | undefine
   return best
 }
 
-/** The name without its first label; the root stays the root. */
+/** Removes the first label of a name. The parent of the root is the root. */
 export function parentName(name: Name): Name {
   const first = labelsOf(name)[0]
   if (first === undefined) return '.'
   return name.slice(first.length + 1) || '.'
 }
 
-/** `left` and `zone` joined to one name; `left` may be empty, `zone` may be the root. */
+/** Prepends the labels in `left` to `zone`. `left` may be empty, and `zone` may be the root. */
 export function joinName(left: string, zone: Name): Name {
   if (left === '') return zone
   return zone === '.' ? absoluteName(left) : `${left.endsWith('.') ? left : `${left}.`}${zone}`
 }
 
-/** Length of the name on the wire in bytes, or `undefined` when a label or the whole is too long or empty. */
+/**
+ * Returns the name's length in wire format, or `undefined` if a label is empty or too long, or the name is too long.
+ */
 function wireLength(name: Name): number | undefined {
   if (name === '.') return 1
   let total = 1
@@ -78,18 +81,18 @@ function wireLength(name: Name): number | undefined {
   return total > 255 ? undefined : total
 }
 
-/** Bytes that a name takes on the wire without compression. */
+/** Returns the uncompressed length of a name in wire format, without validating it. */
 export function nameBytes(name: Name): number {
   if (name === '.') return 1
   return (name.includes('\\') ? name.replaceAll(/\\(?:[0-9]{3}|.)/gs, 'x') : name).length + 1
 }
 
-/** Whether the text is a name that fits on the wire (labels of 1 to 63 bytes, 255 in all). */
+/** Reports whether a name can be encoded: labels of 1 to 63 bytes, and at most 255 bytes in total. */
 export function isValidName(text: string): boolean {
   return wireLength(absoluteName(text)) !== undefined
 }
 
-/** Order of names by their labels from the right (RFC 4034 §6.1, canonical order). */
+/** Compares names label by label from the right (the canonical order of RFC 4034 §6.1). */
 export function compareNames(a: Name, b: Name): number {
   const left = labelsOf(a).reverse()
   const right = labelsOf(b).reverse()

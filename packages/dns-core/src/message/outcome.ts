@@ -1,5 +1,6 @@
-// What a plugin says about a question. A union instead of CoreDNS's pair of code and error, in which four codes
-// secretly mean that nobody has written a reply yet (CoreDNS plugin/plugin.go).
+// The result that every plugin's `handle` returns, and helpers to build and transform it. It replaces CoreDNS's pair of
+// response code and error, in which four codes implicitly mean that no reply has been written yet (CoreDNS
+// plugin/plugin.go).
 
 import type { Reply } from './reply.ts'
 
@@ -20,31 +21,33 @@ export type Outcome =
   | { readonly kind: 'drop' }
   | { readonly kind: 'stream'; readonly replies: readonly Reply[] }
 
-/** A value now, or later where a plugin has to wait for the network. */
+/** A value, or a promise of it if a plugin has to wait for I/O. */
 export type Eventually<T> = T | Promise<T>
 
-/** Not this plugin's question. */
+/** The outcome that passes the query to the next plugin. */
 export const next: Outcome = Object.freeze({ kind: 'next' })
 
-/** No reply at all. */
+/** The outcome that sends no response. */
 export const drop: Outcome = Object.freeze({ kind: 'drop' })
 
-/** This reply. */
+/** Returns the outcome that sends `reply`. */
 export function replied(reply: Reply): Outcome {
   return { kind: 'reply', reply }
 }
 
-/** No reply was made; `error` is for the log. */
+/** Returns the outcome that sends an empty response with an error code. `error` is only logged. */
 export function failed(rcode: number, error?: string): Outcome {
   return error === undefined ? { kind: 'fail', rcode } : { kind: 'fail', rcode, error }
 }
 
-/** Goes on with a value, at once when it is there, so that chains without waiting plugins stay synchronous. */
+/**
+ * Like `Promise.then`, but calls `then` immediately for a plain value, so that a chain without I/O stays synchronous.
+ */
 export function whenReady<T, R>(value: Eventually<T>, then: (value: T) => Eventually<R>): Eventually<R> {
   return value instanceof Promise ? value.then(then) : then(value)
 }
 
-/** Edits the reply of an outcome; every other outcome passes unchanged. */
+/** Applies `edit` to the reply of a `reply` outcome. Other outcomes are returned unchanged. */
 export function editReply(outcome: Eventually<Outcome>, edit: (reply: Reply) => Reply): Eventually<Outcome> {
   return whenReady(outcome, (value) => (value.kind === 'reply' ? replied(edit(value.reply)) : value))
 }

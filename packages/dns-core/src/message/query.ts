@@ -1,4 +1,5 @@
-// One question with the facts of its transport. Readonly: a plugin that asks something else makes a new value.
+// The `Query` that passes through the plugin chain, and helpers for it. A query is immutable, so a plugin that changes
+// one makes a copy.
 
 import { absoluteName, type Name, nameBytes } from './name.ts'
 
@@ -11,7 +12,7 @@ export interface EdnsOption {
   readonly data: Uint8Array
 }
 
-/** What the OPT record of a message says. */
+/** The fields of a message's OPT record. */
 export interface Edns {
   readonly udpSize: number
   readonly version: number
@@ -39,11 +40,11 @@ export interface Query {
   readonly transport: Transport
   readonly client: PeerAddress
   readonly local: PeerAddress
-  /** Bytes of the message without compression and without what follows its last record, for logs and metrics. */
+  /** The size of the message for logs and metrics, uncompressed and without any bytes after its last record. */
   readonly sizeBytes: number
   /** The serial of an IXFR query (RFC 1995 §3). */
   readonly ixfrSerial?: number
-  /** For an internal lookup: how many aliases led to it. It detects alias loops. */
+  /** For an internal lookup, the number of CNAMEs that led to it. It is used to detect loops. */
   readonly aliasSteps?: number
 }
 
@@ -66,37 +67,37 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
   }
 }
 
-/** The same question for another name or type; owner of internal lookups. */
+/** Returns a copy of the query with another name or type, and adjusts `sizeBytes`. */
 export function askingFor(query: Query, name: Name, type: number = query.type): Query {
   return { ...query, name, type, sizeBytes: query.sizeBytes + nameBytes(name) - nameBytes(query.name) }
 }
 
-/** The same question for the target of an alias that may lead back to it. */
+/** Returns a copy of the query for a CNAME target, and counts the step in `aliasSteps`. */
 export function followingAlias(query: Query, name: Name): Query {
   return { ...askingFor(query, name), aliasSteps: (query.aliasSteps ?? 0) + 1 }
 }
 
-/** Whether so many aliases led to a question that it must be a circle (CoreDNS dnsserver.LoopKey). */
+/** Reports whether so many CNAMEs led to this query that a loop is assumed (CoreDNS dnsserver.LoopKey). */
 export function hasTooManyAliases(query: Query): boolean {
   return (query.aliasSteps ?? 0) > 8
 }
 
-/** Bytes of the question and of its OPT record, with the header: all of most messages. */
+/** Returns the size of the header, question and OPT record, which for most queries is the whole message. */
 export function questionBytes({ name, edns }: Pick<Query, 'name' | 'edns'>): number {
   const opt = edns === undefined ? 0 : edns.options.reduce((sum, { data }) => sum + 4 + data.length, 11)
   return 12 + nameBytes(name) + 4 + opt
 }
 
 /**
- * Largest reply in bytes that the asker takes: 65535 over streams, the advertised size over UDP but never below 512
- * (RFC 6891 §6.2.3).
+ * Returns the size of the largest reply that the client accepts. Over UDP this is its advertised size, but at least 512
+ * (RFC 6891 §6.2.3). Otherwise it is 65535.
  */
 export function replyLimit(query: Query): number {
   if (query.transport !== 'udp') return 65535
   return Math.max(512, query.edns?.udpSize ?? 512)
 }
 
-/** The query with its advertised UDP size lowered to `bytes`; the same value if it is not larger. */
+/** Caps the query's advertised UDP size at `bytes`. Returns the same object if nothing changes. */
 export function withMaxUdpSize(query: Query, bytes: number): Query {
   const { edns } = query
   return edns === undefined || edns.udpSize <= bytes ? query : { ...query, edns: { ...edns, udpSize: bytes } }

@@ -1,4 +1,5 @@
-// Tables of the IANA DNS parameters: record types, classes, response codes, opcodes. Numbers on the wire, names in text.
+// The IANA DNS parameters (record types, classes, response codes and opcodes), with conversions between their numbers
+// and names.
 
 // biome-ignore format: a table reads better packed
 const typeNumbers: { readonly [name: string]: number } = {
@@ -14,7 +15,7 @@ const typeNumbers: { readonly [name: string]: number } = {
 
 const typeNames: ReadonlyMap<number, string> = new Map([
   ...Object.entries(typeNumbers).map(([name, n]): [number, string] => [n, name]),
-  // Printed so by the original, read nowhere.
+  // CoreDNS prints these two names, but does not parse them.
   [0, 'None'],
   [65535, 'Reserved'],
 ])
@@ -38,7 +39,7 @@ export const rcode = {
 /** Classes (RFC 1035 §3.2.4). */
 export const rrClass = { IN: 1, CH: 3, HS: 4, NONE: 254, ANY: 255 } as const
 
-/** Opcodes that code refers to. */
+/** Opcodes by name. */
 export const opcode = { QUERY: 0, IQUERY: 1, STATUS: 2, NOTIFY: 4, UPDATE: 5 } as const
 
 const rcodeNames: ReadonlyMap<number, string> = new Map(Object.entries(rcode).map(([name, n]) => [n, name]))
@@ -47,12 +48,12 @@ const classNames: ReadonlyMap<number, string> = new Map([
   [2, 'CS'],
 ])
 
-/** `AAAA` for 28; `TYPE65280` for a number without a name (RFC 3597 §5). */
+/** Returns the name of a record type: `AAAA` for 28, or `TYPE65280` for a number without a name (RFC 3597 §5). */
 export function typeName(type: number): string {
   return typeNames.get(type) ?? `TYPE${type}`
 }
 
-/** 28 for `AAAA` in any letter case or for `TYPE28`; `undefined` for anything else. */
+/** Parses a record type in any letter case: `AAAA` and `TYPE28` give 28. Returns `undefined` if it is unknown. */
 export function typeNumber(name: string): number | undefined {
   const upper = name.toUpperCase()
   const generic = /^TYPE([0-9]{1,5})$/.exec(upper)
@@ -60,12 +61,12 @@ export function typeNumber(name: string): number | undefined {
   return Object.hasOwn(typeNumbers, upper) ? typeNumbers[upper] : undefined
 }
 
-/** `IN` for 1; `CLASS1000` for a number without a name. */
+/** Returns the name of a class: `IN` for 1, or `CLASS1000` for a number without a name. */
 export function className(value: number): string {
   return classNames.get(value) ?? `CLASS${value}`
 }
 
-/** 1 for `IN` in any letter case or for `CLASS1`; `undefined` for anything else. */
+/** Parses a class in any letter case: `IN` and `CLASS1` give 1. Returns `undefined` if it is unknown. */
 export function classNumber(name: string): number | undefined {
   const upper = name.toUpperCase()
   const generic = /^CLASS([0-9]{1,5})$/.exec(upper)
@@ -73,12 +74,12 @@ export function classNumber(name: string): number | undefined {
   return Object.hasOwn(rrClass, upper) ? rrClass[upper as keyof typeof rrClass] : undefined
 }
 
-/** `NXDOMAIN` for 3; `RCODE12` for a number without a name. */
+/** Returns the name of a response code: `NXDOMAIN` for 3, or `RCODE12` for a number without a name. */
 export function rcodeName(value: number): string {
   return rcodeNames.get(value) ?? `RCODE${value}`
 }
 
-/** 3 for `NXDOMAIN` in any letter case; `undefined` for anything else. */
+/** Parses a response code in any letter case: `NXDOMAIN` gives 3. Returns `undefined` if it is unknown. */
 export function rcodeNumber(name: string): number | undefined {
   const upper = name.toUpperCase()
   return Object.hasOwn(rcode, upper) ? rcode[upper as keyof typeof rcode] : undefined

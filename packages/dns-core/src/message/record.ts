@@ -1,4 +1,5 @@
-// Resource records as plain values. Types that no code of ours looks into are `opaque`: their bytes pass through.
+// The type of resource records, and the constructors that plugins use. Record types that this library does not
+// interpret are `opaque`: their data is passed through as bytes.
 
 import type { Name } from './name.ts'
 import { rrClass, rrType } from './record-types.ts'
@@ -49,23 +50,22 @@ export interface DnsRecord {
   readonly data: RecordData
 }
 
-/** A or AAAA record, by the spelling of the address. */
+/** Creates an A or AAAA record, depending on whether the address contains a colon. */
 export function addressRecord(name: Name, ttlSeconds: number, address: string): DnsRecord {
   const type = address.includes(':') ? rrType.AAAA : rrType.A
   return { name, type, class: rrClass.IN, ttlSeconds, data: { kind: 'address', address } }
 }
 
-/** Record of a type whose data is one name. */
+/** Creates a record whose data is a single name, such as a CNAME, NS or PTR record. */
 export function nameRecord(name: Name, type: number, ttlSeconds: number, target: Name): DnsRecord {
   return { name, type, class: rrClass.IN, ttlSeconds, data: { kind: 'name', target } }
 }
 
-/** TXT record. */
 export function textRecord(name: Name, ttlSeconds: number, strings: readonly string[]): DnsRecord {
   return { name, type: rrType.TXT, class: rrClass.IN, ttlSeconds, data: { kind: 'text', strings } }
 }
 
-/** SRV record of priority 0. */
+/** Creates an SRV record with priority 0. */
 export function srvRecord(name: Name, ttlSeconds: number, weight: number, port: number, target: Name): DnsRecord {
   return {
     name,
@@ -76,14 +76,14 @@ export function srvRecord(name: Name, ttlSeconds: number, weight: number, port: 
   }
 }
 
-/** The record with another TTL; the same value when nothing changes. */
+/** Returns the record with another TTL, or the same object if the TTL is unchanged. */
 export function withTtl(record: DnsRecord, ttlSeconds: number): DnsRecord {
   return record.ttlSeconds === ttlSeconds
     ? record
     : { name: record.name, type: record.type, class: record.class, ttlSeconds, data: record.data }
 }
 
-/** The name inside the data of NS, CNAME, PTR, DNAME, SRV, MX and NAPTR records. */
+/** Returns the target name of an NS, CNAME, PTR, DNAME, SRV, MX or NAPTR record. */
 export function targetOf(record: DnsRecord): Name | undefined {
   return 'target' in record.data ? record.data.target : undefined
 }

@@ -1,6 +1,7 @@
-// Functions of the expression language itself, the ones that fit texts, numbers and lists (expr-lang builtins).
+// The built-in functions of expr-lang, the expression language of the `view` and `template` plugins. Only those for
+// strings, numbers, lists and maps are implemented. evaluate.ts calls them.
 
-/** What expressions work with. */
+/** A runtime value of an expression. */
 export type ExpressionValue =
   | string
   | number
@@ -9,12 +10,11 @@ export type ExpressionValue =
   | readonly ExpressionValue[]
   | { readonly [key: string]: ExpressionValue }
 
-/** Whether a value is a map. */
 export function isMap(value: ExpressionValue): value is { readonly [key: string]: ExpressionValue } {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Functions of values. They throw where a value is of the wrong type. */
+/** The built-in functions by name. Each throws if an argument has the wrong type. */
 export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
   len: (value = null) =>
     typeof value === 'string' ? [...value].length : isMap(value) ? Object.keys(value).length : list(value).length,
@@ -64,7 +64,7 @@ export const builtins: { readonly [name: string]: (...args: readonly ExpressionV
 
 type Closure = (items: readonly ExpressionValue[], body: (item: ExpressionValue) => ExpressionValue) => ExpressionValue
 
-/** Functions that look at each element of a list. */
+/** The built-in functions that evaluate a closure for each element of a list, as in `any(list, # > 1)`. */
 export const closures: ReadonlyMap<string, Closure> = new Map<string, Closure>([
   ['all', (items, body) => items.every((item) => body(item) === true)],
   ['any', (items, body) => items.some((item) => body(item) === true)],

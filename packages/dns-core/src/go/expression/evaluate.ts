@@ -1,16 +1,17 @@
-// Values of expressions. What the original refuses at run time throws here; who evaluates catches it.
+// Evaluates parsed expr-lang expressions for the `view` and `template` plugins. An operation that is a runtime error in
+// expr-lang throws here, and the caller must catch it.
 
 import { compileGoRegexp } from '../regexp/go-regexp.ts'
 import { builtins, closures, type ExpressionValue, isMap } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
 
-/** Names an expression may use: values, and functions of values. */
+/** The variables and functions that an expression can use in addition to the built-in ones. */
 export interface ExpressionScope {
   readonly values: { readonly [name: string]: ExpressionValue }
   readonly functions: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue }
 }
 
-/** The first name that neither the scope nor the language knows. */
+/** Returns the first identifier that is neither built in nor accepted by `known`. */
 export function unknownName(expression: Expression, known: (name: string) => boolean): string | undefined {
   const isKnown = (name: string): boolean => known(name) || Object.hasOwn(builtins, name) || closures.has(name)
   return namesOf(expression).find((name) => !isKnown(name))
@@ -42,7 +43,7 @@ function namesOf(expression: Expression): string[] {
   }
 }
 
-/** The value of an expression. Throws where types do not fit. */
+/** Evaluates an expression, and throws on a type mismatch. `element` is the value of `#` inside a closure. */
 export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
   const value = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
   switch (expression.kind) {
@@ -164,7 +165,10 @@ function compareTexts(operator: string, a: string, b: string): boolean {
   }
 }
 
-/** Compiling costs far more than matching. Patterns can be built from a query, so their number is bounded. */
+/**
+ * Caches compiled patterns, because compiling costs far more than matching. Its size is bounded, because a pattern can
+ * be built from a query.
+ */
 const patterns = new Map<string, ReturnType<typeof compileGoRegexp>>()
 const maxPatterns = 64
 

@@ -1,6 +1,6 @@
-// Text of an expression → its tree: the language of `view` and `template` (expr-lang).
+// A recursive-descent parser for expr-lang, the expression language of the `view` and `template` plugins.
 
-/** One node. */
+/** A node of the syntax tree. */
 export type Expression =
   | { readonly kind: 'value'; readonly value: string | number | boolean | null }
   | { readonly kind: 'name'; readonly name: string }
@@ -12,13 +12,13 @@ export type Expression =
   | { readonly kind: 'member'; readonly object: Expression; readonly key: Expression; readonly isOptional: boolean }
   | { readonly kind: 'slice'; readonly object: Expression; readonly from?: Expression; readonly to?: Expression }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[] }
-  /** The element that a closure looks at. */
+  /** `#`, the current element inside a closure. */
   | { readonly kind: 'element' }
 
-/** A tree, or what is wrong with the text. */
+/** A syntax tree, or a syntax error. */
 export type ParsedExpression = { readonly expression: Expression } | { readonly error: string }
 
-/** Parses a whole text. Messages are the original's without its picture of the place. */
+/** Parses an expression. Error messages match those of expr-lang, without the source excerpt that it appends. */
 export function parseExpression(text: string): ParsedExpression {
   try {
     const reader = new TokenReader(lex(text))
@@ -32,7 +32,7 @@ export function parseExpression(text: string): ParsedExpression {
   }
 }
 
-/** Thrown inside this file only. */
+/** A syntax error. `parseExpression` catches it. */
 class ExpressionError extends Error {}
 
 interface Token {
@@ -78,7 +78,7 @@ class TokenReader {
     return token
   }
 
-  /** Takes the next token when it is one of these words or signs. */
+  /** Consumes and returns the next token if it is one of these keywords or operators. */
   takeIf(...texts: readonly string[]): string | undefined {
     const token = this.peek()
     const isOne = (token.kind === 'word' || token.kind === 'sign') && texts.includes(token.text)
@@ -100,7 +100,7 @@ function unexpected({ kind, text, at }: Token): ExpressionError {
   return new ExpressionError(`unexpected token ${name}(${JSON.stringify(text)}) (1:${at + 1})`)
 }
 
-/** `a | f(b)` is `f(a, b)`. */
+/** Reads a pipeline. `a | f(b)` becomes `f(a, b)`. */
 function readPipe(reader: TokenReader): Expression {
   let left = readChoice(reader)
   while (reader.takeIf('|') !== undefined) {
@@ -121,7 +121,7 @@ function readChoice(reader: TokenReader): Expression {
   return { kind: 'choice', test, yes, no: readChoice(reader) }
 }
 
-/** Operators from the loosest to the tightest. */
+/** The binary operators, from lowest to highest precedence. */
 const levels: readonly (readonly string[])[] = [
   ['or', '||'],
   ['and', '&&'],
@@ -144,7 +144,7 @@ function readBinary(reader: TokenReader, level: number): Expression {
       left = { kind: 'binary', operator, left, right: readBinary(reader, level + 1) }
       continue
     }
-    // `a not in b`
+    // A negated operator, as in `a not in b`.
     const negated = reader.takeIf('in', 'matches', 'contains', 'startsWith', 'endsWith')
     if (negated === undefined) throw unexpected(reader.peek())
     const inner: Expression = { kind: 'binary', operator: negated, left, right: readBinary(reader, level + 1) }
@@ -228,7 +228,7 @@ function readWord(reader: TokenReader, { text }: Token): Expression {
   return { kind: 'call', name: text, args: readList(reader, ')') }
 }
 
-/** Arguments or items; a closure in braces is read without them. */
+/** Reads call arguments or list items up to `end`. The optional braces around a closure argument are dropped. */
 function readList(reader: TokenReader, end: string): Expression[] {
   const items: Expression[] = []
   while (reader.takeIf(end) === undefined) {

@@ -1,21 +1,22 @@
-// Whether the types of an expression can fit, asked before anything is evaluated. What is not known fits everything.
-// Source: expr-lang 1.17 checker; the signatures are those of CoreDNS 1.15 plugin/pkg/expression.
+// Type-checks an expr-lang expression when the Corefile is loaded. An unknown type (`any`) is compatible with every
+// type. The rules are those of the expr-lang 1.17 checker, and the signatures those of CoreDNS 1.15
+// plugin/pkg/expression.
 
 import type { Expression } from './parse-expression.ts'
 
-/** The type of a value: a plain one, `any` where it is not known, or a list of elements of one type. */
+/** A static type. `any` means unknown, and `list T` is a list with elements of type T. */
 export type ValueType = 'string' | 'int' | 'float' | 'bool' | 'nil' | 'map' | 'any' | `list ${string}`
 
-/** Types of names that an expression may use beside the functions of a question. */
+/** The types of the variables that an expression may use. */
 export type NameTypes = ReadonlyMap<string, ValueType>
 
-/** The type of an expression, or why it has none, in the original's words. */
+/** The type of an expression, or a type error with the message of expr-lang. */
 export type TypedExpression = { readonly type: ValueType } | { readonly error: string }
 
-/** Thrown inside this file only. */
+/** A type error. `typeOfExpression` catches it. */
 class TypeProblem extends Error {}
 
-/** Checks a whole expression. */
+/** Returns the type of an expression, or its first type error. */
 export function typeOfExpression(expression: Expression, names: NameTypes = new Map()): TypedExpression {
   try {
     return { type: typeOf(expression, { names, element: 'any' }) }
@@ -27,7 +28,7 @@ export function typeOfExpression(expression: Expression, names: NameTypes = new 
 
 interface Scope {
   readonly names: NameTypes
-  /** What a closure looks at. */
+  /** The type of `#`, the current element inside a closure. */
   readonly element: ValueType
 }
 
@@ -175,12 +176,12 @@ function memberType({ object, key }: Expression & { readonly kind: 'member' }, s
 }
 
 interface Signature {
-  /** Absent where anything goes. */
+  /** The parameter types. If absent, any arguments are accepted. */
   readonly takes?: readonly ValueType[]
   readonly gives: ValueType
 }
 
-/** What functions take and give; those that are not here take and give anything. */
+/** The function signatures. A function that is not listed accepts any arguments and returns `any`. */
 const signatures: ReadonlyMap<string, Signature> = new Map<string, Signature>([
   ['incidr', { takes: ['string', 'string'], gives: 'bool' }],
   ['metadata', { takes: ['string'], gives: 'string' }],
@@ -224,6 +225,7 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Valu
   return gives
 }
 
+/** Formats a type as Go prints it, for error messages. */
 function shown(type: ValueType): string {
   if (type.startsWith('list ')) return `[]${elementOf(type) === 'any' ? 'interface {}' : elementOf(type)}`
   return type === 'float' ? 'float64' : type === 'map' ? 'map[string]interface {}' : type

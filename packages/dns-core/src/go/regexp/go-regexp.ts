@@ -1,4 +1,5 @@
-// Regular expressions with Go's syntax, error messages and linear matching time.
+// Compiles the regular expressions of a Corefile with re2js, which gives them Go's syntax, error messages and linear
+// matching time.
 
 import { RE2JS, RE2JSSyntaxException } from 're2js'
 
@@ -14,7 +15,9 @@ export interface GoRegexp {
   /** Group numbers by name. */
   readonly namedGroups: { readonly [name: string]: number }
   test(text: string): boolean
-  /** The leftmost match, then each group; groups that took no part are empty (Go FindStringSubmatch). */
+  /**
+   * Returns the leftmost match followed by its groups. A group that did not match is empty (Go's FindStringSubmatch).
+   */
   exec(text: string): readonly string[] | undefined
 }
 
@@ -43,7 +46,7 @@ export function mustCompile(pattern: string): GoRegexp {
   }
 }
 
-/** `{1}` in a replacement is the first group of a match; `{0}` is all of it. */
+/** Substitutes groups into a replacement: `{1}` is the first group, and `{0}` is the whole match. */
 export function fillGroups(replacement: string, match: readonly string[]): string {
   return replacement.replaceAll(/\{([0-9]{1,3})\}/g, (whole, index: string) => match[Number(index)] ?? whole)
 }

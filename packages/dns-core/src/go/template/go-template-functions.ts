@@ -1,9 +1,10 @@
-// Functions of Go templates (text/template), and `parseInt`, which the template plugin adds.
+// The built-in functions of Go's text/template, plus the `parseInt` that CoreDNS's template plugin adds. go-template.ts
+// looks them up by name.
 
 import { Buffer } from '../../wire/buffer.ts'
 import { printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
-/** A function of its arguments, the piped value last. */
+/** A template function. A piped value is passed as the last argument. */
 export type TemplateFunction = (args: readonly TemplateValue[]) => TemplateValue
 
 export const templateFunctions: { readonly [name: string]: TemplateFunction } = {
@@ -35,7 +36,7 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
   le: ([a, b]) => ordered(a, b) <= 0,
   gt: ([a, b]) => ordered(a, b) > 0,
   ge: ([a, b]) => ordered(a, b) >= 0,
-  // Go puts a blank between operands of which neither is a string.
+  // Go adds a space between two operands if neither is a string.
   print: (args) =>
     args
       .map((arg, i) => {
@@ -59,7 +60,7 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     encodeURIComponent(args.map(printValue).join(''))
       .replaceAll('%20', '+')
       .replaceAll(/[!'()*]/g, percentEscape),
-  // Go strconv.ParseUint(text, base, bits), as CoreDNS offers it to templates.
+  // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates. `bits` is ignored.
   parseInt: ([text, base]) => {
     const digits = String(text)
     const radix = Number(base)
@@ -90,7 +91,7 @@ function indexOf(at: TemplateValue, key: TemplateValue): TemplateValue {
   if (typeof at !== 'object' || at === null) throw new Error(`can't index item of type ${typeof at}`)
   if (typeof key !== 'string')
     throw new Error(`value has type ${typeof key === 'number' ? 'int' : typeof key}; should be string`)
-  // COMPAT: a missing entry of a map is the empty value of its type, an empty text in all maps there are.
+  // COMPAT: a missing map key yields the zero value, which is an empty string for every map that templates can access.
   const found = (at as TemplateObject)[String(key)]
   return typeof found === 'function' ? found() : (found ?? '')
 }
@@ -124,7 +125,10 @@ function percentEscape(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase()}`
 }
 
-/** Go's verbs for texts and whole numbers; others come out as Go prints mistakes. */
+/**
+ * Implements `printf` with Go's verbs for strings and integers. Any other verb prints Go's error form, such as
+ * `%!z(int=1)`.
+ */
 function formatText(format: string, args: readonly TemplateValue[]): string {
   let at = 0
   return format.replaceAll(

@@ -1,18 +1,17 @@
-// Values of Go templates and how they print.
+// The values that Go templates operate on, and their default text format. The template engine and the `template` plugin
+// share them.
 
-/** Values that templates work with. */
+/** A runtime value of a template. */
 export type TemplateValue = string | number | boolean | bigint | undefined | readonly TemplateValue[] | TemplateObject
 
-/**
- * Named values: a Go map, or with the field `isStructure` a Go structure, which has exactly its fields.
- */
+/** A Go map, or a Go struct if it has the field `isStructure`. Reading a missing field of a struct is an error. */
 export interface TemplateObject {
   readonly [name: string]: TemplateValue | ((...args: readonly TemplateValue[]) => TemplateValue)
 }
 
-/** How a value prints (Go fmt `%v`). */
+/** Formats a value as Go's `%v` does. */
 export function printValue(value: TemplateValue): string {
-  // COMPAT: a missing map entry prints like this (Go text/template).
+  // COMPAT: Go's text/template prints this for a missing map entry.
   if (value === undefined) return '<no value>'
   if (Array.isArray(value)) return `[${value.map(printValue).join(' ')}]`
   if (typeof value === 'object') {

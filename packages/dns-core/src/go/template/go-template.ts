@@ -1,13 +1,14 @@
-// Go text templates → functions from data to text: actions, pipelines, variables, if, range, with, comments, trim markers
-// (Go text/template). Unknown functions and syntax are refused when the Corefile is read, never when a question is answered.
+// Compiles Go templates (text/template) into functions, for the `template` plugin. It supports actions, pipelines,
+// variables, `if`, `range`, `with`, comments and trim markers. Unknown functions and syntax errors are rejected when
+// the Corefile is loaded, not when a query is answered.
 
 import { type TemplateFunction, templateFunctions } from './go-template-functions.ts'
 import { printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
-/** A compiled template: data in, text out. Throws what a Go template would report as an error. */
+/** A compiled template, which renders data as text. It throws where Go would return an execution error. */
 export type Template = (data: TemplateObject) => string
 
-/** What an action sees: the dot, the data at the start (`$`), and variables. */
+/** The evaluation scope of an action: the current value (`.`), and the variables, including the root data (`$`). */
 interface Frame {
   readonly dot: TemplateValue
   readonly variables: Map<string, TemplateValue>
@@ -16,7 +17,7 @@ interface Frame {
 type Expression = (frame: Frame, piped?: TemplateValue) => TemplateValue
 type Part = (frame: Frame) => string
 
-/** Compiles a template, or says what is wrong with it. */
+/** Compiles a template, or returns its syntax error. */
 export function compileTemplate(text: string): Template | { readonly error: string } {
   try {
     const reader: Reader = { pieces: splitActions(text), at: 0, variables: new Set(['$']) }
@@ -41,7 +42,7 @@ interface Piece {
 interface Reader {
   readonly pieces: readonly Piece[]
   at: number
-  /** Variables declared so far; one that is not is a mistake. */
+  /** The variables declared so far. Using any other is a compile error. */
   variables: Set<string>
 }
 
@@ -66,7 +67,7 @@ function splitActions(text: string): Piece[] {
   }
 }
 
-/** Reads up to an `end`, an `else` or the end of the text. */
+/** Compiles text and actions up to an `end`, an `else` or the end of the template. */
 function readParts(reader: Reader): Part[] {
   const parts: Part[] = []
   for (; reader.at < reader.pieces.length; reader.at++) {
@@ -96,7 +97,7 @@ function readAction(text: string, reader: Reader): Part {
   }
 }
 
-/** `$a := pipeline`, `$i, $a := pipeline`, `$a = pipeline`, or a pipeline alone. */
+/** Parses `$a := pipeline`, `$i, $a := pipeline`, `$a = pipeline` or a bare pipeline. */
 function readAssignment(
   text: string,
   reader: Reader,
@@ -136,7 +137,9 @@ function readControl(reader: Reader, keyword: Keyword): Part {
   }
 }
 
-/** The branch behind `else`; `else if` and `else with` are a control of their own that shares its `end`. */
+/**
+ * Compiles the `else` branch. `else if` and `else with` become a nested control structure that shares the outer `end`.
+ */
 function readElse(reader: Reader, keyword: Keyword): Part[] {
   const text = reader.pieces[reader.at]?.text ?? ''
   const chained = /^else\s+(if|with)\b/.exec(text)?.[1] as Keyword | undefined
@@ -233,7 +236,7 @@ function readOperand(reader: WordReader): Expression {
     if (reader.words[reader.at++] !== ')') throw new Error('unclosed left paren')
     const next = reader.words[reader.at] ?? ''
     if (!/^\.\w/.test(next)) return (frame) => inner(frame)
-    // `(index .List 0).Field`
+    // A field of a parenthesized pipeline, as in `(index .List 0).Field`.
     reader.at++
     return (frame) => pathOf(next).reduce<TemplateValue>(fieldOf, inner(frame))
   }
@@ -273,7 +276,7 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
     throw new Error(`can't evaluate field ${name}`)
   }
   const object = value as TemplateObject
-  // Maps have a missing entry, structures must have the field.
+  // A missing key of a map is allowed, but a missing field of a struct is an error.
   if (!Object.hasOwn(object, name) && object['isStructure'] === true) throw new Error(`can't evaluate field ${name}`)
   return object[name]
 }
