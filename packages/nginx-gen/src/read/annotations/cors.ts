@@ -1,4 +1,5 @@
-// enable-cors and cors-*: answers to other origins. Preflights are answered before any other check.
+// Parses and renders the annotations `enable-cors` and `cors-*`. nginx answers preflight requests itself, before any
+// access check. registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/cors and template CORS.
 
 import { quoteFound } from '@kubewire/kube-model'
@@ -27,7 +28,7 @@ import { corsHeaders, originsRegex } from '../model/cors-policy.ts'
 import { snippets } from './snippets.ts'
 import { unknownVariable } from './variables.ts'
 
-/** Values of the headers; an empty list of origins allows nobody. */
+/** The values of the CORS response headers. An empty `origins` list allows no origin. */
 export interface Cors {
   readonly origins: readonly string[] | '*'
   readonly methods: string
@@ -69,7 +70,7 @@ const corsAllowOrigin = defineAnnotation({
     foldsLines: true,
     unvalidated: listOf(anyLine),
   },
-  // The original takes * for a bad value, which opens what was meant to be closed; we allow nobody then.
+  // ingress-nginx treats an invalid value as `*`, which allows every origin. Here it allows none.
   invalid: 'ignore',
   fallback: 'every origin if absent; none if invalid',
   summary: 'origins that are allowed; *. is one label',
@@ -142,7 +143,7 @@ const corsMaxAge = defineAnnotation({
   tier: 2,
 })
 
-/** See the file header; `undefined` where it is off. */
+/** The annotation family for CORS. Its value is `undefined` unless `enable-cors` is true. */
 export const cors: BuiltInFamily<Cors | undefined> = {
   name: 'cors',
   annotations: [
@@ -187,7 +188,7 @@ export const cors: BuiltInFamily<Cors | undefined> = {
   },
 }
 
-/** The directives of a location and the maps they read. */
+/** Renders the CORS directives of a location, and the `map` blocks for the `http` context whose variables they read. */
 export function renderCors(
   value: Cors,
   context: RenderContext,
@@ -217,7 +218,7 @@ export function renderCors(
   }
 }
 
-/** The variable that is 1 for an allowed origin. */
+/** Returns the nginx variable that is 1 if the request's origin is allowed. With dynamic routing, Lua sets it. */
 function originVariable(origins: readonly string[], { hasRouteData }: RenderContext): string {
   return hasRouteData ? '$route_cors' : `$cors_${hashText(origins.join(','))}`
 }
@@ -235,7 +236,10 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
   ])
 }
 
-/** The headers whose values differ for each application. */
+/**
+ * The variables for header values that differ between applications. With dynamic routing these values are stored in the
+ * routing table, so changing them needs no reload.
+ */
 const carriers: Readonly<Record<string, `route_${string}`>> = {
   'Access-Control-Allow-Methods': 'route_cors_methods',
   'Access-Control-Allow-Headers': 'route_cors_headers',
@@ -243,7 +247,10 @@ const carriers: Readonly<Record<string, `route_${string}`>> = {
   'Access-Control-Max-Age': 'route_cors_age',
 }
 
-/** COMPAT: every response gets the headers of a preflight. */
+/**
+ * Renders the CORS response headers. COMPAT: as in ingress-nginx, every response gets the headers of a preflight
+ * response.
+ */
 function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly ConfigNode[] {
   const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
   return headers.flatMap(({ name, value }) => {
@@ -264,7 +271,10 @@ function originsOf(items: readonly string[] | undefined, isGiven: boolean): read
   return good.includes('*') ? '*' : good
 }
 
-/** COMPAT: the template of ingress-nginx leaves `$cors` behind, and for `*` it overwrites `$http_origin`; snippets read both. */
+/**
+ * Sets the variables that a snippet of the location reads. COMPAT: the ingress-nginx template sets `$cors`, and
+ * overwrites `$http_origin` for the origin `*`; existing snippets depend on both.
+ */
 function renderCorsVariables({ origins }: Cors, context: RenderContext): readonly ConfigNode[] {
   const { location, settings } = context
   const text = `${featureOf(location.features, snippets).location} ${settings['location-snippet']}`

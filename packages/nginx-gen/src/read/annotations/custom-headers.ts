@@ -1,4 +1,5 @@
-// custom-headers: response headers from a ConfigMap; every name must be admitted by the administrator.
+// Parses and renders the annotation `custom-headers`, which adds response headers from a ConfigMap. The administrator
+// must list every header name in `global-allowed-response-headers`. registry.ts lists this annotation family.
 // Source: ingress-nginx 1.15 annotations/customheaders.
 
 import { directive, list, literal } from '../../language/syntax/node.ts'
@@ -20,7 +21,10 @@ const customHeadersAnnotation = defineAnnotation({
   tier: 2,
 })
 
-/** Names and values; values are literal. */
+/**
+ * The annotation family for custom headers. Its value is a list of names and values; nginx variables in them are not
+ * expanded.
+ */
 export const customHeaders: BuiltInFamily<readonly (readonly [name: string, value: string])[]> = {
   name: 'custom-headers',
   annotations: [customHeadersAnnotation],
@@ -30,7 +34,8 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
   resolve: (read, context) => {
     const name = read(customHeadersAnnotation)
     if (name === undefined) return []
-    // COMPAT: the namespace must be named and may be another one: what can be sent is the administrator's list.
+    // COMPAT: the namespace is required, and may be any namespace. The administrator's allow list limits what can be
+    // sent.
     if (!isQualifiedName(name)) {
       context.deny(customHeadersAnnotation, 'expected namespace/name')
       return []

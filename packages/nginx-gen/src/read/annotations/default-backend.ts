@@ -1,5 +1,6 @@
-// default-backend, custom-http-errors, disable-proxy-intercept-errors: who answers for an empty backend, and whose page
-// replaces an error of the backend. Which backend it is, is decided in read/translate/default-backend.ts.
+// Parses and renders the annotations `default-backend`, `custom-http-errors` and `disable-proxy-intercept-errors`. They
+// name a substitute Service, which answers when the Ingress's backend has no endpoints and serves the pages for chosen
+// error codes. read/translate/default-backend.ts resolves that Service to a backend.
 
 import { directive, literal, word } from '../../language/syntax/node.ts'
 import { flag, textOf, type ValueParser } from '../../language/values/values.ts'
@@ -8,23 +9,29 @@ import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { errorLocation, errorLocationName } from './error-pages.ts'
 
-/** How names of backends begin that stand in for empty ones. */
+/** The name prefix of backends that substitute for a backend without endpoints. */
 export const substitutePrefix = 'custom-default-backend-'
 
-/** What a location does with errors. */
+/** The error handling of a location. */
 export interface ErrorHandling {
-  /** Service of the Ingress's namespace. */
+  /** The Service that `default-backend` names, in the namespace of the Ingress. */
   readonly service: string | undefined
-  /** Its backend, once it is known to have endpoints, or with `isStandby`. */
+  /** The backend of `service`. It is set during translation, if the Service has endpoints or `isStandby` is true. */
   readonly backend: string | undefined
-  /** Whether lua/kubewire/substitute.lua looks at the endpoints for each request, so that the text does not depend on them. */
+  /**
+   * Whether lua/kubewire/substitute.lua chooses the substitute for each request, so that nginx.conf does not depend on
+   * which backends have endpoints.
+   */
   readonly isStandby?: boolean
-  /** Status codes that are replaced; `undefined`: those of the ConfigMap. */
+  /** The status codes that get a custom page. If `undefined`, those of the ConfigMap apply. */
   readonly codes: readonly number[] | undefined
   readonly keepsUpstreamErrors: boolean
 }
 
-/** nginx takes no page for 499, which no client would see. */
+/**
+ * Parses `custom-http-errors`. 499 (client closed the connection) is excluded, because nginx rejects an `error_page`
+ * for it.
+ */
 const codeList: ValueParser<readonly number[]> = {
   expected: 'comma-separated status codes from 400 to 599, except 499',
   parse: (text) =>
@@ -72,7 +79,7 @@ const disableProxyInterceptErrors = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header. */
+/** The annotation family for substitute backends and custom error pages. */
 export const errorHandling: BuiltInFamily<ErrorHandling> = {
   name: 'error-handling',
   annotations: [defaultBackendAnnotation, customHttpErrors, disableProxyInterceptErrors],
@@ -93,7 +100,8 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
       service,
       backend: undefined,
       codes: read(customHttpErrors),
-      // COMPAT: the key of this name is about the codes of the ConfigMap alone (template, http part).
+      // COMPAT: the ConfigMap key of the same name is not the default here. It applies only to the ConfigMap's own
+      // status codes (template, http part).
       keepsUpstreamErrors: read(disableProxyInterceptErrors) ?? false,
     }
   },
@@ -125,7 +133,7 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
   },
 }
 
-/** Headers by which a substitute backend learns what it stands for. */
+/** The request headers that tell a substitute backend which Service it answers for. */
 const substituteHeaders: readonly (readonly [string, string])[] = [
   ['X-Code', '503'],
   ['X-Format', '$http_accept'],

@@ -1,4 +1,5 @@
-// Locations that fetch an error page from a backend: the answer's body and status replace those of the error.
+// Renders the internal locations for `custom-http-errors`. Each fetches an error page from a backend, whose body and
+// status replace those of the error. Used by default-backend.ts and by the code that generates server blocks.
 // Source: ingress-nginx 1.15 template CUSTOM_ERRORS.
 
 import {
@@ -18,12 +19,12 @@ import { defaultBackendName } from '../model/backend.ts'
 import { luaEndLoop } from './lua-directives.ts'
 import { withoutModsecurity } from './modsecurity.ts'
 
-/** Name of the location for one backend and status code. */
+/** Returns the name of the error location for one backend and status code. */
 export function errorLocationName(backend: string, code: number): TextArgument {
   return literal(`@custom_${backend}_${code}`)
 }
 
-/** The location itself; stands in every server whose locations name it. */
+/** Renders the error location for one backend and status code. Every server that refers to it must contain it. */
 export function errorLocation(
   backend: string,
   code: number,
@@ -39,7 +40,7 @@ export function errorLocation(
       directive('proxy_intercept_errors', 'off'),
       ...headers.map(([name, value]) => directive('proxy_set_header', name, word(value))),
       directive('proxy_set_header', 'X-Code', code),
-      // The body was discarded: a backend that is told its length would wait for it.
+      // nginx has discarded the oversized body, so a backend that received its Content-Length would wait forever.
       ...(code === 413
         ? [directive('proxy_pass_request_body', 'off'), directive('proxy_set_header', 'Content-Length', literal(''))]
         : []),
@@ -50,14 +51,20 @@ export function errorLocation(
   )
 }
 
-/** The `error_page` directives of the ConfigMap. A block with one of its own inherits none, so it must repeat them. */
+/**
+ * Renders the `error_page` directives for the ConfigMap's `custom-http-errors`. A block with an `error_page` of its own
+ * inherits none, so it must repeat these.
+ */
 export function globalErrorDirectives(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].map((code) =>
     directive('error_page', code, '=', errorLocationName(defaultBackendName, code)),
   )
 }
 
-/** For a server without these locations, where an inherited page would answer 500. nginx never raises this status. */
+/**
+ * Stops a server from inheriting the global `error_page` directives, which would return 500 if the server lacks the
+ * error locations. It declares a page for 306, a status that nginx never generates.
+ */
 export function withoutErrorPages(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].length === 0 ? [] : [directive('error_page', 306, '/')]
 }

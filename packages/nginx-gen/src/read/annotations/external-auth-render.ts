@@ -1,6 +1,7 @@
-// The location that asks an authentication service, the page that signs in, and what the asking location needs.
-// Source: ingress-nginx 1.15 template (auth location). Custom error pages never apply to the question: a page with
-// status 200 would turn a refusal into a permission (CVE-2026-24513).
+// Renders external authentication for external-auth.ts: the internal location that sends the auth subrequest, the
+// redirect to the sign-in page, and the directives of the protected location. Custom error pages never apply to the
+// subrequest, because a page with status 200 would turn a denial into an approval (CVE-2026-24513).
+// Source: ingress-nginx 1.15 template (auth location).
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
@@ -25,7 +26,7 @@ import { globalErrorDirectives } from './error-pages.ts'
 import { withoutModsecurity } from './modsecurity.ts'
 import { proxy, renderBody, renderBuffers } from './proxy.ts'
 
-/** A question to an authentication service. */
+/** The settings of an auth subrequest, from the `auth-*` annotations or the ConfigMap's `global-auth-*` keys. */
 export interface ExternalAuth {
   readonly url: string
   readonly host: string
@@ -40,14 +41,14 @@ export interface ExternalAuth {
   readonly alwaysSetCookie: boolean
   readonly snippet: string | undefined
   readonly keepalive: AuthKeepalive | undefined
-  /** Set where `no-auth-locations` does not apply. */
+  /** Whether authentication is required even on the paths that `no-auth-locations` exempts. */
   readonly isMandatory?: boolean
 }
 
-/** Where answers are remembered; written once in http. */
+/** The cache zone for auth responses. It is declared once, in the `http` block. */
 const cacheZone = 'auth_cache'
 
-/** Directives of a location that asks. */
+/** Renders everything that a location needs for external authentication, or nothing if its path is exempt. */
 export function renderExternalAuth(value: ExternalAuth | undefined, context: RenderContext): readonly Placed[] {
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
@@ -67,7 +68,10 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   return placed
 }
 
-/** Whether the URL is route data. What the route carries then has the whole host and port, which the policy has checked. */
+/**
+ * Reports whether the auth URL is stored in the Lua routing table instead of nginx.conf. The stored part must contain
+ * the whole host and port, which the destination policy has checked.
+ */
 function isCarried(
   { url, keepalive, snippet }: ExternalAuth,
   { hasRouteData = false, settings }: RenderContext,
@@ -76,6 +80,7 @@ function isCarried(
   return hasRouteData && isPlain && /^https?:\/\/[^/$]+\//i.test(withPath(url))
 }
 
+/** Returns `text` as an argument. Its literal prefix goes into the routing table if the auth URL does. */
 function textOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
   return isCarried(value, context) ? carriedStart(`route_auth_${name}`, text) : interpolated(text)
 }
@@ -89,11 +94,15 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
     url,
     host: textOf('host', host, value, context),
     headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
-    // A keepalive upstream has checked endpoints, and a snippet's author counts as an administrator.
+    // These skip the destination check at request time. The endpoints of a keepalive upstream are already checked, and
+    // the author of a snippet counts as an administrator.
     isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
   }
 }
 
+/**
+ * Renders the directives with which the protected location starts the subrequest and copies headers from its response.
+ */
 function renderAsking(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
   const { keepalive, responseHeaders } = value
   if (keepalive !== undefined) return renderLuaQuestion(keepalive, path, responseHeaders)
@@ -119,12 +128,14 @@ function cachePath(tempDir: string): ConfigNode {
   )
 }
 
+/** Renders the body of the internal auth location, except for the `proxy_pass`. */
 function renderQuestion(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const transport = featureOf(location.features, proxy)
   const buffers = { ...transport, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
-  // A backend can enter any location by X-Accel-Redirect, so one that skips the policy must not read a name that needs it.
+  // A backend can enter any location with X-Accel-Redirect. So a location that skips the destination check reads its
+  // own variable, never the one that holds URLs which need the check.
   const target = textOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
   const header = (name: string, text: string): ConfigNode =>
     directive('proxy_set_header', name, text === '' ? literal('') : word(text))
@@ -132,7 +143,7 @@ function renderQuestion(value: ExternalAuth, context: RenderContext, isDirect: b
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
     ...withoutModsecurity(settings, context.options),
-    // Takes the place of inherited pages; nginx never raises this status.
+    // Overrides the inherited error pages. nginx never generates status 306.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
     ...renderCache(value, context),
@@ -185,7 +196,9 @@ const certificateHeaders: readonly (readonly [string, string])[] = [
   ['ssl-client-issuer-dn', '$ssl_client_i_dn'],
 ]
 
-/** The request URI with everything escaped, as a query parameter needs it; as it came where there is no Lua. */
+/**
+ * Sets `$escaped_request_uri` to the request URI, escaped for use as a query parameter. Without Lua it is not escaped.
+ */
 export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
   if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
   return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
@@ -196,7 +209,7 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   const carried = isCarried(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
-    // The path of this location stands for everything else that makes up the subrequest.
+    // `$uri` is the path of this location, which contains a hash of all other settings of the subrequest.
     directive(
       'proxy_cache_key',
       textOf('cache', `${carried}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
@@ -205,6 +218,7 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   ]
 }
 
+/** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
 function renderSignin(value: ExternalAuth, context: RenderContext): readonly Placed[] {
   const crossOrigin = featureOf(context.location.features, cors)
   const children = [
@@ -231,17 +245,23 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
   ]
 }
 
-/** Adds the address the client wanted, unless the URL says it already. */
+/**
+ * Appends the originally requested URL to the sign-in URL as a query parameter, unless that parameter is already
+ * present.
+ */
 function signinUrl(signin: string, parameter: string): string {
   const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
-  // COMPAT: a parameter without a value says nothing (template.go buildAuthSignURL).
+  // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
   const names = query.split('&').flatMap((pair) => (/=./.test(pair) ? [pair.split('=')[0]] : []))
   const wanted = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
   if (query === '') return `${signin.replace(/\?$/, '')}?${wanted}`
   return names.includes(parameter) ? signin : `${signin}&${wanted}`
 }
 
-/** With a variable nginx passes its own path where the URL has none. */
+/**
+ * Appends `/` to a URL without a path. Otherwise `proxy_pass` with a variable would send the path of the internal
+ * location.
+ */
 function withPath(url: string): string {
   return /^https?:\/\/[^/?]+$/i.test(url) && !/\$\{?\w*(?:uri|path)\b/.test(url) ? `${url}/` : url
 }

@@ -1,5 +1,7 @@
-// auth-url and what belongs to it, and the same for all Ingresses by ConfigMap: another service allows or refuses each
-// request. Whatever is wrong with it denies. Source: ingress-nginx 1.15 annotations/authreq, authreqglobal.
+// Parses `auth-url` and its related annotations, with which an external service allows or denies each request. An
+// Ingress without `auth-url` gets the ConfigMap's `global-auth-*` settings. An error that could weaken the check denies
+// access. external-auth-render.ts renders the result.
+// Source: ingress-nginx 1.15 annotations/authreq, authreqglobal.
 
 import {
   argument,
@@ -117,7 +119,7 @@ const authCacheDuration = defineAnnotation({
   access: 'not-simulated',
   risk: 'Medium',
   value: { expected: 'items of status codes and a time', parse: parseDurations },
-  // The original serves without the check then.
+  // With an invalid value, ingress-nginx serves the Ingress without authentication.
   invalid: 'deny',
   fallback: '200 202 401 5m',
   summary: 'how long auth responses are cached, by status code',
@@ -153,7 +155,7 @@ const authRequestRedirect = defineAnnotation({
   names: ['auth-request-redirect'],
   access: 'not-simulated',
   risk: 'Medium',
-  // `$request_uri` is common here; ingress-nginx finds it invalid and turns authentication off.
+  // Accepts variables, because `$request_uri` is common here. ingress-nginx rejects them and turns authentication off.
   value: validatedText(/^[/\-.\w~:,?&=$]*$/, urlWithVariables.expected, argument),
   invalid: 'deny',
   fallback: 'the request URI',
@@ -186,7 +188,7 @@ const enableGlobalAuth = defineAnnotation({
   tier: 2,
 })
 
-/** See the file header; `undefined` where nobody is asked. */
+/** The annotation family for external authentication. Its value is `undefined` if no auth service applies. */
 export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
   name: 'external-auth',
   annotations: [
@@ -212,12 +214,13 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
   resolve: (read, context): ExternalAuth | undefined => {
     const target = read(authUrl)
-    // COMPAT: the built-in location of the catch-all server asks nobody.
+    // COMPAT: global authentication does not apply to the built-in location of the catch-all server.
     const isGlobal = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
     if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
-    // The ConfigMap already sends requests to its own URL, so an Ingress may repeat it.
+    // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL without the destination
+    // check.
     const forbidden =
       target === context.settings['global-auth-url'] ? undefined : whyForbiddenUrl(target, 'auth', context.options)
     if (forbidden !== undefined) context.deny(authUrl, forbidden)
@@ -286,6 +289,7 @@ function parseDurations(text: string): readonly string[] | undefined {
   return isGood && items.length > 0 ? items : undefined
 }
 
+/** Reads the headers for the auth subrequest from a ConfigMap. On any error, denies the Ingress's paths. */
 function readHeaders(name: string | undefined, context: ResolveContext): readonly (readonly [string, string])[] {
   if (name === undefined) return []
   const reference = referenceOf(name, context.namespace)
@@ -311,7 +315,9 @@ function readHeaders(name: string | undefined, context: ResolveContext): readonl
   return bad === undefined ? entries : deny(`the entry ${JSON.stringify(bad[0])} is not a valid header`)
 }
 
-/** Whether the global authentication of the ConfigMap applies to an Ingress. */
+/**
+ * Reports whether an Ingress would use the ConfigMap's `global-auth-url`: it has no `auth-url` and has not opted out.
+ */
 export function usesGlobalAuth(read: AnnotationReader): boolean {
   return read(authUrl) === undefined && read(enableGlobalAuth) !== false
 }

@@ -1,11 +1,15 @@
-// The upper limit of each number and size that an annotation sets. A larger value is lowered to it, with a warning.
+// The upper limits of numeric and size annotations. read/translate/reading.ts lowers a larger value to the limit, with
+// a warning.
 
 import { bytesOf } from '../../language/values/values.ts'
 
 const year = 365 * 24 * 3600
 const int32 = 0x7fffffff
 
-/** By annotation. `int32` and `999999999g` are the limits of the parsers: a large value there costs nothing. */
+/**
+ * The limit by annotation name. Where a large value uses no resources, the limit is that of the parser: `int32` or
+ * `999999999g`.
+ */
 export const annotationLimits: { readonly [annotation: string]: number | string } = {
   'auth-keepalive': 10_000,
   'auth-keepalive-requests': int32,
@@ -37,7 +41,7 @@ export const annotationLimits: { readonly [annotation: string]: number | string 
   'upstream-hash-by-subset-size': 10_000,
 }
 
-/** The limit of an annotation, if its value is above it. */
+/** Returns the limit of an annotation if `value` exceeds it, and otherwise `undefined`. */
 export function exceededLimit<T>(annotation: string, value: T): T | undefined {
   const limit = annotationLimits[annotation]
   if (typeof limit !== typeof value || limit === undefined) return undefined

@@ -1,4 +1,5 @@
-// enable-access-log and enable-rewrite-log.
+// Parses and renders the annotations `enable-access-log` and `enable-rewrite-log`. registry.ts lists this annotation
+// family.
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
@@ -6,7 +7,7 @@ import { at, defineAnnotation } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-/** What a location logs. */
+/** Whether a location writes the access log, and whether it logs rewrites. */
 export interface Logs {
   readonly access: boolean
   readonly rewrite: boolean
@@ -38,7 +39,10 @@ const enableRewriteLog = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header. */
+/**
+ * The annotation family for logging. Requests to the built-in default backend are logged only if the ConfigMap enables
+ * that.
+ */
 export const logs: BuiltInFamily<Logs> = {
   name: 'logs',
   annotations: [enableAccessLog, enableRewriteLog],

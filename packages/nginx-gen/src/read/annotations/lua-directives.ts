@@ -1,5 +1,6 @@
-// The directives that load our Lua files and call them, one function per place. All code here is constant: data
-// reaches Lua through nginx variables and shared dictionaries alone (reference: design rules after the CVE table).
+// Builds the nginx directives that load and call Kubewire's Lua code, with one function for each hook. Used by the
+// annotation families and by generate/. No user text is ever written into Lua source: data reaches Lua only through
+// nginx variables and shared dictionaries, which rules out code injection.
 
 import { block, type ConfigNode, directive, list, literal, lua } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
@@ -7,17 +8,17 @@ import { type ControllerOptions, defaultControllerOptions } from '../flags/contr
 import { hasLua, watchesSessions } from '../flags/form.ts'
 import { sendsLateGoaway } from '../flags/nginx-version.ts'
 
-/** What the Lua part needs to know when nginx starts. */
+/** The settings that the Lua code needs when nginx starts. */
 export interface LuaOptions {
-  /** Folder that holds the files of `luaFiles`. */
+  /** The directory that contains the files of `luaFiles`. */
   readonly luaDir: string
-  /** `name` → size as nginx writes it; the defaults of `lua-shared-dicts` fill what is missing. */
+  /** The sizes of shared dictionaries by name, such as `20m`. Missing ones get their size from `defaultSharedDicts`. */
   readonly sharedDicts: { readonly [name: string]: string }
-  /** Most requests of one worker and second that are counted; 0 switches request metrics off. */
+  /** The maximum number of requests per worker and second that are counted in metrics. 0 disables request metrics. */
   readonly maxBatchSize: number
 }
 
-/** Sizes of the shared dictionaries (ingress-nginx 1.15.1, `lua-shared-dicts`). */
+/** The default sizes of the Lua shared dictionaries (ingress-nginx 1.15.1, `lua-shared-dicts`). */
 export const defaultSharedDicts: { readonly [name: string]: string } = {
   balancer_ewma: '10m',
   balancer_ewma_last_touched_at: '10m',
@@ -25,12 +26,15 @@ export const defaultSharedDicts: { readonly [name: string]: string } = {
   certificate_servers: '5m',
   configuration_data: '20m',
   ocsp_response_cache: '5m',
-  // Ours: the hosts that are data, about half a kilobyte each.
-  // Not the 32m of release 0.1: an nginx that is taken over gets a new table, and its old workers keep theirs.
+  // Not in ingress-nginx: the routing table, which needs about half a kilobyte per host. The size must differ from the
+  // 32m of release 0.1, so that an nginx started by that release gets a new table while its old workers keep theirs.
   route_table: '40m',
 }
 
-/** For the `http` block: where Lua finds its files, the dictionaries, the start of each worker. */
+/**
+ * Renders the Lua setup for the `http` block: search paths, shared dictionaries, and the start-up code of master and
+ * workers.
+ */
 export function luaHttpDirectives(
   { luaDir, sharedDicts, maxBatchSize }: LuaOptions,
   options: ControllerOptions = defaultControllerOptions,
@@ -40,7 +44,7 @@ export function luaHttpDirectives(
   const ofWorker = [`kubewire.init_worker(${Math.trunc(maxBatchSize)})`]
   if (sendsLateGoaway(options)) ofMaster.push('require("kubewire.late_http2").leave_to_nginx()')
   if (watchesSessions(options)) {
-    // About 150,000 pairs of a client and an Ingress.
+    // Enough for about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
     ofMaster.push(loadSessionWatch)
     ofWorker.push('session_watch.start("")')
@@ -54,7 +58,10 @@ export function luaHttpDirectives(
   ]
 }
 
-/** For the `http` block of the nginx for streams, whose prefix is a directory of the run directory. */
+/**
+ * Renders the session watcher for the `http` block of the TCP/UDP nginx. Its prefix is a subdirectory of the run
+ * directory, hence `../`.
+ */
 export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
   return [
     ...luaPaths(luaDir),
@@ -68,7 +75,7 @@ const loadSessionWatch = 'session_watch = require("kubewire.session_watch")'
 function luaPaths(luaDir: string): readonly ConfigNode[] {
   return [
     directive('lua_package_path', literal(`${luaDir}/?.lua;/usr/share/lua/5.1/?.lua;;`)),
-    // Debian's multi-arch folders; what is not there is passed over.
+    // Debian's multi-arch directories. Lua skips those that do not exist.
     directive(
       'lua_package_cpath',
       literal('/usr/lib/x86_64-linux-gnu/lua/5.1/?.so;/usr/lib/aarch64-linux-gnu/lua/5.1/?.so;;'),
@@ -76,59 +83,74 @@ function luaPaths(luaDir: string): readonly ConfigNode[] {
   ]
 }
 
-/** For the upstream that all locations share, before its keepalive directives. */
+/** Renders the Lua balancer of the upstream that all locations share. It must precede the keepalive directives. */
 export function luaUpstream(): readonly ConfigNode[] {
   return [
-    // nginx wants a server line; the address is never used.
+    // nginx requires a `server` line, but the address is never used.
     directive('server', '0.0.0.1'),
     lua('balancer_by_lua_block', 'kubewire.balance()'),
   ]
 }
 
-/** For an upstream of kept connections to an authentication service, before its keepalive directives. */
+/** Renders the Lua balancer of an auth service's keepalive upstream. It must precede the keepalive directives. */
 export function luaQuestionUpstream(): readonly ConfigNode[] {
   return [directive('server', '0.0.0.1'), lua('balancer_by_lua_block', 'kubewire.balance_question()')]
 }
 
-/** For a location that asks an authentication service over kept connections. */
+/** Renders the hook that sends the auth subrequest over keepalive connections. */
 export function luaAsk(): ConfigNode {
   return lua('access_by_lua_block', 'kubewire.ask()')
 }
 
-/** For the default server of TLS listeners: the certificate by SNI, before the server of the name is known. */
+/**
+ * Renders the hook for the default server of a TLS listener. It selects the certificate by SNI, before nginx selects a
+ * server.
+ */
 export function luaClientHello(): ConfigNode {
   return lua('ssl_client_hello_by_lua_block', 'kubewire.client_hello()')
 }
 
-/** For a server with a TLS context of its own: the certificate by SNI, with an OCSP answer where `isStapled`. */
+/**
+ * Renders the hook for a server with its own TLS context. It selects the certificate by SNI, and staples an OCSP
+ * response if `isStapled`.
+ */
 export function luaCertificate(isStapled: boolean): ConfigNode {
   return lua('ssl_certificate_by_lua_block', isStapled ? 'kubewire.stapled_certificate()' : 'kubewire.certificate()')
 }
 
-/** For every location that proxies for a rule: redirect to https, 503 without endpoints, main or canary. */
+/**
+ * Renders the hook for every location that proxies for a rule. It redirects to HTTPS, returns 503 if there are no
+ * endpoints, and chooses between the main backend and the canary.
+ */
 export function luaRewrite(countsConnections = false): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.rewrite()${countsConnections ? '\nkubewire.limit_connections()' : ''}`)
 }
 
-/** The request header in which lua/kubewire/hops.lua counts. No annotation may set it. */
+/** Matches the request header in which lua/kubewire/hops.lua counts hops to detect loops. No annotation may set it. */
 export const hopsHeader: RegExp = /^x-ingress-hops$/i
 
-/** For an error page or a mirror, which would otherwise keep a loop going. */
+/**
+ * Renders the loop protection for an error page or mirror location, whose requests could otherwise keep a proxy loop
+ * going.
+ */
 export function luaEndLoop(place: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
   return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${place}()`)] : []
 }
 
-/** For the server of all hosts that are data: finds the route and enters its class. */
+/**
+ * Renders the hook for dynamic routing. It looks the request up in the routing table, and jumps to the named location
+ * that has the route's settings.
+ */
 export function luaRoute(entry: 'route' | 'route_gateway' | 'route_challenge' = 'route'): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.${entry}()`)
 }
 
-/** For the status port: lists the backends. */
+/** Renders the handler on the status port that lists the backends. */
 export function luaListBackends(): ConfigNode {
   return lua('content_by_lua_block', 'kubewire.list_backends()')
 }
 
-/** Sizes of all shared dictionaries under these settings. */
+/** Returns the sizes of all shared dictionaries: the defaults, overridden by `lua-shared-dicts`. */
 export function configuredDicts(settings: Settings): { readonly [name: string]: string } {
   return {
     ...defaultSharedDicts,
@@ -136,17 +158,19 @@ export function configuredDicts(settings: Settings): { readonly [name: string]: 
   }
 }
 
-/** For the `http` block: what is learned when a request ends (EWMA, metrics). */
+/** Renders the log hook for the `http` block, which updates EWMA statistics and metrics when a request ends. */
 export function luaLog(): ConfigNode {
   return lua('log_by_lua_block', 'kubewire.log()')
 }
 
 /**
- * The server on the control socket: pushes of backends and certificates, readiness, nginx's own counters. Every request
- * needs the token of the file `control/token` below nginx's prefix, as a bearer token.
+ * Renders the server on the control socket, through which the controller pushes backends and certificates, checks
+ * readiness and reads nginx's counters. Every request must carry the content of `control/token`, under nginx's prefix,
+ * as a bearer token.
  *
- * @param more - directives of the server
- * @param controlSocket - path; nginx makes it with mode 0666, so its folder must be closed to everybody else
+ * @param more - further directives for the server
+ * @param controlSocket - the socket's path. nginx creates it with mode 0666, so its directory must be closed to other
+ * users.
  */
 export function luaServer(controlSocket: string, more: readonly ConfigNode[] = []): ConfigNode {
   return block(
@@ -158,11 +182,12 @@ export function luaServer(controlSocket: string, more: readonly ConfigNode[] = [
       ...more,
       lua('rewrite_by_lua_block', 'kubewire.authenticate()'),
       directive('access_log', 'off'),
-      // At level debug nginx would log the header with the token.
+      // Overrides the global log level: at `debug`, nginx would log the header that contains the token.
       directive('error_log', 'stderr', 'error'),
       directive('keepalive_timeout', '0'),
       directive('client_max_body_size', 0),
-      // A push stays in memory, keys of certificates with it; nginx takes no more than it needs.
+      // Keeps pushed data, which includes private keys, out of temporary files. nginx allocates only as much as it
+      // needs.
       directive('client_body_buffer_size', '256m'),
       block('location', ['/'], [lua('content_by_lua_block', 'kubewire.control()')]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),

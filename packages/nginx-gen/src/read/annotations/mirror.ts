@@ -1,4 +1,5 @@
-// mirror-target, mirror-host, mirror-request-body: a copy of every request to somewhere else; its answer is ignored.
+// Parses and renders the annotations `mirror-target`, `mirror-host` and `mirror-request-body`. nginx sends a copy of
+// every request to the target and ignores the response. registry.ts lists this annotation family.
 // Source: ingress-nginx 1.15 annotations/mirror.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -10,7 +11,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { luaEndLoop } from './lua-directives.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** Where copies go. */
+/** The URL and Host header of mirrored requests, and whether they include the body. */
 export interface Mirror {
   readonly target: string
   readonly host: string
@@ -27,7 +28,8 @@ const mirrorTarget = defineAnnotation({
     /^https?:\/\/(?![Uu][Nn][Ii][Xx]:)[A-Za-z0-9\-._~[\]:]+(?:[/?][A-Za-z0-9\-._~/:?&=,%+${}]*|\$(?:request_)?uri[\w$?&=]*)?$/,
     'an http or https URL',
   ),
-  // The original leaves a mirror directive without location behind; better no Ingress than a broken file.
+  // With an invalid value, ingress-nginx writes a `mirror` directive without its location. Rejecting the Ingress avoids
+  // that broken configuration.
   invalid: 'refuse',
   fallback: 'no mirroring',
   summary: 'URL that every request is mirrored to, usually with $request_uri',
@@ -60,7 +62,10 @@ const mirrorRequestBody = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header; `undefined` without a target. */
+/**
+ * The annotation family for request mirroring. Its value is `undefined` if there is no target, or if the target is
+ * forbidden.
+ */
 export const mirror: BuiltInFamily<Mirror | undefined> = {
   name: 'mirror',
   annotations: [mirrorTarget, mirrorHost, mirrorRequestBody],

@@ -1,5 +1,7 @@
-// enable-modsecurity, enable-owasp-core-rules, modsecurity-transaction-id, modsecurity-snippet: the web application
-// firewall, where its module is installed. The ConfigMap switches it on for all, a location may leave it or add to it.
+// Parses and renders the annotations for the ModSecurity web application firewall: `enable-modsecurity`,
+// `enable-owasp-core-rules`, `modsecurity-transaction-id` and `modsecurity-snippet`. They need the nginx module. The
+// ConfigMap can enable it for all locations; an Ingress can then opt out or add rules. Also used by generate/ for the
+// global directives.
 // Source: ingress-nginx 1.15 annotations/modsecurity, template buildModSecurityForLocation.
 
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
@@ -21,9 +23,9 @@ import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** What a location wants of the firewall. */
+/** The ModSecurity settings of a location. */
 export interface Modsecurity {
-  /** `undefined`: as the ConfigMap says. */
+  /** `undefined` means that the ConfigMap decides. */
   readonly isOn: boolean | undefined
   readonly usesCoreRules: boolean
   readonly transactionId: string | undefined
@@ -79,7 +81,10 @@ const modsecuritySnippet = defineAnnotation({
   gatewayApi: 'no equivalent: replace it with a filter or policy',
 })
 
-/** See the file header. */
+/**
+ * The annotation family for ModSecurity. If its rules would block requests but the module or the core rules are
+ * missing, the Ingress's paths return 503.
+ */
 export const modsecurity: BuiltInFamily<Modsecurity> = {
   name: 'modsecurity',
   annotations: [enableModsecurity, enableOwaspCoreRules, transactionId, modsecuritySnippet],
@@ -145,7 +150,7 @@ function renderLocation(value: Modsecurity, settings: Settings, { modules }: Con
   ]
 }
 
-/** What holds for all locations, for `http`. */
+/** Renders the ConfigMap's ModSecurity settings for the `http` block, from which all locations inherit them. */
 export function renderModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const files = modules.modsecurity
   if (files === undefined || !settings['enable-modsecurity']) return []
@@ -157,7 +162,7 @@ export function renderModsecurity(settings: Settings, { modules }: ControllerOpt
   ]
 }
 
-/** For locations that no client asks for: what is inspected for all is not inspected again there. */
+/** Turns the globally enabled ModSecurity off in an internal location, so that a request is not inspected twice. */
 export function withoutModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   return modules.modsecurity !== undefined && settings['enable-modsecurity'] ? [modsecurityOff()] : []
 }

@@ -1,21 +1,25 @@
-// What a password hash costs. nginx checks it inside a worker, which serves nobody else meanwhile.
+// Estimates how expensive a password hash is to verify; basic-auth.ts drops entries that are too expensive. nginx
+// verifies a password inside a worker, which serves no other request in the meantime.
 // Source: crypt(5) of libxcrypt, and nginx's ngx_crypt.c.
 
-/** No bcrypt cost is higher, so this limit admits every hash. */
+/** The highest bcrypt cost. As a limit, it allows every hash. */
 const unlimited = 31
 
-/** Whether checking a hash takes longer than bcrypt at this cost. */
+/** Reports whether verifying `hash` takes longer than bcrypt with the cost `most`. */
 export function isTooCostly(hash: string, most: number): boolean {
   return most < unlimited && costOf(hash) > most
 }
 
-/** As a bcrypt cost. One round of that takes as long as about 128 of the hashes that count rounds. */
+/**
+ * Returns the equivalent bcrypt cost of a hash, or `unlimited` for an unknown scheme. One bcrypt round takes about as
+ * long as 128 rounds of the SHA-based schemes.
+ */
 function costOf(hash: string): number {
   const bcrypt = /^\$2[abxy]?\$(\d\d)\$/.exec(hash)?.[1]
   if (bcrypt !== undefined) return Number(bcrypt)
   const rounds = /^\$(?:[56]\$rounds=|sha1\$)(\d+)\$/.exec(hash)?.[1]
   if (rounds !== undefined) return Math.log2(Number(rounds) / 128)
-  // yescrypt up to its default cost, and the hashes whose work is fixed.
+  // yescrypt up to its default cost counts as 9. Schemes with a fixed amount of work, such as apr1, count as 0.
   if (/^\$g?y\$j[7-9][5T]\$/.test(hash)) return 9
   return /^(?:[^$_]|$|\$(?:apr1|1|3)\$|\$[56]\$(?!rounds=))/.test(hash) ? 0 : unlimited
 }

@@ -1,5 +1,7 @@
-// proxy-ssl-*: TLS towards the backend with a client certificate and an authority. Without proxy-ssl-secret the group
-// has no effect. Source: ingress-nginx 1.15 annotations/proxyssl.
+// Parses and renders the annotations `proxy-ssl-*`, which configure TLS to the backend: a client certificate, and a CA
+// to verify the backend with. None of them has an effect without `proxy-ssl-secret`. registry.ts lists this annotation
+// family.
+// Source: ingress-nginx 1.15 annotations/proxyssl.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { isWholeBundle, keyMatches } from '../../language/encoding/certificate.ts'
@@ -95,7 +97,7 @@ const proxySslVerifyDepth = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header; `undefined` without a Secret. */
+/** The annotation family for TLS to the backend. Its value is `undefined` without a usable `proxy-ssl-secret`. */
 export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
   name: 'proxy-tls',
   annotations: [
@@ -139,13 +141,16 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
     value === undefined ? [] : [at('pass', ...renderProxyTls(value, filePath, setHeader === 'grpc_set_header'))],
 }
 
-/** Directives of TLS towards the backends of a whole host. COMPAT: without a name nothing is said of SNI (template, SERVER). */
+/**
+ * Renders the backend TLS directives for a `server` block. COMPAT: `proxy_ssl_server_name` is omitted unless
+ * `proxy-ssl-name` is set (template, SERVER).
+ */
 export function renderServerProxyTls(value: ProxyTls, filePath: (name: string) => string): ConfigNode[] {
   const nodes = renderProxyTls(value, filePath, false)
   return value.name === undefined ? nodes.filter(({ name }) => name !== 'proxy_ssl_server_name') : nodes
 }
 
-/** Directives of TLS towards the backend of a location; gRPC has a set of its own. */
+/** Renders the backend TLS directives for a location: `grpc_ssl_*` for gRPC, otherwise `proxy_ssl_*`. */
 function renderProxyTls(value: ProxyTls, filePath: (name: string) => string, isGrpc: boolean): Directive[] {
   const prefix = isGrpc ? 'grpc_ssl' : 'proxy_ssl'
   const nodes: Directive[] = []
@@ -167,6 +172,10 @@ function renderProxyTls(value: ProxyTls, filePath: (name: string) => string, isG
   return nodes
 }
 
+/**
+ * Returns the CA bundle and the client certificate with its key from a Secret, or the reason why the Secret cannot be
+ * used.
+ */
 function readFiles(
   name: string,
   context: ResolveContext,

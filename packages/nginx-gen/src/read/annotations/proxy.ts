@@ -1,5 +1,6 @@
-// proxy-*, client-body-buffer-size: how nginx talks to the backend. The ConfigMap holds the defaults, and what equals
-// them is written once in http (generate/nginx-conf/inherit.ts).
+// Parses and renders the annotations `proxy-*` and `client-body-buffer-size`: timeouts, buffers, retries and header
+// rewriting between nginx and the backend. Their defaults come from the ConfigMap. generate/nginx-conf/inherit.ts later
+// writes the directives that equal those defaults only once, in the `http` block.
 // Source: ingress-nginx 1.15 annotations/proxy, annotations/clientbodybuffersize.
 
 import { deepEqual } from '@kubewire/kube-model'
@@ -35,7 +36,10 @@ import { mayBeData } from './as-data.ts'
 import { type Upstreaming, upstreaming } from './backend-protocol.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** Resolved values; times in seconds, sizes as nginx spells them. */
+/**
+ * The proxy settings of a location, with defaults applied. Timeouts are in seconds, and sizes in nginx syntax, such as
+ * `8k`.
+ */
 export interface Proxy {
   readonly connectTimeout: number
   readonly sendTimeout: number
@@ -61,7 +65,10 @@ export interface Proxy {
 const conditions =
   'error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off'
 
-/** `off`, or two words of these characters. One word other than `off` breaks the file and so every later change. */
+/**
+ * Returns a parser for `off`, or two arguments made of `characters`. Any other single argument would make nginx reject
+ * the whole configuration, and so block every later reload.
+ */
 function pairOf(characters: string): ValueParser<string> {
   return validatedText(new RegExp(`^(?:off|[${characters}]+ +[${characters}]+)$`), 'off, or two words', argumentPair)
 }
@@ -189,7 +196,7 @@ const redirectFrom = proxyAnnotation(
 )
 const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', 2, 'Medium')
 
-/** See the file header. */
+/** The annotation family for proxy settings. */
 export const proxy: BuiltInFamily<Proxy> = {
   name: 'proxy',
   annotations: [
@@ -257,6 +264,7 @@ export const proxy: BuiltInFamily<Proxy> = {
   },
 }
 
+/** Returns the timeouts from the ConfigMap. */
 function usualTimeouts(
   settings: RenderContext['settings'],
 ): Pick<Proxy, 'connectTimeout' | 'sendTimeout' | 'readTimeout'> {
@@ -267,7 +275,11 @@ function usualTimeouts(
   }
 }
 
-/** The balancer takes no timeout of 0, and would also apply them to FastCGI. */
+/**
+ * Returns the timeouts for the Lua balancer to apply, so that changing them needs no reload. Returns `undefined` if
+ * they equal the defaults or must stay directives: the balancer does not accept 0, and would also apply them to
+ * FastCGI.
+ */
 function timeoutsAsData(value: Proxy, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
   const isUsual = deepEqual(timeoutSeconds, Object.values(usualTimeouts(context.settings)))
@@ -276,7 +288,10 @@ function timeoutsAsData(value: Proxy, context: RenderContext): RouteData | undef
   return mayBeData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
 
-/** Sizes that contradict each other stop every later change of the configuration (ngx_http_upstream.c, merge of buffers). */
+/**
+ * Rejects an Ingress whose buffer sizes contradict each other. nginx would reject the whole configuration, which would
+ * block every later reload (ngx_http_upstream.c, merge of buffers).
+ */
 function refuseBuffers(value: Proxy, context: ResolveContext): void {
   const own = [buffersNumber, bufferSize, busyBuffersSize, maxTempFileSize].find((one) => context.has(one))
   if (own === undefined) return
@@ -284,7 +299,7 @@ function refuseBuffers(value: Proxy, context: ResolveContext): void {
   if (contradiction !== undefined) context.refuse(own, contradiction)
 }
 
-/** Which rule of nginx the sizes break. */
+/** Returns a message for the first of nginx's rules on buffer sizes that is violated, or `undefined`. */
 function contradictionOf({
   buffersNumber: number,
   bufferSize,
@@ -304,7 +319,7 @@ function contradictionOf({
     : undefined
 }
 
-/** Directives about request bodies, also used by the locations of authentication questions. */
+/** Renders the request body directives. The internal auth location uses them too. */
 export function renderBody(value: Proxy): ConfigNode[] {
   return [
     directive('client_max_body_size', literal(value.bodySize)),
@@ -329,7 +344,7 @@ function renderProxy(value: Proxy): ConfigNode[] {
   ]
 }
 
-/** Directives about answer buffers, also used by the locations of authentication questions. */
+/** Renders the response buffer directives. The internal auth location uses them too. */
 export function renderBuffers(value: Proxy): ConfigNode[] {
   return [
     directive('proxy_buffering', value.buffering),
@@ -347,13 +362,17 @@ function renderGrpcTimeouts(value: Proxy): ConfigNode[] {
   ]
 }
 
-/** nginx computes `default` from a proxy_pass before it, which must not hold variables. */
+/**
+ * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows that only if
+ * it has no variables (`isConstant`). Otherwise the equivalent is written out.
+ */
 function renderRedirect(
   { redirectFrom: from, redirectTo: to }: Proxy,
   { protocol }: Upstreaming,
   isConstant: boolean,
 ): ConfigNode[] {
-  // COMPAT: without the second part nothing is written, and nginx has its default (nginx.tmpl, ProxyRedirectTo).
+  // COMPAT: without `proxy-redirect-to`, ingress-nginx writes no directive, so nginx's default applies (nginx.tmpl,
+  // ProxyRedirectTo).
   const isDefault = from === 'default' || (from !== 'off' && to === 'off')
   if (isDefault && !isConstant) {
     return [directive('proxy_redirect', interpolated('$scheme://$proxy_upstream_name/'), '/')]

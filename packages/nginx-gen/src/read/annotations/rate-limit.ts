@@ -1,5 +1,6 @@
-// limit-*: requests, connections and bytes per client. Each Ingress has its own counters: a zone, or under dynamic routing
-// a prefix of the keys in the zone of all that have the same limits.
+// Parses and renders the annotations `limit-*`, which limit requests, connections and bandwidth per client. Each
+// Ingress has its own counters. With static routing it gets its own zone. With dynamic routing, all Ingresses with
+// equal limits share a zone, and each has its own key prefix. registry.ts lists this annotation family.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -18,7 +19,10 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isInSnippets } from './as-data.ts'
 
-/** Limits of an Ingress; 0 is no limit, rates of bytes in KiB. */
+/**
+ * The limits of an Ingress; 0 means no limit. `rate` is in KiB per second and `rateAfter` in KiB. `id` is a hash of the
+ * Ingress's name, and `unlimited` lists the exempt client ranges.
+ */
 export interface RateLimit {
   readonly id: string
   readonly connections: number
@@ -113,7 +117,7 @@ const limitRateAfter = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header. */
+/** The annotation family for rate and connection limits. */
 export const rateLimit: BuiltInFamily<RateLimit> = {
   name: 'rate-limit',
   annotations: [limitConnections, limitRps, limitRpm, limitBurstMultiplier, limitAllowlist, limitRate, limitRateAfter],
@@ -135,7 +139,8 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   render: (value, context) => {
     const { settings, hasRouteData = false } = context
     const key = settings['limit-conn-zone-variable']
-    // While a limit changes, nginx holds the old and the new settings class, so their zones need different names.
+    // The zone name depends on the limits, because nginx.conf contains both the old and the new limits while they
+    // change.
     const id = hashText(JSON.stringify([hasRouteData ? { ...value, id: '' } : value, key])).slice(0, 16)
     const isCounted = countsConnections(context)
     const placed = isCounted ? renderCount(value, id, settings) : []
@@ -148,8 +153,9 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
 }
 
 /**
- * Whether Lua counts the `limit-connections` of a location. It goes by the client's address, before nginx has worked out one that
- * needs both the PROXY protocol and a header.
+ * Reports whether Lua enforces the `limit-connections` of a location instead of nginx. Lua counts by client address, so
+ * it cannot if the key is something else, or if a snippet may interfere. Nor can it if the address comes from both the
+ * PROXY protocol and a header, because nginx determines that address after Lua has run.
  */
 export function countsConnections(context: RenderContext): boolean {
   const { location, settings, mayCountConnections = false } = context
@@ -159,7 +165,10 @@ export function countsConnections(context: RenderContext): boolean {
   return isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
 }
 
-/** What lua/kubewire/connection_limit.lua reads. It comes first, since a snippet's `break` would skip it. */
+/**
+ * Sets the variable that lua/kubewire/connection_limit.lua reads. It comes first in the location, because a `break` in
+ * a snippet would skip it.
+ */
 function renderCount(value: RateLimit, classId: string, settings: Settings): readonly Placed[] {
   const owner = perRoute('route_limit', literal(value.id))
   const text = list(
@@ -178,11 +187,11 @@ function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
   return block('geo', ['$remote_addr', `$unlimited_${id}`], [directive('default', '0'), ...entries])
 }
 
-/** The largest number that limit_conn takes. */
+/** The largest value that `limit_conn` accepts. */
 const mostConnections = 65_535
 
 function renderLimits(value: RateLimit): ConfigNode[] {
-  // nginx takes no burst of 0: without one, nothing beyond the rate passes.
+  // nginx rejects `burst=0`. Omitting the parameter has the same meaning: no request above the rate passes.
   const burst = (limit: number): string[] => {
     const size = limit * value.burstMultiplier
     return size > 0 ? [`burst=${size}`] : []
@@ -202,7 +211,7 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
   const [zoneKey, size] = isShared ? [`$owned_limit_${id}`, '20m'] : [key, '5m']
-  // nginx does not count an empty key.
+  // Exempt clients have an empty key, which nginx does not count. The Ingress's prefix is added only to other keys.
   const owned = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
     directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)

@@ -1,5 +1,6 @@
-// permanent-redirect, temporal-redirect, their codes, and relative-redirects.
-// Source: ingress-nginx 1.15 annotations/redirect. A temporal redirect beats a permanent one.
+// Parses and renders the annotations `permanent-redirect`, `temporal-redirect`, their status codes, and
+// `relative-redirects`. If both redirects are set, the temporal one wins. registry.ts lists this annotation family.
+// Source: ingress-nginx 1.15 annotations/redirect.
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
 import { argument, flag, integer, url, type ValueParser } from '../../language/values/values.ts'
@@ -7,14 +8,17 @@ import { at, defineAnnotation, perRoute } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** Where every request of a location is sent. */
+/** The redirect that a location returns for every request. `target` is `undefined` if there is none. */
 export interface Redirect {
   readonly target: string | undefined
   readonly code: number
   readonly relative: boolean
 }
 
-/** Many write `$request_uri` here, since the path of the request is not carried over; the original refuses it, too. */
+/**
+ * Parses a redirect URL. Users often write `$request_uri` here, because the redirect drops the request's path.
+ * ingress-nginx rejects variables too.
+ */
 const target: ValueParser<string> = {
   expected: 'a URL without nginx variables',
   parse: url.parse,
@@ -87,7 +91,7 @@ const relativeRedirects = defineAnnotation({
   gatewayApi: '',
 })
 
-/** See the file header. */
+/** The annotation family for redirects. */
 export const redirect: BuiltInFamily<Redirect> = {
   name: 'redirect',
   annotations: [permanentRedirect, permanentRedirectCode, temporalRedirect, temporalRedirectCode, relativeRedirects],
@@ -96,11 +100,12 @@ export const redirect: BuiltInFamily<Redirect> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings } = context
-    // COMPAT: the annotation can add to the ConfigMap and not take away (template, absolute_redirect).
+    // COMPAT: the annotation can enable relative redirects, but not override a ConfigMap that enables them (template,
+    // absolute_redirect).
     const relative = read(relativeRedirects) === true || settings['relative-redirects']
     const temporal = withKnownVariables(temporalRedirect, read(temporalRedirect), context)
     if (temporal !== undefined && !/^http[a-z0-9+.-]*:/i.test(temporal)) {
-      // COMPAT: nothing of the group holds then (redirect.go, isValidURL).
+      // COMPAT: an invalid URL disables all annotations of this family (redirect.go, isValidURL).
       context.warn(temporalRedirect, 'expected a URL that begins with http', 'requests are not redirected')
       return { target: undefined, code: 302, relative: settings['relative-redirects'] }
     }

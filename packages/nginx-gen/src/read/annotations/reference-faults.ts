@@ -1,7 +1,12 @@
-// Why the Secret or ConfigMap that an annotation names cannot be read.
+// Builds the errors that annotation families report when the Secret or ConfigMap that an annotation names cannot be
+// used.
 import type { AnnotationFault } from '../model/annotation.ts'
 
-/** @param written - the name as the annotation has it */
+/**
+ * Returns the error for an object that does not exist.
+ *
+ * @param written - the name as it is written in the annotation
+ */
 export function missingObject(
   kind: string,
   written: string,
@@ -10,7 +15,7 @@ export function missingObject(
   return { message: `${kind} ${written} does not exist`, missing: { kind, namespace, name } }
 }
 
-/** The object is in another namespace than the Ingress. */
+/** Returns the error for an object in another namespace, which the ConfigMap does not allow Ingresses to refer to. */
 export function foreignObject(kind: string, written: string): AnnotationFault {
   const needsSetting = 'allow-cross-namespace-resources'
   return { message: `${kind} ${written} is in another namespace (${needsSetting} in the ConfigMap)`, needsSetting }

@@ -1,5 +1,6 @@
-// The annotation families, one line each. Order within a slot of a location follows this list: redirects and access
-// checks come before what they guard.
+// The list of all built-in annotation families (groups of related annotations), which translation, rendering and the
+// offline tools iterate over. Within one section of a location, directives are written in the order of this list, so
+// redirects and access checks come before what they guard.
 
 import type { Annotation, Family } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -28,7 +29,7 @@ import { sslRedirect } from './ssl-redirect.ts'
 import { tracing } from './tracing.ts'
 import { wwwRedirect } from './www-redirect.ts'
 
-/** Every family, with what the pipeline and the offline tools need to know about it. */
+/** All built-in families, including the extra information that the controller and the offline tools need. */
 export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   canary,
   affinity,
@@ -57,13 +58,16 @@ export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   tracing,
 ]
 
-/** Every family. */
+/** All built-in annotation families, in the order in which their directives are rendered. */
 export const families: readonly Family<unknown>[] = [...builtInFamilies]
 
-/** Every annotation, for reference pages, linters and admission. */
+/** The definitions of all built-in annotations, for reference pages, linters and the admission webhook. */
 export const annotations: readonly Annotation<unknown>[] = families.flatMap((family) => family.annotations)
 
-/** What does the same as an annotation in Gateway API; empty if nothing does, or if the name is unknown. */
+/**
+ * Describes the Gateway API equivalent of an annotation. Returns an empty string if there is none, or if the name is
+ * unknown.
+ */
 export function gatewayEquivalentOf(name: string): string {
   for (const family of builtInFamilies) {
     const annotation = family.annotations.find(({ names }) => names.includes(name))

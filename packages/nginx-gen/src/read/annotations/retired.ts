@@ -1,6 +1,7 @@
-// Annotations of older releases that nothing reads any more; admission and translation warn about them.
+// Annotations of older ingress-nginx releases that no longer have any effect. Translation and the admission webhook
+// warn about them.
 
-/** Names without prefix. */
+/** The annotation names, without the prefix. */
 export const retiredAnnotations: readonly string[] = [
   'enable-influxdb',
   'influxdb-measurement',

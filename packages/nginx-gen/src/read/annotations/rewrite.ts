@@ -1,4 +1,5 @@
-// rewrite-target, use-regex, app-root and x-forwarded-prefix.
+// Parses and renders the annotations `rewrite-target`, `use-regex`, `app-root` and `x-forwarded-prefix`. Translation
+// also uses this file to decide whether a host's paths are regexes.
 // Source: ingress-nginx 1.15 annotations/rewrite, template buildProxyPass.
 
 import { quoteFound } from '@kubewire/kube-model'
@@ -19,7 +20,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { privatePattern } from './captures.ts'
 import { withKnownVariables } from './variables.ts'
 
-/** How a location changes the request's path. */
+/** The path rewriting of a location. */
 export interface Rewrite {
   readonly target: string | undefined
   readonly usesRegex: boolean
@@ -89,7 +90,7 @@ const forwardedPrefix = defineAnnotation({
   gatewayApi: 'HTTPRoute: RequestHeaderModifier filter, or an ExtensionRef of ingress-ts',
 })
 
-/** See the file header. */
+/** The annotation family for rewrites. It rejects an Ingress whose paths become regexes but do not compile. */
 export const rewrite: BuiltInFamily<Rewrite> = {
   name: 'rewrite',
   annotations: [rewriteTarget, useRegex, appRoot, forwardedPrefix],
@@ -129,7 +130,8 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     // COMPAT: the pattern is not anchored (template buildProxyPass).
     const pattern = `(?i)${privatePattern(path)}`
     const target = interpolated(value.target)
-    // An address makes it a redirect: nginx must see it.
+    // An absolute URL turns the rewrite into a redirect. nginx detects that when it parses the file, so the URL cannot
+    // come from the routing table.
     const isAddress = /^(?:https?:\/\/|\$scheme)/.test(value.target)
     const uri = isAddress ? target : perRoute('route_uri', target, pattern)
     const matched = isAddress ? regex(pattern) : matchedPerRoute(regex(pattern))
@@ -142,7 +144,10 @@ export const rewrite: BuiltInFamily<Rewrite> = {
   },
 }
 
-/** Whether this location makes its whole host match by expressions (reference: regex enforcement). */
+/**
+ * Reports whether this location makes all paths of its host regexes. As in ingress-nginx, `use-regex` does, and so does
+ * a `rewrite-target` that differs from the path.
+ */
 export function forcesRegex(value: Rewrite, path: string): boolean {
   return value.usesRegex || (value.target !== undefined && value.target !== path)
 }
@@ -151,7 +156,7 @@ function rulePaths({ ingress }: ResolveContext): readonly string[] {
   return (ingress?.spec?.rules ?? []).flatMap((rule) => (rule.http?.paths ?? []).map(({ path }) => path || '/'))
 }
 
-/** Whether a rule path can stand in a location of a host that matches by expressions. */
+/** Reports whether a rule's path compiles as a regex, which it must on a host whose paths are regexes. */
 export function isUsablePattern(path: string): boolean {
   return compiles(`^${path}`)
 }

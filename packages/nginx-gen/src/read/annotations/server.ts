@@ -1,5 +1,6 @@
-// Annotations of whole hosts: server-alias, ssl-ciphers, ssl-prefer-server-ciphers, ssl-passthrough, http2-push-preload.
-// The first Ingress of a host that sets one wins (read/translate/servers.ts).
+// Parses the annotations that apply to a whole host: `server-alias`, `ssl-ciphers`, `ssl-prefer-server-ciphers` and
+// `ssl-passthrough`. If several Ingresses of a host set one, the first wins (read/translate/servers.ts). Also defines
+// `http2-push-preload`, which applies to a location.
 
 import { quoteFound } from '@kubewire/kube-model'
 import { directive } from '../../language/syntax/node.ts'
@@ -11,7 +12,7 @@ import { hasHttp2Directive } from '../flags/nginx-version.ts'
 import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-/** What an Ingress wants of its hosts. */
+/** The settings that one Ingress requests for its hosts. */
 export interface ServerWishes {
   readonly aliases: readonly string[]
   readonly ciphers: string | undefined
@@ -74,7 +75,7 @@ const sslPassthrough = defineAnnotation({
   gatewayApi: 'TLSRoute on a listener with mode Passthrough, which may share its port with HTTPS',
 })
 
-/** See the file header. */
+/** The annotation family for host-wide settings. It renders nothing in a location. */
 export const serverWishes: BuiltInFamily<ServerWishes> = {
   name: 'server',
   annotations: [serverAlias, sslCiphers, sslPreferServerCiphers, sslPassthrough],
@@ -89,7 +90,10 @@ export const serverWishes: BuiltInFamily<ServerWishes> = {
   }),
 }
 
-/** nginx tries a regex alias on the requests of every host without an exact server name, also those of other namespaces. */
+/**
+ * Rejects an Ingress that has too many regex aliases, or a slow one. nginx runs regex aliases for every host without an
+ * exact server name, including those of other namespaces.
+ */
 function affordableAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
   const regexes = aliases.filter((alias) => alias.startsWith('~'))
   if (regexes.length > budgets.regexAliases) {
@@ -118,7 +122,10 @@ const http2PushPreload = defineAnnotation({
   tier: 3,
 })
 
-/** `http2_push_preload`. */
+/**
+ * The annotation family for `http2-push-preload`. It renders nothing for nginx 1.25.1 or later, which has no server
+ * push.
+ */
 export const http2Push: BuiltInFamily<boolean> = {
   name: 'http2-push',
   annotations: [http2PushPreload],

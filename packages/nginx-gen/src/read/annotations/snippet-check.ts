@@ -1,5 +1,5 @@
-// Whether a tenant's snippet stays in its block and away from directives that reach the whole process or its files.
-// Source: reference, design rules: snippets.
+// Checks the text of a snippet annotation for snippets.ts. A snippet must parse on its own, so that it cannot close the
+// enclosing block, and must not use directives that run code, read files or affect the whole nginx process.
 
 import { hasKeys } from '../../language/syntax/directives.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
@@ -8,7 +8,10 @@ import { parseConfig } from '../../language/syntax/parse.ts'
 const forbidden =
   /^(?:load_module|include|alias|root|ssl_engine|env|user|js_.*|perl.*|.*_by_lua.*|lua_.*|proxy_pass_unix|working_directory|daemon|master_process|pid|error_log)$/
 
-/** Why the snippet is refused; `undefined` when it may stand. */
+/**
+ * Returns why a snippet is rejected, or `undefined` if it is acceptable. With `allowsUnsafe`, only its syntax is
+ * checked.
+ */
 export function checkSnippet(text: string, allowsUnsafe: boolean): string | undefined {
   const parsed = parseConfig(text)
   const [problem] = parsed.problems
@@ -35,6 +38,6 @@ function forbiddenName(tree: ConfigTree): string | undefined {
   return undefined
 }
 
-/** How every snippet annotation differs from ingress-nginx's. */
+/** Describes, for the reference, how every snippet annotation differs from that of ingress-nginx. */
 export const snippetDifference =
   'Lua, include, root and alias need --allow-unsafe-snippet-directives; argument values are only checked when nginx loads the snippet'

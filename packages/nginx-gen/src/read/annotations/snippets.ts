@@ -1,6 +1,6 @@
-// configuration-snippet, server-snippet, stream-snippet: raw nginx configuration of tenants. Off by default; read only
-// where the administrator allows them and accepts the critical risk. They are parsed before they are written: what is
-// not balanced, or names a directive that reaches beyond its place, refuses the Ingress.
+// Parses and renders the annotations `configuration-snippet`, `server-snippet` and `stream-snippet`, which contain raw
+// nginx configuration. They are off by default: the ConfigMap must allow snippets and the risk level `Critical`. An
+// Ingress is rejected if a snippet does not parse or has a forbidden directive (see snippet-check.ts).
 
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { snippet } from '../../language/values/values.ts'
@@ -8,7 +8,7 @@ import { at, defineAnnotation, type ResolveContext } from '../model/annotation.t
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { checkSnippet, snippetDifference } from './snippet-check.ts'
 
-/** Raw texts of an Ingress that are in force. */
+/** The accepted snippets of an Ingress, by nginx context. */
 export interface Snippets {
   readonly location: string | undefined
   readonly server: string | undefined
@@ -49,7 +49,7 @@ const streamSnippet = defineAnnotation({
   difference: snippetDifference,
 })
 
-/** See the file header. */
+/** The annotation family for snippets. It renders only the location snippet; generate/ writes the other two. */
 export const snippets: BuiltInFamily<Snippets> = {
   name: 'snippets',
   annotations: [configurationSnippet, serverSnippet, streamSnippet],
@@ -64,7 +64,10 @@ export const snippets: BuiltInFamily<Snippets> = {
   render: ({ location }) => (location === undefined ? [] : [at('snippet', snippetNode(location))]),
 }
 
-/** The text if snippets are allowed and it is harmless beyond its own block. */
+/**
+ * Returns a snippet's text if it may be used. Otherwise returns `undefined`, after warning that snippets are disabled
+ * or rejecting the Ingress for an unsafe snippet.
+ */
 export function allowed(
   annotation: Parameters<ResolveContext['warn']>[0],
   text: string | undefined,

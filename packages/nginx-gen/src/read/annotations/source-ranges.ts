@@ -1,4 +1,6 @@
-// allowlist-source-range, denylist-source-range and satisfy: which clients may pass, and whether one check suffices.
+// Parses and renders the annotations `allowlist-source-range` and `denylist-source-range`, which restrict client
+// addresses, and `satisfy`, which says whether passing one access check is enough. registry.ts lists this annotation
+// family.
 // Source: ingress-nginx 1.15 annotations/{ipallowlist,ipdenylist,satisfy}.
 
 import { directive, literal } from '../../language/syntax/node.ts'
@@ -8,7 +10,7 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { mayBeData } from './as-data.ts'
 
-/** Client addresses; empty lists bar nobody. */
+/** The allowed and denied client ranges of a location. An empty list imposes no restriction. */
 export interface SourceRanges {
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
@@ -57,7 +59,7 @@ const satisfyAnnotation = defineAnnotation({
   tier: 2,
 })
 
-/** See the file header. */
+/** The annotation family for client address restrictions. The ConfigMap supplies the default lists. */
 export const sourceRanges: BuiltInFamily<SourceRanges> = {
   name: 'source-ranges',
   annotations: [allowlistSourceRange, denylistSourceRange, satisfyAnnotation],
@@ -70,7 +72,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
   }),
   resolve: (read, context) => {
     const { settings, isBuiltIn } = context
-    // COMPAT: a list that is there and empty denies, an absent one does not (ipallowlist, ipdenylist: Parse).
+    // COMPAT: an annotation that is present but empty denies access; an absent one does not (ipallowlist, ipdenylist:
+    // Parse).
     for (const one of [allowlistSourceRange, denylistSourceRange]) {
       if (context.isBlank(one) || read(one)?.length === 0) context.deny(one, 'expected addresses, got an empty list')
     }
@@ -87,7 +90,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
     if (value.allowed.length === 0 && value.denied.length === 0) return placed
     if (rangesAsData(value, context) !== undefined) return placed
-    // Access rules are not merged with those of http, so its own are repeated (the original forgets them).
+    // A location with its own access rules inherits none from `http`, so `block-cidrs` is repeated. ingress-nginx omits
+    // it here.
     const barred = [...settings['block-cidrs'], ...value.denied]
     placed.push(
       at(
@@ -101,12 +105,16 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
   },
 }
 
-/** Lua can only deny, and runs before nginx has worked out an address that needs both the PROXY protocol and a header. */
+/**
+ * Returns the ranges for Lua to enforce, so that changing them needs no reload, or `undefined` if they must be
+ * directives. Lua can only deny, so it cannot implement `satisfy any`. It also runs before nginx has determined a
+ * client address that comes from both the PROXY protocol and a header.
+ */
 function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
   const { settings } = context
   const isAddressLate = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
   if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressLate) return undefined
-  // The class inherits `block-cidrs`.
+  // `block-cidrs` is not included: the location has no access rules of its own, so it inherits those of `http`.
   return mayBeData(context, /^(?:allow|deny|satisfy)$|real_ip|input_headers|_by_lua/)
     ? { ranges: { denied, allowed } }
     : undefined

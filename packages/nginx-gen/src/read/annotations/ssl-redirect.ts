@@ -1,5 +1,6 @@
-// ssl-redirect, force-ssl-redirect, preserve-trailing-slash and use-port-in-redirects. Whether a host has a
-// certificate can change without a reload, so the data plane decides at each request; the location says what is wanted.
+// Parses and renders the annotations `ssl-redirect`, `force-ssl-redirect`, `preserve-trailing-slash` and
+// `use-port-in-redirects`. A host can gain or lose its certificate without a reload, so the location only sets
+// variables, and Lua decides for each request whether to redirect. registry.ts lists this annotation family.
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
@@ -8,7 +9,9 @@ import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-/** When and how a location redirects to https. */
+/**
+ * When and how a location redirects to HTTPS. `ifCertificate` is `ssl-redirect`, and `always` is `force-ssl-redirect`.
+ */
 export interface SslRedirect {
   readonly ifCertificate: boolean
   readonly always: boolean
@@ -70,7 +73,7 @@ const usePortInRedirects = defineAnnotation({
   tier: 3,
 })
 
-/** See the file header. */
+/** The annotation family for redirects to HTTPS. */
 export const sslRedirect: BuiltInFamily<SslRedirect> = {
   name: 'ssl-redirect',
   annotations: [sslRedirectAnnotation, forceSslRedirect, preserveTrailingSlash, usePortInRedirects],
@@ -86,7 +89,7 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
   render: (value, { location, settings, options }) => {
     const mode = redirectMode(value, location.route.path, settings)
     const port = at('response', directive('port_in_redirect', value.writesPort ? 'on' : 'off'))
-    // Without Lua the redirect is an `if` of the location (generate/nginx-conf/static-balancing.ts).
+    // Without Lua, generate/nginx-conf/static-balancing.ts renders the redirect as an `if` block.
     if (!hasLua(options)) return [port]
     return [
       at(
@@ -100,14 +103,14 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
   },
 }
 
-/** The same for a location that stays on http, whatever the Ingress says. */
+/** Returns the settings with the redirect turned off, for a location that must stay reachable over HTTP. */
 export function withoutSslRedirect(value: SslRedirect): SslRedirect {
   return { ...value, ifCertificate: false, always: false, keepsSlash: false }
 }
 
-/** Whether a location redirects always, only where its host has a certificate, or never. */
+/** Returns whether a location redirects `always`, only if its host has a certificate (`tls`), or never (`off`). */
 export function redirectMode(value: SslRedirect, path: string, settings: Settings): 'always' | 'tls' | 'off' {
-  // COMPAT: the path of the location is compared, not that of the request (template isLocationInLocationList).
+  // COMPAT: the prefixes are compared with the location's path, not the request's (template isLocationInLocationList).
   if (settings['no-tls-redirect-locations'].some((prefix) => path.startsWith(prefix))) return 'off'
   if (value.always) return 'always'
   return value.ifCertificate ? 'tls' : 'off'

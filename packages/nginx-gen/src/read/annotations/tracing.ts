@@ -1,4 +1,5 @@
-// OpenTelemetry: which locations get a span, and how it is sampled. lua/kubewire/tracing.lua creates the spans.
+// Parses and renders the OpenTelemetry annotations, which decide which locations create a span, and passes on the
+// ConfigMap's sampling settings. lua/kubewire/tracing.lua creates the spans.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import { flag, textOf } from '../../language/values/values.ts'
@@ -42,7 +43,10 @@ const operationName = defineAnnotation({
   tier: 3,
 })
 
-/** The variables of a span, for log formats and headers. They are empty in a request without one. */
+/**
+ * The nginx variables that describe a span, for use in log formats and headers. They are empty if the request is not
+ * traced.
+ */
 export const traceVariables: readonly string[] = [
   'trace_id',
   'span_id',
@@ -53,7 +57,9 @@ export const traceVariables: readonly string[] = [
   'context_b3',
 ].map((name) => `opentelemetry_${name}`)
 
-/** A location that no request enters; it makes nginx know the variables. */
+/**
+ * Renders a location that no request reaches. It only declares the trace variables, because nginx rejects unknown ones.
+ */
 export function declareTraceVariables(): ConfigNode {
   return block(
     'location',
@@ -62,7 +68,7 @@ export function declareTraceVariables(): ConfigNode {
   )
 }
 
-/** Absent where requests are not traced. */
+/** The annotation family for tracing. Its value is `undefined` if requests are not traced. */
 export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsParent: boolean } | undefined> = {
   name: 'tracing',
   annotations: [enable, trustIncomingSpan, operationName],
@@ -74,10 +80,11 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
     const [isEnabled, trusts, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
     if (isEnabled && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
     if (!hasLua(options) || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
-    // COMPAT: the other two annotations apply only beside enable-opentelemetry (ingress-nginx 1.15 annotations/opentelemetry).
+    // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
+    // annotations/opentelemetry).
     return {
       name: (isEnabled && name) || settings['opentelemetry-operation-name'] || '$location_path',
-      // An Ingress that distrusts its clients is obeyed in any case.
+      // As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
       trustsParent: trusts === false ? false : (isEnabled && trusts) || settings['opentelemetry-trust-incoming-span'],
     }
   },

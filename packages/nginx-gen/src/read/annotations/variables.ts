@@ -1,5 +1,5 @@
-// Which nginx variables a user's text may use. One that nginx does not know stops every later change of the
-// configuration, so it refuses the Ingress instead.
+// Checks the nginx variables in annotation values, for the annotation families. An unknown variable would make nginx
+// reject the whole configuration and block every later reload, so the Ingress that uses it is rejected instead.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { definedVariables } from '../../language/syntax/snippet.ts'
@@ -10,6 +10,7 @@ import { oncePerObject } from '../model/once-per-object.ts'
 import { captureNames, captureVariable } from './captures.ts'
 import { traceVariables } from './tracing.ts'
 
+/** The variables that nginx, its modules or the generated configuration define. */
 const exact: ReadonlySet<string> = new Set([
   ...['args', 'query_string', 'uri', 'document_uri', 'request_uri', 'request', 'request_method', 'request_id'],
   ...['request_length', 'request_time', 'host', 'hostname', 'http_host', 'scheme', 'https', 'is_args', 'server_name'],
@@ -74,11 +75,15 @@ const exact: ReadonlySet<string> = new Set([
   ],
 ])
 
-// Their letters may be of either case: nginx compares cookies and arguments without it.
+// Variables whose suffix names a header, cookie or argument. The suffix may have either case, since nginx ignores case
+// here.
 const families =
   /^(?:arg|http|cookie|upstream_http|upstream_trailer|upstream_cookie|sent_http|sent_trailer|proxy_protocol_tlv)_[A-Za-z0-9_]+$/
 
-/** The first `$…` in `text` that is neither a capture group, nor built in, nor defined; `undefined` when there is none. */
+/**
+ * Returns the first variable in `text` that is not a numbered capture, not built in, and not accepted by `isDefined`.
+ * Returns `undefined` if there is none.
+ */
 export function unknownVariable(text: string, isDefined: (name: string) => boolean = () => false): string | undefined {
   for (const [found, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
     const name = (braced ?? plain ?? '').toLowerCase()
@@ -88,7 +93,7 @@ export function unknownVariable(text: string, isDefined: (name: string) => boole
   return undefined
 }
 
-/** The text, or `undefined` after refusing the Ingress because of a variable in it. */
+/** Returns `text` if all its variables are known. Otherwise rejects the Ingress and returns `undefined`. */
 export function withKnownVariables(
   annotation: Annotation<string>,
   text: string | undefined,
@@ -104,7 +109,7 @@ export function withKnownVariables(
   return undefined
 }
 
-/** Whether the ConfigMap or one of these Ingresses defines a variable. */
+/** Reports whether the ConfigMap or one of `ingresses` defines a variable. */
 export function isDefinedVariable(
   name: string,
   { settings, options }: Pick<ResolveContext, 'settings' | 'options'>,
@@ -120,8 +125,9 @@ export function isDefinedVariable(
 }
 
 /**
- * Whether an annotation may read a variable. With snippets any Ingress may define it, and `nginx -t` decides: the answer
- * must not depend on other Ingresses, or the search for an invalid one could not test it alone.
+ * Reports whether an annotation may use a variable that is not built in. If snippets are allowed, any Ingress could
+ * define it, so every valid name is accepted and `nginx -t` decides. The result must not depend on other Ingresses,
+ * because the controller tests Ingresses on their own to find an invalid one.
  */
 export function isUserVariable(name: string, context: ResolveContext): boolean {
   const { settings } = context
@@ -143,12 +149,13 @@ const globalVariables = oncePerObject(
     ]),
 )
 
+/** Reports whether the Ingress defines a variable through a wildcard host (`$subdomain`) or a named capture group. */
 function isRuleVariable(name: string, ingress: Ingress, prefix: string): boolean {
   if (name === 'subdomain') return ingress.spec?.rules?.some(({ host }) => host?.startsWith('*')) ?? false
   return name.startsWith('capture_') && Array.from(captureNames(ingress, prefix), captureVariable).includes(name)
 }
 
-/** The variables that the snippets of an Ingress define. */
+/** Returns the names of the variables that the snippets of an Ingress define. */
 export const snippetVariables: (ingress: Ingress) => ReadonlySet<string> = oncePerObject(
   ({ metadata }: Ingress) =>
     new Set(

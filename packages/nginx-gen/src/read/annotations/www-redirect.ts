@@ -1,4 +1,5 @@
-// from-to-www-redirect: a server for the other of `host` and `www.host` that only redirects.
+// Parses the annotation `from-to-www-redirect`, which redirects `www.example.org` to the host `example.org`, or the
+// reverse. read/translate/servers.ts adds the redirecting server.
 
 import { flag } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
@@ -17,7 +18,7 @@ const fromToWwwRedirect = defineAnnotation({
   tier: 1,
 })
 
-/** Whether the host wants it. */
+/** The annotation family for `from-to-www-redirect`. Its value says whether the redirect is enabled. */
 export const wwwRedirect: BuiltInFamily<boolean> = {
   name: 'www-redirect',
   annotations: [fromToWwwRedirect],

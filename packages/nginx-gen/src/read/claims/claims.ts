@@ -1,39 +1,41 @@
-// Which host names an object claims. It reads the object as written, so an invalid object has claims too.
+// Lists the host names that an Ingress claims, that is, wants to use: in rules, aliases, redirects and `spec.tls`.
+// ownership.ts decides between claims of different namespaces. The controller, the webhook and the offline tools all
+// use this file. It reads the object without validating it, so an invalid Ingress has claims too.
 
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { flag, splitList } from '../../language/values/values.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
 import { aliasPatterns, hostPattern, type NamePattern } from './name-pattern.ts'
 
-/** A name, and how an object claims it. */
+/** A host name or pattern that an object claims. `source` says what the object uses it for. */
 export interface NameClaim extends NamePattern {
   readonly source: 'rule' | 'canary' | 'alias' | 'redirect' | 'tls' | 'route' | 'listener'
-  /** The field that has the name. */
+  /** The path of the field that contains the name, such as `spec.rules[0].host`. */
   readonly path: string
-  /** Its object answers only ACME challenges. */
+  /** Whether the claiming object serves only ACME HTTP-01 challenges. */
   readonly isChallenge?: boolean
-  /** For a listener: its `listenerId`. */
+  /** For the claim of a Gateway listener, its `listenerId`. */
   readonly listener?: string
 }
 
-/** An object with its claims. */
+/** An object that claims host names: an Ingress, route, Gateway or ListenerSet. */
 export interface Claimant {
   readonly ref: ObjectRef
   readonly createdMs: number
   readonly claims: readonly NameClaim[]
-  /** The namespaces that may also use the names that it owns, or `*`. */
+  /** The other namespaces that may use the names that this object owns. `*` means all namespaces. */
   readonly sharesWith: readonly string[]
-  /** For a route: the namespaces of its Gateways and ListenerSets, which have its traffic anyway. */
+  /** For a route, the namespaces of its parent Gateways and ListenerSets, which already receive its traffic. */
   readonly parents?: readonly string[]
 }
 
-/** The path of one HTTP-01 token (RFC 8555, section 8.3). */
+/** Matches the path of an ACME HTTP-01 challenge (RFC 8555, section 8.3). */
 export const challengePath: RegExp = /^\/\.well-known\/acme-challenge\/[\w-]+$/
 
-/** The annotation with which an owner shares its hosts. */
+/** The annotation with which the owner of a host lets other namespaces use it. */
 export const shareAnnotation = 'kubewire/share-hosts-with'
 
-/** The names that an Ingress serves, redirects from, attaches a canary to or has a certificate for. */
+/** Returns the names that an Ingress serves, redirects from, attaches a canary to, or lists in `spec.tls`. */
 export function claimsOf(
   { metadata, spec }: Ingress,
   prefix: string = defaultControllerOptions.annotationsPrefix,
@@ -58,23 +60,29 @@ export function claimsOf(
   return claims
 }
 
-/** The name that `from-to-www-redirect` redirects to this host. */
+/** Returns the name that `from-to-www-redirect` redirects to `host`: it adds or removes the prefix `www.`. */
 export function otherWwwForm(host: string): string {
   return host.startsWith('www.') ? host.slice(4) : `www.${host}`
 }
 
-/** An Ingress as a claimant. While an earlier version is served, it keeps the names of that version too. */
+/**
+ * Returns an Ingress with its claims. `served` is the version that nginx still serves, if that is an earlier one; its
+ * names stay claimed too.
+ */
 export function ingressClaimant(wanted: Ingress, prefix: string, served: Ingress = wanted): Claimant {
   const claims = [...new Set([wanted, served])].flatMap((version) => {
     const all = claimsOf(version, prefix)
     if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
-    // A wildcard in `spec.tls` only chooses the certificate for the hosts of the Ingress itself.
+    // A wildcard in `spec.tls` claims nothing: it only selects the certificate for the Ingress's own hosts.
     return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
   })
   return claimantOf(refOf(wanted, 'Ingress'), wanted, claims)
 }
 
-/** As cert-manager creates it. Other annotations could change the whole host. */
+/**
+ * Reports whether an Ingress is an ACME solver like those of cert-manager: only challenge paths, and no annotations
+ * except source ranges. Other annotations could affect the whole host.
+ */
 function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
   const paths = (spec?.rules ?? []).flatMap(({ http }) =>
     http?.paths?.length ? http.paths.map(({ path = '' }) => path) : '',
@@ -85,7 +93,7 @@ function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
   return isPlain && spec?.defaultBackend === undefined && paths.every((path) => challengePath.test(path))
 }
 
-/** An object with these claims. */
+/** Builds a `Claimant` from an object's metadata. An object without a creation time counts as the newest. */
 export function claimantOf(ref: ObjectRef, object: KubeObject, claims: readonly NameClaim[]): Claimant {
   const sharesWith = splitList(object.metadata?.annotations?.[shareAnnotation] ?? '')
   return { ref, claims, sharesWith, createdMs: creationTimeMs(object) ?? Number.MAX_VALUE }

@@ -1,4 +1,6 @@
-// Which host names routes and listeners claim on the address of the Ingresses.
+// Lists the host names that Gateway API routes and listeners claim (want to use) when they share an address with
+// Ingresses. It is the counterpart of claims.ts, and is used when Gateways are translated. ownership.ts decides between
+// the claims.
 
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -15,24 +17,30 @@ import { hostnamePattern } from './name-pattern.ts'
 
 /** A listener that a route is attached to. */
 export interface ClaimedListener extends Pick<ParentListener, 'ref' | 'gateway' | 'hostname'> {
-  /** What `servesOthers` says of its Gateway. */
+  /** Whether the listener's Gateway accepts routes from other namespaces; see `servesOthers`. */
   readonly servesOthers: boolean
 }
 
-/** Whether a Gateway admits routes or ListenerSets of other namespaces, as that of a platform team does. */
+/**
+ * Reports whether a Gateway accepts routes or ListenerSets from other namespaces, as a platform team's shared Gateway
+ * does.
+ */
 export function servesOthers({ spec }: Gateway): boolean {
   const rules = [spec?.allowedListeners, ...(spec?.listeners ?? []).map(({ allowedRoutes }) => allowedRoutes)]
   return rules.some((rule) => ['All', 'Selector'].includes(rule?.namespaces?.from ?? ''))
 }
 
-/** Whether a route matches only ACME challenges, as those of cert-manager do. */
+/** Reports whether a route matches only ACME challenge paths, as the solver routes of cert-manager do. */
 export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean {
   const isSolver = ({ matches }: ResolvedRule): boolean =>
     matches.length > 0 && matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
   return rules.length > 0 && rules.every(isSolver)
 }
 
-/** A route as a claimant. A platform's redirect to HTTPS on its own Gateway claims nothing. */
+/**
+ * Returns a route with its claims. A route that only redirects to HTTPS claims nothing on a shared Gateway in its own
+ * namespace, so that the platform team's redirect does not take the tenants' hosts.
+ */
 export function routeClaimant(
   { ref, object, hostnames, rules }: ResolvedRoute,
   listeners: readonly ClaimedListener[],
@@ -56,7 +64,10 @@ export function routeClaimant(
   return { ...claimantOf(ref, object, claims), parents: [...parents] }
 }
 
-/** A Gateway and its ListenerSets as claimants. The listeners that a platform provides for others claim nothing. */
+/**
+ * Returns a Gateway and its ListenerSets with the hostnames of their listeners as claims. On a shared Gateway,
+ * listeners from the Gateway's own namespace claim nothing, because they are provided for other namespaces.
+ */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
   const named = groupBy(
     withWaitingListeners(gateway).filter(({ hostname }) => hostname !== anyHostname),

@@ -1,12 +1,16 @@
-// Finds the names that overlap another without comparing all of them.
+// An index of host name patterns. ownership.ts uses it to find those that overlap a given pattern without comparing all
+// pairs.
 
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { mayOverlap, type NamePattern } from './name-pattern.ts'
 
-/** A regex or prefix alias only gets unclaimed hosts, so it meets only its own text. */
+/**
+ * Finds the entries whose pattern can match the same host as a given pattern. A regex or prefix alias (`www.*`) only
+ * receives hosts that nothing else matches, so it overlaps only an identical alias.
+ */
 export class NameIndex<T extends { readonly claim: NamePattern }> {
   readonly #byName = new Map<string, T[]>()
-  /** Wildcard → the entries of names below it. */
+  /** For each wildcard, the entries whose names it covers. */
   readonly #below = new Map<string, T[]>()
 
   add(entry: T): void {
@@ -20,11 +24,12 @@ export class NameIndex<T extends { readonly claim: NamePattern }> {
   }
 }
 
+/** Returns the wildcards that cover a name: `*.b.org` and `*.org` for `a.b.org`. */
 function wildcardsAbove({ name, match }: NamePattern): readonly string[] {
   return match === 'regex' || match === 'prefix' ? [] : coveringHostnames(name).slice(1, -1)
 }
 
-/** Adds an item to the list of a key. */
+/** Appends `item` to the list under `key`, creating the list if necessary. */
 export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
   const list = lists.get(key)
   if (list === undefined) lists.set(key, [item])

@@ -1,4 +1,5 @@
-// Host names and the patterns that stand for several, and which requests two of them have in common.
+// Represents the hosts of Ingress rules, aliases and Gateway API hostnames as one type, `NamePattern`, and tests
+// whether two patterns can match the same request. Used for host ownership and for ordering server blocks.
 // Source: nginx server_name; the Ingress and Gateway API rules for wildcards.
 
 import { groupBy } from '@kubewire/kube-model'
@@ -10,18 +11,21 @@ import { catchAllHost, type NamePattern } from '../model/server.ts'
 
 export type { NamePattern }
 
-/** The pattern of a rule's host. */
+/**
+ * Returns the pattern for the host of an Ingress rule, where `*.` matches exactly one label. No host gives the
+ * catch-all pattern, `unclaimed`.
+ */
 export function hostPattern(host: string | undefined): NamePattern {
   const name = host ? host.toLowerCase() : catchAllHost
   return { name, match: name === catchAllHost ? 'unclaimed' : name.startsWith('*.') ? 'one-label' : 'exact' }
 }
 
-/** The pattern of a Gateway API hostname. */
+/** Returns the pattern for a Gateway API hostname, where `*.` matches one or more labels. */
 export function hostnamePattern(name: string): NamePattern {
   return name === '*' ? hostPattern(undefined) : { name, match: name.startsWith('*.') ? 'subdomains' : 'exact' }
 }
 
-/** The patterns of an alias. `.shop.example` is both that name and its subdomains. */
+/** Returns the patterns for a `server-alias` entry. `.shop.example` gives two: that name, and its subdomains. */
 export function aliasPatterns(alias: string): readonly NamePattern[] {
   if (alias.startsWith('~')) return [{ name: alias, match: 'regex' }]
   const name = alias.toLowerCase()
@@ -30,13 +34,16 @@ export function aliasPatterns(alias: string): readonly NamePattern[] {
   return [name.endsWith('.*') ? { name, match: 'prefix' } : hostPattern(name)]
 }
 
-/** Whether a pattern matches a lower-case host. `unclaimed` matches every host. */
+/** Reports whether a pattern matches a lower-case host. The catch-all pattern matches every host. */
 export function matchesHost(pattern: NamePattern, host: string): boolean {
   if (pattern.match === 'regex') return compilePattern(pattern.name.slice(1), true)?.test(host) ?? false
   return pattern.match === 'unclaimed' || mayOverlap(pattern, { name: host, match: 'exact' })
 }
 
-/** Whether some host may match both. A tenant's regex is not run: only the text that it ends with counts. */
+/**
+ * Reports whether some host could match both patterns. A tenant's regex is never executed; only its literal suffix is
+ * compared. The catch-all pattern overlaps only itself.
+ */
 export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
   if (a.match === 'unclaimed' || b.match === 'unclaimed') return a.match === b.match
   if (b.match === 'exact') return mayMatch(a, b.name)
@@ -44,7 +51,10 @@ export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
   return mayContain(a, b) || mayContain(b, a)
 }
 
-/** Creates a test of whether a name overlaps one of many patterns. An exact name costs only a few lookups. */
+/**
+ * Returns a function that reports whether a pattern overlaps any of `patterns`. For an exact name it needs only a few
+ * lookups.
+ */
 export function createOverlapTest(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
   const isIndexed = ({ match }: NamePattern): boolean => match !== 'regex' && match !== 'prefix'
   const byName = groupBy(patterns.filter(isIndexed), ({ name }) => name)
@@ -56,7 +66,9 @@ export function createOverlapTest(patterns: readonly NamePattern[]): (name: Name
   }
 }
 
-/** A wildcard or regex as a regex of `server_name`. That of an Ingress rule captures its label. */
+/**
+ * Converts a pattern to a regex for `server_name`. The wildcard of an Ingress rule captures its label as `$subdomain`.
+ */
 export function patternRegex({ match, name }: NamePattern): string {
   if (match === 'regex') return name
   const any = match === 'one-label' ? '(?<subdomain>[\\w-]+)' : '.+'
@@ -75,7 +87,7 @@ function mayContain(outer: NamePattern, inner: NamePattern): boolean {
   return longer.endsWith(end) && !(outer.match === 'one-label' && longer.slice(0, -end.length).includes('.'))
 }
 
-/** The text that every host of a wildcard or regex ends with. */
+/** Returns the suffix that all hosts matching a wildcard or regex have in common. */
 const endOf = oncePerObject(({ match, name }: NamePattern): string => {
   if (match === 'regex') return literalEnd(name.slice(1))
   return match === 'prefix' ? '' : name.slice(1)

@@ -1,11 +1,16 @@
-// The ConfigMap that says who claimed a name first. Objects do not tell: an old one may have got its host by an edit.
+// Reads and writes the ConfigMap that records which namespace claimed each host name first, for `--host-ownership`.
+// Creation times are not enough, because an old object may have been edited to add the host. ownership.ts takes the
+// record as input, and the controller writes it back.
 
 import { type ClusterSnapshot, type ConfigMap, groupBy } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { NamePattern } from './name-pattern.ts'
 
-/** One line: `NAME KIND NAMESPACE [GUEST,…]`. Earlier lines win. */
+/**
+ * One line of the record: `NAME KIND NAMESPACE [GUEST,…]`. Guests are the namespaces with which the owner shares the
+ * name. Earlier lines take precedence.
+ */
 export interface RecordedOwner {
   readonly name: string
   readonly kind: NamePattern['match'] | 'listener'
@@ -17,10 +22,10 @@ type RecordOptions = Pick<Partial<ControllerOptions>, 'configMap' | 'hostOwnersC
 
 const kinds = ['exact', 'one-label', 'subdomains', 'prefix', 'regex', 'unclaimed', 'listener'] as const
 
-/** A ConfigMap holds 1 MiB. */
+/** The maximum size of the record, just under the 1 MiB limit of a ConfigMap. */
 const mostBytes = 1_000_000
 
-/** The recorded owners. A line that cannot be read is skipped. */
+/** Parses the record in the cluster, skipping malformed lines. Returns an empty list if there is no record. */
 export function recordedOwners(snapshot: ClusterSnapshot, options: RecordOptions): readonly RecordedOwner[] {
   return (recordOf(snapshot, options)?.data?.['owners'] ?? '').split('\n').flatMap((line) => {
     const [name = '', written, namespace, guests] = line.trim().split(/\s+/)
@@ -31,7 +36,10 @@ export function recordedOwners(snapshot: ClusterSnapshot, options: RecordOptions
   })
 }
 
-/** The write that records these owners; `undefined` if they are recorded. An update names the version that it replaces. */
+/**
+ * Returns the API write that stores `owners`, or `undefined` if the record is up to date or not configured. An update
+ * carries the `resourceVersion` that it replaces.
+ */
 export function planOwnerRecord(
   owners: readonly RecordedOwner[],
   snapshot: ClusterSnapshot,
@@ -51,7 +59,10 @@ export function planOwnerRecord(
   return { verb: before === undefined ? 'create' : 'update', object }
 }
 
-/** Offline tools do not know its name, and take the only one beside the main ConfigMap. */
+/**
+ * Finds the record's ConfigMap. Offline tools do not know its name, so they use the one named `*-host-owners` in the
+ * namespace of the main ConfigMap, if there is exactly one.
+ */
 function recordOf(
   { configMaps }: ClusterSnapshot,
   { hostOwnersConfigMap, configMap }: RecordOptions,
@@ -64,7 +75,7 @@ function recordOf(
   return found.length === 1 ? found[0] : undefined
 }
 
-/** If not all fit, the namespaces that need the most room lose their last lines. */
+/** Prints the record. If it is too large, the namespaces that use the most space lose their last lines. */
 function printOwners(owners: readonly RecordedOwner[]): string {
   const isWord = (text: string): boolean => !/\s/.test(text)
   const lines = owners

@@ -1,4 +1,5 @@
-// Objects without the names that they may not use.
+// Applies the decisions of ownership.ts before translation: it removes the host names that another namespace owns from
+// Ingresses, routes and listeners.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -8,7 +9,10 @@ import { claimsOf } from './claims.ts'
 import { hostnamePattern, hostPattern } from './name-pattern.ts'
 import type { Ownership, RejectedClaim } from './ownership.ts'
 
-/** The Ingress without the rules, aliases and redirects of these claims; `undefined` if it has no host left. */
+/**
+ * Returns a copy of the Ingress without the rules, aliases and redirects of the rejected claims, or `undefined` if no
+ * host is left.
+ */
 export function ingressWithout(
   ingress: Ingress,
   rejected: readonly RejectedClaim[],
@@ -36,12 +40,15 @@ export function ingressWithout(
   }
 }
 
-/** The problem of a claim of an Ingress. */
+/** Returns the warning for a rejected claim of an Ingress. */
 export function claimProblem(object: ObjectRef, { path, message }: RejectedClaim): Problem {
   return { code: 'NGX_HOST_OWNED', severity: 'warning', object, path, message, fallback: 'this name is ignored' }
 }
 
-/** The route without the hostnames of these claims, and with a condition that says so. */
+/**
+ * Returns the route without its rejected hostnames. Its status gets the condition `kubewire/HostnameOwned`, or
+ * `Accepted: False` if no hostname is left.
+ */
 export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedClaim[]): ResolvedRoute {
   const [first] = rejected
   if (first === undefined) return route
@@ -57,15 +64,15 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
   return { ...route, hostnames, parents }
 }
 
-/** A route, with what the owners of hosts allow it. */
+/** A route together with the restrictions and exceptions that follow from host ownership. */
 export interface RestrictedRoute extends ResolvedRoute {
-  /** For one without hostnames: the hosts of other namespaces that it must not get. */
+  /** For a route without hostnames: the hosts of other namespaces, whose requests it must not receive. */
   readonly foreignHosts?: readonly string[]
-  /** What it answers on hosts that Ingresses have. */
+  /** The ACME challenges that the route answers on hosts that Ingresses serve. */
   readonly challenges?: readonly Challenge[]
 }
 
-/** The route with its `foreignHosts`. `foreignHostsOf` is asked only for a route without hostnames. */
+/** Adds `foreignHosts` to a route without hostnames. For any other route, `foreignHostsOf` is not called. */
 export function withForeignHosts(
   route: ResolvedRoute,
   foreignHostsOf: (namespace: string) => readonly string[] | undefined,
@@ -76,7 +83,7 @@ export function withForeignHosts(
   return foreignHosts?.length ? { ...route, foreignHosts } : route
 }
 
-/** The listeners among rejected claims, for the resolver. */
+/** Returns the listeners whose claims were rejected, in the form that the Gateway API resolver takes. */
 export function rejectedListeners(rejected: Ownership['rejected']): readonly TakenListener[] {
   return [...rejected.values()].flat().flatMap(({ listener: id, message }) => (id === undefined ? [] : { id, message }))
 }

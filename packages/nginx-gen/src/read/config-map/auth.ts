@@ -1,4 +1,6 @@
-// Keys of the external authentication that applies to every location.
+// Defines the `global-auth-*` keys of the main ConfigMap, which configure external authentication for every Ingress
+// without its own `auth-url`. registry.ts merges them with the other keys, and read/annotations/external-auth.ts
+// applies them.
 
 import { flag, headerList, hostOfUrl, textOf, urlWithVariables, variables } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
@@ -17,7 +19,7 @@ export interface AuthSettings {
   readonly 'global-auth-always-set-cookie': boolean
 }
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const authSettings: SettingTable<AuthSettings> = {
   'global-auth-url': simulated(
     protective(

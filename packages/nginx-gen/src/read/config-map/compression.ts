@@ -1,4 +1,5 @@
-// Keys of compression. Brotli has a module of its own, which may not be there.
+// Defines and renders the gzip and Brotli keys of the main ConfigMap. Brotli needs an optional nginx module.
+// registry.ts merges these keys with the others.
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
@@ -31,7 +32,7 @@ const gzipOn = [
   directive('gzip_vary', 'on'),
 ]
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
     access: 'harmless',
@@ -55,7 +56,10 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
   ),
 }
 
-/** Directives that depend on several of these keys. */
+/**
+ * Renders the compression directives that depend on several keys. `gzip on` is not among them: `use-gzip` renders that
+ * itself.
+ */
 export function renderCompression(
   settings: CompressionSettings,
   modules: InstalledModules,
@@ -63,14 +67,14 @@ export function renderCompression(
   return [...renderGzip(settings), ...(modules.brotli ? renderBrotli(settings) : [])]
 }
 
-/** The directives of a location whose compression does not follow that of `http`. */
+/** Renders all compression directives for a location that overrides the settings of the `http` block. */
 export function renderOwnCompression(
   settings: CompressionSettings,
   modules: InstalledModules,
 ): ReturnType<typeof directive>[] {
   return [
     ...(settings['use-gzip'] ? gzipOn : [directive('gzip', 'off')]),
-    // Brotli has no directive of its own for `Vary: Accept-Encoding`.
+    // Brotli has no directive of its own for `Vary: Accept-Encoding`, and relies on `gzip_vary`.
     ...(settings['enable-brotli'] && !settings['use-gzip'] ? [directive('gzip_vary', 'on')] : []),
     ...(modules.brotli && !settings['enable-brotli'] ? [directive('brotli', 'off')] : []),
     ...renderCompression(settings, modules),

@@ -1,36 +1,47 @@
-// What a ConfigMap key is: its type, its default, and the directives it becomes where it becomes any by itself.
+// The types with which the other files of this directory define the keys of the main ConfigMap ("settings"): a parser,
+// a default, and optionally the directives that the key renders.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/values.ts'
 import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { AccessEffect } from './access-effect.ts'
 
-/** The block that a setting's directives stand in. */
+/** The nginx context in which a setting's directives are written. */
 export type SettingPlace = 'main' | 'events' | 'http' | 'stream'
 
-/** One key. Settings without `render` are read by other files (annotation defaults, listeners, filters). */
+/**
+ * The definition of one ConfigMap key. `fallback` is its default. A key without `render` is read by other code, for
+ * example as the default of an annotation.
+ */
 export interface Setting<T> {
   readonly value: ValueParser<T>
   readonly fallback: T
   readonly summary: string
-  /** What holds when the text does not parse, where the default would open what is meant to be closed. */
+  /**
+   * Returns the value to use if the text is invalid. It is defined where falling back to the default would widen
+   * access.
+   */
   invalid?(text: string): T
   /**
-   * Whether it restricts access. An invalid value never becomes the default: a running controller keeps the last good
-   * one, then `invalid` is used, and if that leaves nothing the Ingresses it protects answer 503.
+   * Whether the key restricts access. An invalid value then never falls back to the default. A running controller keeps
+   * the last good value. Otherwise the result of `invalid` is used, and if that is missing or empty, the protected
+   * Ingresses return 503.
    */
   readonly protective?: boolean
-  /** Whether a change of it can affect access. Absent means `not-simulated`. */
+  /** Whether changing the key can affect access. Default: `not-simulated`. */
   readonly access?: AccessEffect
-  /** How it differs from ingress-nginx, whatever its value. `kubewire audit` then calls it `changed`. */
+  /**
+   * Describes a difference from ingress-nginx that applies to every value. `kubewire audit` then reports the key as
+   * `changed`.
+   */
   readonly difference?: string
   readonly place?: SettingPlace
-  /** Module without which it has no effect. */
+  /** The optional nginx module that the key needs in order to have any effect. */
   readonly module?: OptionalModule
   render?(value: T): readonly ConfigNode[]
 }
 
-/** Keys of one area with their definitions. */
+/** The definitions of all keys of the settings type `S`. */
 export type SettingTable<S> = { readonly [K in keyof S]: Setting<S[K]> }
 
 /** Marks a key that cannot affect access. */
@@ -38,7 +49,7 @@ export function harmless<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, access: 'harmless' }
 }
 
-/** Marks a key whose effect on access shows in simulated requests. */
+/** Marks a key that can affect access, in a way that the simulated requests of `kubewire diff` show. */
 export function simulated<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, access: 'simulated' }
 }

@@ -1,4 +1,5 @@
-// Keys of TCP and UDP services, administrator snippets, the status page, and modules that may not be there.
+// Defines the remaining keys of the main ConfigMap: TCP and UDP services, the administrator's snippets, the status
+// page, ModSecurity, GeoIP2 and OpenTelemetry. registry.ts merges them with the other keys.
 
 import { coreRulesDifference } from '../../language/values/core-rules.ts'
 import { quotedText } from '../../language/values/modsecurity-rules.ts'
@@ -56,7 +57,7 @@ const modsecurityRules: ValueParser<string> = {
 
 const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const extraSettings: SettingTable<ExtraSettings> = {
   'proxy-stream-timeout': harmless(plain(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
   'proxy-stream-next-upstream': harmless(plain(flag, true, 'tries another endpoint when a connection fails')),

@@ -1,11 +1,13 @@
-// The variables of MaxMind's databases: country, city and network of a client. Only where the module and the files are
-// there; nothing is ever downloaded. Source: ingress-nginx 1.15 template, geoip2 blocks.
+// Renders the `geoip2` blocks, which set variables such as a client's country, city and network from MaxMind databases.
+// Used by generate/, and to check the variables in annotations. The module and the database files must already be
+// installed; nothing is downloaded.
+// Source: ingress-nginx 1.15 template, geoip2 blocks.
 
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { Settings } from './registry.ts'
 
-/** What stands behind a variable: where it is in a record, and what it is where no record is found. */
+/** An nginx variable, the path of its value in a database record, and its default if no record is found. */
 type Lookup = readonly [variable: string, path: string, fallback?: string]
 
 const country: readonly Lookup[] = [
@@ -43,7 +45,7 @@ const network: readonly Lookup[] = [
   ['geoip2_org', 'autonomous_system_organization'],
 ]
 
-/** Variables of each edition that MaxMind gives a name. */
+/** The variables that each MaxMind edition provides. A database's file name gives its edition. */
 const editions: { readonly [edition: string]: readonly Lookup[] } = {
   'GeoLite2-Country': country,
   'GeoIP2-Country': country,
@@ -67,12 +69,15 @@ const editions: { readonly [edition: string]: readonly Lookup[] } = {
   ],
 }
 
-/** Whether clients are looked up. */
+/** Reports whether GeoIP2 is both enabled in the ConfigMap and installed. */
 export function usesGeoip2(settings: Settings, options: Pick<ControllerOptions, 'modules'>): boolean {
   return settings['use-geoip2'] && options.modules.geoip2 !== undefined
 }
 
-/** Variables that nginx knows because of it, without `$`. */
+/**
+ * Returns the names, without `$`, of the variables that the installed databases provide, or `undefined` if GeoIP2 is
+ * off.
+ */
 export function geoip2Variables(
   settings: Settings,
   options: Pick<ControllerOptions, 'modules'>,
@@ -82,7 +87,7 @@ export function geoip2Variables(
   return new Set(databases.flatMap((path) => lookupsOf(path).map(([variable]) => variable)))
 }
 
-/** A block for each database. */
+/** Renders one `geoip2` block for each installed database of a known edition. */
 export function renderGeoip2(settings: Settings, options: Pick<ControllerOptions, 'modules'>): readonly ConfigNode[] {
   if (!usesGeoip2(settings, options)) return []
   const minutes = settings['geoip2-autoreload-in-minutes']

@@ -1,4 +1,5 @@
-// Keys about headers and the client's address.
+// Defines the keys of the main ConfigMap that concern request and response headers and how the client's address is
+// determined. registry.ts merges them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
@@ -26,7 +27,7 @@ export interface HeaderSettings {
   readonly 'ignore-invalid-headers': boolean
 }
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),
   'proxy-set-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every backend')),

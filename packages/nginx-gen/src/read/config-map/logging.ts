@@ -1,4 +1,5 @@
-// Keys of logs.
+// Defines the keys of the main ConfigMap for the access log, the error log and syslog. registry.ts merges them with the
+// other keys.
 
 import { cidrList, flag, integerFrom, oneOf, textOf } from '../../language/values/values.ts'
 import { harmless, type SettingTable } from './define.ts'
@@ -36,7 +37,7 @@ const upstreamFormat = [
   '$upstream_response_length $upstream_response_time $upstream_status $req_id',
 ].join(' ')
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const loggingSettings: SettingTable<LoggingSettings> = {
   'disable-access-log': harmless(plain(flag, false, 'logs no requests at all')),
   'disable-http-access-log': harmless(plain(flag, false, 'logs no http requests')),

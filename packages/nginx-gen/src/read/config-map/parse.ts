@@ -1,5 +1,6 @@
-// ConfigMap data → settings. A value that does not parse leaves its key at the default, with a problem; unknown keys
-// are ignored, as the original does, but said.
+// Parses the data of the main ConfigMap into `Settings`, for translation and the admission webhook. An invalid value is
+// reported, and its key keeps the default unless it restricts access (see `Setting.protective`). Unknown keys are
+// ignored as in ingress-nginx, but with a warning.
 
 import {
   nearestWord,
@@ -31,17 +32,18 @@ import {
 import type { Setting } from './define.ts'
 import { type Settings, settings } from './registry.ts'
 
-/** What holds without any ConfigMap. */
+/** The settings that apply without a ConfigMap. */
 export const defaultSettings: Settings = Object.fromEntries(
   Object.entries(settings).map(([key, setting]) => [key, (setting as Setting<unknown>).fallback]),
 ) as unknown as Settings
 
 /**
- * Reads the main ConfigMap.
+ * Parses the main ConfigMap of ingress-nginx. Returns a value for every key, and a problem for each key that is
+ * unknown, invalid or needs a missing module.
  *
- * @param data - its `data`; absent means no ConfigMap
- * @param modules - keys that need another one are reported
- * @param object - named by problems (`NGX_SETTING_VALUE`, `NGX_SETTING_UNAVAILABLE`)
+ * @param data - the ConfigMap's `data`, or `undefined` if there is no ConfigMap
+ * @param modules - the optional nginx modules that are installed. Default: none.
+ * @param object - the ConfigMap that the problems refer to (`NGX_SETTING_VALUE`, `NGX_SETTING_UNAVAILABLE`)
  */
 export function parseSettings(
   data: { readonly [key: string]: string } | undefined,
@@ -113,20 +115,23 @@ export function parseSettings(
 
 const deniedFallback = 'the Ingresses that it protects answer 503'
 
-/** Takes the place of a protective value that nginx rejected; no key accepts it. */
+/**
+ * A marker that replaces the value of an access-restricting key after nginx rejected that value. It is invalid for
+ * every key.
+ */
 export const rejectedValue = '\0'
 
-/** The protective keys that `parseSettings` could not apply, from its problems. */
+/** Returns the access-restricting keys that could not be applied, given the problems from `parseSettings`. */
 export function unappliedKeys(problems: readonly Problem[]): readonly string[] {
   return problems.filter(({ severity }) => severity === 'error').map(({ path }) => path.slice('data["'.length, -2))
 }
 
-/** The definition of a key; `undefined` for an unknown one. */
+/** Returns the definition of a key, or `undefined` if the key is unknown. */
 export function settingOf(key: string): Setting<unknown> | undefined {
   return Object.hasOwn(settings, key) ? (settings[key as keyof Settings] as Setting<unknown>) : undefined
 }
 
-/** False for a key that only configures a feature which is off. */
+/** Returns false if the key only configures a feature that is turned off. */
 function isInUse(key: string, data: { readonly [key: string]: string } = {}): boolean {
   const isOn = (other: string): boolean => flag.parse(String(data[other]).trim()) === true
   if (key.startsWith('global-auth-')) return Boolean(data['global-auth-url'])
@@ -134,12 +139,12 @@ function isInUse(key: string, data: { readonly [key: string]: string } = {}): bo
   return key === 'modsecurity-snippet' ? isOn('enable-modsecurity') : true
 }
 
-/** The value of one key; `undefined` when the text is invalid. */
+/** Parses the value of one key. Returns `undefined` if it is invalid. */
 export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   if (text.includes(rejectedValue)) return undefined
   if (setting.value.multiline) return setting.value.parse(text)
   const trimmed = text.trim()
-  // COMPAT: an empty text is no default: of a flag it is false (mapstructure, weakly typed).
+  // COMPAT: an empty value does not always mean the default. For a boolean it is false (mapstructure, weakly typed).
   if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
   return parseValue(setting.value, trimmed, false)
 }
