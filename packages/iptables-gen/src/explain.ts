@@ -1,4 +1,5 @@
-// Trace → sentences that name Services instead of hashes. Ways that share their first steps share them in the text.
+// Turns a packet trace from the simulator into a readable tree, for `kubewire proxy explain` and for test failure
+// reports. Each rule is attributed to its Service, and steps that several paths have in common appear only once.
 
 import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -11,7 +12,8 @@ import { targetDefinition } from './target/registry.ts'
 const maxSteps = 20_000
 
 /**
- * Tells what happens to a packet: one line a rule that decided, with what it changed and the Service it is from.
+ * Explains a trace of `simulatePacket`. The result has a summary, and one step for each rule that acted on the packet,
+ * with what the rule changed and the Service that it belongs to.
  *
  * @example
  * printExplanation(explainPacket(simulatePacket(ruleset, packet, machine)))
@@ -29,7 +31,7 @@ export function explainPacket(trace: Trace): Explanation {
   }
 }
 
-/** Each distinct result, with the assumptions that all paths to it share. */
+/** Describes each distinct outcome, with the assumptions shared by all paths that lead to it. */
 function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
   const shared = new Map<string, readonly string[]>()
   const fewest = new Map<string, readonly string[]>()
@@ -48,7 +50,7 @@ function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
     if (all.length > 0) return `${verdict}, assuming ${all.join(' and ')}`
     return example.length > 0 && shared.size > 1 ? `${verdict}, assuming for example ${example.join(' and ')}` : verdict
   })
-  // A target that only some paths meet may still do anything.
+  // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
   const stated = new Set([...shared.values()].flat())
   const targets = outcomes
     .flatMap(({ assumptions }) => assumptions)
@@ -58,7 +60,7 @@ function verdictsOf(outcomes: readonly Outcome[]): readonly string[] {
     : [...verdicts, `something else, unless ${[...new Set(targets)].join(' and ')}`]
 }
 
-/** What finally happens, in words. */
+/** Describes the outcome as a predicate, such as "is dropped". */
 function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
   if (verdict === 'drop') return 'is dropped'
   if (verdict === 'reject') return `is rejected${rejectsWith ? ` with ${rejectsWith}` : ''}`
@@ -77,13 +79,13 @@ function endpointOf(packet: PacketState): string {
   return destinationPort === undefined ? destination.text : joinHostPort(destination.text, destinationPort)
 }
 
-/** A line of the explanation, with the rule it stands for. */
+/** One line of the explanation, and the trace step that it describes. */
 interface Line {
   readonly step?: TraceStep
   readonly explanation: Explanation
 }
 
-// The steps that all paths share, then each alternative with the rest of its path below it.
+// Returns the steps that all paths share from index `start` on, followed by one subtree for each alternative.
 function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
   const steps = outcomes[0]?.steps ?? []
   if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
@@ -102,7 +104,8 @@ function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
   })
 }
 
-// Takes lines off the list while `belongs` holds, and puts the rules of a chain below the jump that entered it.
+// Removes lines from the front of `lines` while `belongs` is true, and nests each chain's rules under the jump to that
+// chain.
 function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean = () => true): Explanation[] {
   const nested: Explanation[] = []
   for (let line = lines[0]; line !== undefined && belongs(line.step); line = lines[0]) {
@@ -118,7 +121,7 @@ function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean =
 
 function ending(outcome: Outcome): Explanation {
   const { assumptions, probability } = outcome
-  // Chances count among the ways with the same assumptions, and sum up to more than one over all of them.
+  // A probability is relative to the paths with the same assumptions, so the total over all paths can exceed 1.
   const why = assumptions.length === 0 ? {} : { why: `assuming ${[...new Set(assumptions)].join(' and ')}` }
   return { where: 'result', what: summarize(outcome), ...why, probability }
 }
@@ -166,7 +169,7 @@ function originOf(rule: Rule): { readonly origin: readonly ObjectRef[] } | Recor
   return origin === undefined ? {} : { origin: [origin] }
 }
 
-// Rules read from a kernel have no origin; kube-proxy's comments start with `namespace/name`.
+// Rules read from the kernel have no `origin`, but kube-proxy's comments name the Service as `namespace/name`.
 function originOfComment(rule: Rule): ObjectRef | undefined {
   const comment = rule.matches.find((match) => match.kind === 'comment')
   if (comment === undefined || comment.kind !== 'comment') return undefined
@@ -175,7 +178,7 @@ function originOfComment(rule: Rule): ObjectRef | undefined {
   return namespace === undefined || name === undefined ? undefined : { kind: 'Service', namespace, name }
 }
 
-/** Objects named by a trace, each once, as `Service shop/web`. */
+/** Returns the distinct objects whose rules appear in a trace, formatted like `Service shop/web`. */
 export function tracedObjects(trace: Trace): readonly string[] {
   const refs = trace.outcomes.flatMap((outcome) =>
     outcome.steps.flatMap((step) => (step.rule === undefined ? [] : (originOf(step.rule)['origin'] ?? []))),

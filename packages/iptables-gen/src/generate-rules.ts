@@ -1,4 +1,5 @@
-// From objects to one text that iptables-restore or nft loads, through the steps that kube-proxy-ts takes.
+// `generateRules`, the main entry point of this package. It turns Services and EndpointSlices into text that
+// iptables-restore or nft can load, with the same builders and planners that kube-proxy-ts uses.
 
 import {
   type ClusterSnapshot,
@@ -35,32 +36,37 @@ import { createRulesEngine, type RulesEngine } from './rules-engine.ts'
 
 /** The options of `generateRules`. The default `family` is 4; the others have kube-proxy's defaults. */
 export interface GenerateRulesOptions extends Partial<ProxyOptions> {
-  /** The default is `iptables`. */
+  /** The proxy mode, which decides whether the text is for iptables-restore or nft. The default is `iptables`. */
   readonly mode?: 'iptables' | 'nftables'
-  /** Makes up the cluster IPs and endpoints that manifests lack. Such a result is not for real traffic. */
+  /**
+   * Invents the cluster IPs and endpoints that manifests lack. Do not use the result for real traffic. The default is
+   * false.
+   */
   readonly isPreview?: boolean
-  /** The Pod network, such as `10.244.0.0/16`. Traffic to a cluster IP from outside it is masqueraded. */
+  /**
+   * The Pod network, such as `10.244.0.0/16`. If set, traffic to a cluster IP from outside this range is masqueraded.
+   */
   readonly clusterCidr?: string
   /**
-   * The output of `iptables-save`, or in nftables mode of `nft list ruleset`. The text then holds only what differs.
-   * Without it, a second load repeats the jumps and leaves unused chains behind, or in nftables mode forgets session
-   * affinity.
+   * The rules that are already loaded: the output of `iptables-save`, or of `nft list ruleset` in nftables mode. The
+   * generated text then contains only the difference. Without this option, a second load duplicates the jumps and
+   * leaves unused chains behind, or in nftables mode loses session affinity.
    */
   readonly installed?: string
   /**
-   * An earlier result of this function. An object that it has by identity is not read again, so replace an object
-   * instead of changing it, as an informer does.
+   * An earlier result of `generateRules`, whose work is reused. Objects are compared by identity, so replace a changed
+   * object instead of mutating it, as an informer does.
    */
   readonly previous?: GeneratedRules | undefined
 }
 
-/** Rules that are ready to load. */
+/** The result of `generateRules`. To load the rules, run `command` with `text` as its standard input. */
 export interface GeneratedRules {
   /** The standard input for `command`. It is empty if `installed` needs no change. */
   readonly text: string
-  /** The program and its arguments. With these, the rules of other programs stay. */
+  /** The program that loads `text`, and its arguments. It leaves the rules of other programs in place. */
   readonly command: readonly [program: string, ...args: string[]]
-  /** What got no rule or no endpoint, and why. */
+  /** Errors and warnings about the input, such as a Service that got no rules or no endpoints. */
   readonly problems: readonly Problem[]
 }
 
@@ -68,13 +74,14 @@ const optionNames: readonly string[] =
   `mode isPreview clusterCidr installed previous family nodeName zone nodeIp masqueradeBit masqueradeAll detector layout
   nodePortAddresses localhostNodePorts dropsInvalid nfacct allowsExternalIps largeClusterEndpoints digest`.split(/\s+/)
 
-/** What the next call can take over. */
+/** The parsed input and the engine behind each result, for reuse when the result is passed as `previous`. */
 const memories = new WeakMap<GeneratedRules, { readonly input: ReadObjects; readonly engine: RulesEngine }>()
 
 /**
- * Generates kube-proxy's rules for Services and EndpointSlices, with the jumps that lead to them.
+ * Generates kube-proxy's rules for Services and EndpointSlices, including the jumps from the built-in chains. It does
+ * not load them.
  *
- * @throws Error for an invalid option. An invalid object is a problem.
+ * @throws Error if an option is invalid. Invalid objects are reported in `problems` instead.
  * @example
  * ```ts
  * import { execFileSync } from 'node:child_process'
@@ -134,12 +141,17 @@ function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string
   return { text: engine.printNftables(built, installed), command: ['nft', '-f', '-'], problems }
 }
 
+/**
+ * Detects a `loadBalancerSourceRanges` that is misplaced, misspelt or blank, which would leave the Service open to all
+ * clients.
+ */
 function sourceRanges(decoded: Decoded, given: Service): Protections | undefined {
   const service: Service = decoded.object
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
   const isProtected = service.spec?.[key] !== undefined
-  // client-node's classes have every field, and so do copies of them.
+  // Instances of client-node's classes, and copies of them, have every key. Only in a plain object without a UID does
+  // the key show that the user wrote it.
   const isWritten = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
   const isBlank = isWritten && !isProtected && service.spec?.type === 'LoadBalancer' && decoded.misfits.length === 0
   const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
@@ -164,7 +176,7 @@ function podNetwork(text: string, family: IpFamily): LocalDetector {
   return { kind: 'cidr', cidr }
 }
 
-/** The Services that get no endpoint because the caller left something out. */
+/** Warns about Services that have no endpoints because the caller omitted their EndpointSlices or `nodeName`. */
 function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot, options: ProxyOptions): Problem[] {
   const withSlices = new Set([...snapshot.endpointSlices].map((slice) => sliceServiceKey(slice, options.family)))
   return [...byService(ports)].flatMap(([key, { service, isInternalLocal, isExternalLocal }]): Problem[] => {
@@ -184,7 +196,10 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
   })
 }
 
-/** COMPAT: kube-proxy ignores the ranges of the other family, and takes an empty list for no restriction. */
+/**
+ * Warns about load balancers whose source ranges are all of the other IP family. COMPAT: kube-proxy ignores those
+ * ranges, and treats the resulting empty list as no restriction.
+ */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
   const balanced = ports.filter(({ facts }) => facts.vips.length > 0)
   return [...byService(balanced).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
@@ -195,6 +210,7 @@ function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSn
   })
 }
 
+/** Warns about each Service with session affinity, which is lost when the table is replaced. */
 function forgottenAffinity(ports: readonly PortView[]): Problem[] {
   return [...byService(ports).values()]
     .filter(({ affinitySeconds }) => affinitySeconds !== undefined)
@@ -208,7 +224,7 @@ function forgottenAffinity(ports: readonly PortView[]): Problem[] {
     }))
 }
 
-/** The facts of one port of each Service. */
+/** Returns one port of each Service, by `namespace/name`, for checks of settings that all its ports share. */
 function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortFacts> {
   return new Map(ports.map(({ facts }) => [objectKey(facts.namespace, facts.serviceName), facts]))
 }

@@ -1,12 +1,12 @@
-// Services into kube-proxy's rules. Most programs need only `generateRules`.
+// Generates kube-proxy's iptables and nftables rules from Services. Most programs need only `generateRules`.
 
-// Objects into text that iptables-restore or nft loads
+// Generating text that iptables-restore or nft loads
 
 export type { ObjectSource, Problem } from '@kubewire/kube-model'
 export type { RulesProblemCode } from './problem-codes.ts'
 export { type GeneratedRules, type GenerateRulesOptions, generateRules } from './generate-rules.ts'
 
-// The same in steps: Services and EndpointSlices into rules as data
+// The individual steps: building a ruleset from Services and EndpointSlices
 
 export { buildRuleset } from './one-ruleset.ts'
 export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
@@ -37,7 +37,7 @@ export { createServiceChanges, type ServiceChanges } from './proxy/service-chang
 export { type AcceptedSlices, createSliceChanges, type SliceChanges } from './proxy/slice-changes.ts'
 export { type StaleFlow, staleFlows, type TrackedFlow } from './proxy/stale-flows.ts'
 
-// Rules as data
+// The data model of rules
 
 export type { Chain, Policy } from './ruleset/chain.ts'
 export type { Rule } from './ruleset/rule.ts'
@@ -45,7 +45,7 @@ export { countRules, emptyRuleset, type Ruleset, type Table, type TableName, tab
 export type { Match } from './match/registry.ts'
 export type { Target } from './target/registry.ts'
 
-// Rules as text
+// Parsing and printing rules
 
 export { listingToSave } from './text/listing-to-save.ts'
 export { parseIpSets } from './text/parse-ip-sets.ts'
@@ -55,14 +55,14 @@ export { printRestoreRule, printSaveRule } from './text/print-rule.ts'
 export { unprintedTables } from './text/unprinted-tables.ts'
 export { splitWords } from './words.ts'
 
-// From the installed to the wanted rules, and whether the kernel still has them
+// Planning updates, auditing the installed rules, and cleaning up
 
 export { type AuditedChain, type AuditTurn, auditChain, auditTurn } from './plan/audit.ts'
 export { obsoleteModeMarkers, planCleanup, planIpSetCleanup, planIpvsCleanup } from './plan/cleanup.ts'
 export { type PlanOptions, planRestore, type RestoreStep, type TableEdit } from './plan/plan.ts'
 export { printStep, printStepParts, type StepPart } from './plan/print-step.ts'
 
-// What happens to a packet
+// Tracing packets
 
 export { simulatePacket } from './simulate/run.ts'
 export type { Outcome, Trace, TraceStep } from './simulate/trace.ts'
@@ -70,7 +70,7 @@ export { explainPacket, tracedObjects } from './explain.ts'
 export type { IpSetMember, Machine, Packet, PacketState } from './packet.ts'
 export { type Presumption, presumptions } from './presumptions.ts'
 
-// All of the above in nftables mode
+// The equivalents for nftables mode
 
 export {
   type BuiltNftTable,

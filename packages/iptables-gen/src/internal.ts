@@ -1,4 +1,4 @@
-// Wiring for kube-proxy-ts and the command line. It may change in any release.
+// Exports for kube-proxy-ts and the `kubewire` command. They may change in any release.
 
 export { type IpvsChange, ipvsChanges } from './config/ipvs-changes.ts'
 export { loopbackWarnings } from './config/loopback-warnings.ts'

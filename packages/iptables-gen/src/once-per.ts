@@ -1,6 +1,6 @@
-// Indexes of immutable rules, built when a simulation first needs them.
+// Memoization by object identity. It caches indexes and printed text for immutable values, such as chains.
 
-/** Computes a value once for each key, and keeps it as long as the key lives. */
+/** Wraps `compute` so that it runs once for each key object. A result is kept until its key is garbage-collected. */
 export function oncePer<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>()
   return (key) => values.get(key) ?? (values.set(key, compute(key)).get(key) as V)

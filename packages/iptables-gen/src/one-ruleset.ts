@@ -1,4 +1,5 @@
-// The rules for objects that may not have been through an API server. The daemon's builder never meets such objects.
+// `buildRuleset`, the non-incremental form of the ruleset builder. Unlike the daemon's input, its objects may not have
+// passed through an API server, so it also reports Services without a cluster IP and skipped objects.
 
 import { compareObjects, type Problem, refOf, type Service } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
@@ -6,8 +7,9 @@ import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './p
 import type { ProxyOptions } from './proxy/options.ts'
 
 /**
- * Builds the iptables rules that kube-proxy writes for these Services and EndpointSlices, in one address family.
- * It never throws: `problems` names what got no rule, such as a Service without a cluster IP.
+ * Builds kube-proxy's iptables rules for Services and EndpointSlices as data, in one IP family, for comparing or
+ * tracing. To get loadable text, use `generateRules`. An invalid object does not throw: `problems` lists what got no
+ * rules, such as a Service without a cluster IP.
  *
  * @example
  * ```ts
@@ -24,7 +26,7 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
   return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
 }
 
-/** A warning for each Service without a cluster IP. */
+/** Returns a warning for each Service without a cluster IP, except ExternalName Services. */
 export function unaddressedServices({ services }: ProxySnapshot): readonly Problem[] {
   const unaddressed = [...services].filter(lacksAddress).sort(compareObjects)
   return unaddressed.map(

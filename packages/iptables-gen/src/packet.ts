@@ -1,43 +1,46 @@
-// The packet that a simulation follows, and what the machine around it is known to be.
+// The packet and host model that the iptables and nftables simulators share.
 
 import { type Cidr, contains, type Ip, type IpFamily } from '@kubewire/kube-model'
 import type { Presumption } from './presumptions.ts'
 
-/** The first packet of a connection, as it enters the machine. */
+/** The first packet of a connection, before any rule has processed it. */
 export interface Packet {
-  /** `local`: sent by a process of this machine (OUTPUT); `arriving`: comes in on an interface (PREROUTING). */
+  /** `local` if a process on this host sends it (OUTPUT), or `arriving` if it comes in on an interface (PREROUTING). */
   readonly entry: 'local' | 'arriving'
-  /** Lower case: `tcp`, `udp`, `sctp`, `icmp`, … */
+  /** The protocol name in lower case, such as `tcp`, `udp`, `sctp` or `icmp`. */
   readonly protocol: string
   readonly source: Ip
   readonly destination: Ip
   readonly sourcePort?: number
   readonly destinationPort?: number
-  /** Interface of an arriving packet; unknown matches follow both ways when it is absent. */
+  /**
+   * The interface on which the packet arrives. If absent, the iptables simulator follows both branches of an interface
+   * match.
+   */
   readonly inInterface?: string
   readonly outInterface?: string
-  /** 32 bits; 0 unless given. */
+  /** The 32-bit packet mark. The default is 0. */
   readonly mark?: number
-  /** State in connection tracking; NEW unless given. */
+  /** The conntrack state. The default is NEW. */
   readonly connection?: 'NEW' | 'ESTABLISHED' | 'RELATED' | 'INVALID'
 }
 
-/** What is known about the machine, beyond its rules. */
+/** The state of the simulated host, other than its rules. */
 export interface Machine {
-  /** Prefixes whose addresses are local, 127.0.0.0/8 or ::1 included. */
+  /** The host's own addresses, including 127.0.0.0/8 or ::1. */
   readonly localAddresses: readonly Cidr[]
-  /** `recent` lists that hold the source address already, by name. */
+  /** The names of the `-m recent` lists that already contain the packet's source address. */
   readonly recentLists?: ReadonlySet<string>
-  /** The content of ipsets, by name. Matches on other sets are followed both ways. */
+  /** The members of ipsets, by set name. For any other set, the simulator follows both branches of a match. */
   readonly ipSets?: ReadonlyMap<string, readonly IpSetMember[]>
-  /** Conditions to take as true. */
+  /** Conditions that the simulator assumes to be true, instead of following both branches. */
   readonly presumes?: readonly Presumption[]
 }
 
-/** An entry of an ipset: a prefix or a port for each dimension of the set. */
+/** An ipset member, with a CIDR or a port for each dimension of the set. */
 export type IpSetMember = readonly (Cidr | { readonly protocol?: string; readonly port: number })[]
 
-/** A packet on its way: what rules have changed so far. */
+/** A packet during simulation, with the changes that rules have made so far. */
 export interface PacketState {
   readonly family: IpFamily
   readonly protocol: string
@@ -49,32 +52,32 @@ export interface PacketState {
   readonly outInterface: string | undefined
   readonly mark: number
   readonly connection: 'NEW' | 'ESTABLISHED' | 'RELATED' | 'INVALID'
-  /** The destination was translated. */
+  /** True once DNAT has changed the destination. */
   readonly isDnat: boolean
-  /** The source will be translated. */
+  /** True once a rule has selected SNAT or masquerading. `source` keeps the original address. */
   readonly isSnat: boolean
-  /** The new source, where a rule names it. */
+  /** The new source address, if the rule specifies one. */
   readonly snatSource?: string
-  /** REDIRECT sent the packet to this machine. */
+  /** True if REDIRECT sent the packet to this host. */
   readonly isRedirected?: boolean
-  /** REDIRECT chose one of several addresses of this machine; `destination` is still the old one. */
+  /** True if REDIRECT chose one of several local addresses. `destination` then still has the old address. */
   readonly isDestinationUnknown?: boolean
-  /** TPROXY hands the unchanged packet to this port. */
+  /** The local port to which TPROXY delivers the unchanged packet. */
   readonly proxyPort?: number
   /** The destination before it was translated. */
   readonly original?: { readonly destination: Ip; readonly destinationPort: number | undefined }
-  /** In the raw table, until a rule decides whether to track the packet. */
+  /** True in the raw table, until a rule decides whether to track the packet. */
   readonly isBeforeTracking?: boolean
-  /** Exempt from connection tracking, and so from the nat table. */
+  /** True if the packet is exempt from connection tracking, and therefore skips the nat table. */
   readonly isUntracked?: boolean
-  /** The mark of the connection; 0 unless given. */
+  /** The conntrack mark. The default is 0. */
   readonly connectionMark?: number
   readonly machine: Machine
-  /** The built-in chain being walked: decides which interface exists. */
+  /** The current hook, such as `OUTPUT`. It determines whether the packet has an input or output interface. */
   readonly hook: string
 }
 
-/** The state in which a packet enters. */
+/** Returns the initial simulation state of a packet. */
 export function enterPacket(packet: Packet, machine: Machine): PacketState {
   return {
     family: packet.destination.family,
@@ -94,32 +97,32 @@ export function enterPacket(packet: Packet, machine: Machine): PacketState {
   }
 }
 
-/** Whether an address belongs to the machine. */
+/** Reports whether an address belongs to the host. */
 export function isLocalAddress(machine: Machine, ip: Ip): boolean {
   return machine.localAddresses.some((cidr) => contains(cidr, ip))
 }
 
-/** Whether the packet's current destination is this machine. */
+/** Reports whether the packet, in its current state, will be delivered to this host. */
 export function isForThisMachine(packet: PacketState): boolean {
   return (
     packet.isRedirected === true || packet.proxyPort !== undefined || isLocalAddress(packet.machine, packet.destination)
   )
 }
 
-/** `value` if the condition is taken as true, else `undefined`. */
+/** Returns `value` if `Machine.presumes` lists the condition, and otherwise `undefined` for an unknown result. */
 export function presuming(packet: PacketState, condition: Presumption, value: boolean): boolean | undefined {
   return packet.machine.presumes?.includes(condition) ? value : undefined
 }
 
-/** Whether the source port is in a range; `undefined` if that is not known. */
+/** Reports whether the source port is in the inclusive range, or returns `undefined` if that is unknown. */
 export function hasSourcePortIn(packet: PacketState, first: number, last: number): boolean | undefined {
   if (packet.sourcePort !== undefined) return packet.sourcePort >= first && packet.sourcePort <= last
-  // The default of net.ipv4.ip_local_port_range.
+  // 32768 to 60999 is the default of net.ipv4.ip_local_port_range.
   if (last < 32768 || first > 60999) return presuming(packet, 'ephemeral-port', false)
   return first <= 32768 && last >= 60999 ? presuming(packet, 'ephemeral-port', true) : undefined
 }
 
-/** Whether `-m conntrack --ctstate` finds the packet in a state. */
+/** Reports whether the packet matches one state of `-m conntrack --ctstate`. */
 export function isInState(packet: PacketState, state: string): boolean {
   if (packet.isUntracked) return state === 'UNTRACKED'
   if (packet.isBeforeTracking) return state === 'INVALID'

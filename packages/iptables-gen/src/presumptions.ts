@@ -1,10 +1,10 @@
-// Conditions that hold for an ordinary first packet, and that no rule dump shows. A simulation follows matches on them both
-// ways, unless its machine lists them in `presumes`.
+// Conditions that are true for an ordinary first packet, but that cannot be derived from a dump of the rules. The
+// simulator follows both branches of a match that depends on one, unless `Machine.presumes` lists it.
 
-/** The name of a condition. */
+/** The name of a condition that the simulator can be told to assume, through `Machine.presumes`. */
 export type Presumption = 'new-client' | 'ephemeral-port' | 'reverse-path' | 'no-socket' | 'no-ipsec' | 'unicast'
 
-/** Each condition, as it reads after "assuming". */
+/** The description of each condition, worded to follow "assuming". */
 export const presumptions: ReadonlyMap<Presumption, string> = new Map([
   ['new-client', 'the client is new and no rate limit is reached'],
   ['ephemeral-port', 'the source port is between 32768 and 60999'],

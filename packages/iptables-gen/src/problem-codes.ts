@@ -1,8 +1,8 @@
-// Codes of the problems that this package reports. A code never changes its meaning.
+// The codes of the problems that this package reports. The meaning of a code never changes.
 
 import type { ModelProblemCode } from '@kubewire/kube-model'
 
-/** Code → what it means, for the documentation. */
+/** The description of each code, for the generated documentation. */
 export const problemCodes = {
   IPT_SAVE_LINE: 'A line of an iptables-save text is neither a chain nor a rule.',
   IPT_SAVE_TABLE: 'An iptables-save text names a table that iptables does not have.',
@@ -25,5 +25,5 @@ export const problemCodes = {
   IPT_CONFIG_VALUE: 'A field of the configuration has a value that is not allowed.',
 } as const
 
-/** The codes among the `problems` of `generateRules`. */
+/** The codes that can appear in the `problems` of `generateRules`. */
 export type RulesProblemCode = keyof typeof problemCodes | ModelProblemCode

@@ -1,4 +1,5 @@
-// `-m addrtype`: the kind of an address by the routing table.
+// Prints, parses and simulates the iptables match `-m addrtype`, which tests an address's type in the routing table,
+// such as LOCAL.
 
 import { isLocalAddress, type PacketState, presuming } from '../packet.ts'
 import { quoteWord } from '../words.ts'
@@ -11,7 +12,7 @@ export interface AddrTypeMatch {
   readonly destination?: { readonly type: string; readonly negated?: boolean }
 }
 
-/** `-m addrtype`. */
+/** The definition of `-m addrtype`, for the match registry. */
 export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatch>({
   kind: 'addr-type',
   place: 'module',
@@ -51,7 +52,10 @@ function typeHolds(side: AddrTypeMatch['source'], packet: PacketState, end: 'sou
   return holds === undefined ? 'unknown' : holds !== (side.negated === true)
 }
 
-/** Whether an address has one of the comma-separated types; `undefined` if only the routing table can tell. */
+/**
+ * Reports whether the packet's source or destination has one of the comma-separated types. Returns `undefined` if that
+ * depends on the routing table.
+ */
 export function hasAddressType(packet: PacketState, end: 'source' | 'destination', list: string): boolean | undefined {
   const types = list.toUpperCase().split(',')
   const ip = packet[end]
@@ -61,7 +65,7 @@ export function hasAddressType(packet: PacketState, end: 'source' | 'destination
   if (ip.family === 6 && types.includes('UNICAST')) return types.length === 1 ? true : undefined
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
-  // The smallest subnet with a broadcast address is a /30.
+  // The smallest subnet with a broadcast address is a /30, so a broadcast address has its two lowest bits set.
   const excluded = ['LOCAL', 'MULTICAST', ...((ip.value & 3n) === 3n ? [] : ['BROADCAST'])]
   if (types.every((type) => excluded.includes(type))) return false
   return presuming(packet, 'unicast', types.includes('UNICAST'))

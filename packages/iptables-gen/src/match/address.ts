@@ -1,4 +1,4 @@
-// `-s` and `-d`: source and destination prefixes.
+// Prints, parses and simulates the iptables matches `-s` and `-d`, which test the source and destination address.
 
 import { type Cidr, cidrOf, contains, familyBits, parseCidr, parseIp } from '@kubewire/kube-model'
 import { defineMatch, type MatchDefinition, not, type PrintStyle, type RuleOption } from './define.ts'
@@ -8,7 +8,10 @@ export interface SourceMatch {
   readonly kind: 'source'
   readonly negated?: boolean
   readonly cidr: Cidr
-  /** A whole-length prefix is written as a prefix (`192.0.2.1/32`) in restore form too: it was given as a range. */
+  /**
+   * Keeps the `/32` or `/128` of a single address in iptables-restore input, as kube-proxy does for values that were
+   * given as CIDRs.
+   */
   readonly asPrefix?: boolean
 }
 
@@ -17,11 +20,13 @@ export interface DestinationMatch {
   readonly kind: 'destination'
   readonly negated?: boolean
   readonly cidr: Cidr
-  /** A whole-length prefix is written as a prefix (`192.0.2.1/32`) in restore form too: it was given as a range. */
+  /**
+   * Keeps the `/32` or `/128` of a single address in iptables-restore input, as kube-proxy does for values that were
+   * given as CIDRs.
+   */
   readonly asPrefix?: boolean
 }
 
-/** `-s`. */
 export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   kind: 'source',
   place: 'header',
@@ -33,7 +38,6 @@ export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   describe: (match) => `source ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
 })
 
-/** `-d`. */
 export const destination: MatchDefinition<DestinationMatch> = defineMatch<DestinationMatch>({
   kind: 'destination',
   place: 'header',
@@ -46,7 +50,7 @@ export const destination: MatchDefinition<DestinationMatch> = defineMatch<Destin
   describe: (match) => `destination ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
 })
 
-// A single address is written without its length by kube-proxy and with it by iptables-save.
+// kube-proxy writes a single address without a prefix length, but iptables-save prints one.
 function printPrefix(match: SourceMatch | DestinationMatch, style: PrintStyle): string {
   return style.form === 'restore' ? describePrefix(match) : match.cidr.text
 }
@@ -66,7 +70,10 @@ function parseAddressOption<K extends 'source' | 'destination'>(
   return option?.negated ? { kind, negated: true, cidr } : { kind, cidr }
 }
 
-/** Old versions of iptables-save print netmasks. One with gaps stays as it is. */
+/**
+ * Converts a netmask, which old versions of iptables-save print, to a prefix length. A non-contiguous mask is returned
+ * unchanged.
+ */
 function prefixLengthOf(netmask: string): string {
   const ones = /^(1*)0*$/.exec(parseIp(netmask)?.value.toString(2).padStart(32, '0') ?? netmask)?.[1]
   return ones === undefined ? netmask : String(ones.length)

@@ -1,7 +1,9 @@
+// Prints and parses the iptables match `-m comment`, with which kube-proxy labels its rules.
+
 import { forceQuotes } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 
-/** `-m comment --comment TEXT`: always holds. */
+/** `-m comment --comment TEXT`, which matches every packet. */
 export interface CommentMatch {
   readonly kind: 'comment'
   readonly text: string
@@ -9,13 +11,12 @@ export interface CommentMatch {
 
 const bareText = /^[\w.:/-]+$/
 
-/** `-m comment`. */
 export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>({
   kind: 'comment',
   place: 'module',
   modules: ['comment'],
   options: { '--comment': 1 },
-  // iptables-save quotes every comment, kube-proxy those that hold more than a name.
+  // iptables-save quotes every comment. kube-proxy quotes only those that are more than a single name.
   print: ({ text }, { form }) => `--comment ${form === 'save' || !bareText.test(text) ? forceQuotes(text) : text}`,
   parse: ([option]) => (option?.negated === false ? { kind: 'comment', text: option.values[0] ?? '' } : undefined),
   holds: () => true,

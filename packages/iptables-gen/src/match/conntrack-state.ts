@@ -1,23 +1,23 @@
-// States of a connection, as `-m conntrack` asks for them and as its predecessor `-m state` did.
+// Prints, parses and simulates the iptables matches on connection state: `-m conntrack --ctstate` and its predecessor
+// `-m state`.
 
 import { isInState } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
-/** `-m conntrack [!] --ctstate A,B`; states NEW, ESTABLISHED, RELATED, INVALID, UNTRACKED, SNAT, DNAT. */
+/** `-m conntrack [!] --ctstate A,B`. The states are NEW, ESTABLISHED, RELATED, INVALID, UNTRACKED, SNAT and DNAT. */
 export interface ConntrackStateMatch {
   readonly kind: 'conntrack-state'
   readonly negated?: boolean
   readonly states: readonly string[]
 }
 
-/** `-m state [!] --state A,B`; all of these states but the last two. */
+/** `-m state [!] --state A,B`. It has the states of `-m conntrack`, except SNAT and DNAT. */
 export interface StateMatch extends Omit<ConntrackStateMatch, 'kind'> {
   readonly kind: 'state'
 }
 
 const plainStates = ['NEW', 'ESTABLISHED', 'RELATED', 'INVALID', 'UNTRACKED']
 
-/** `-m conntrack --ctstate`. */
 export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStates('conntrack-state', 'conntrack', [
   '--ctstate',
   ...plainStates,
@@ -25,7 +25,6 @@ export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStates
   'DNAT',
 ])
 
-/** `-m state --state`. */
 export const state: MatchDefinition<StateMatch> = defineStates('state', 'state', ['--state', ...plainStates])
 
 function defineStates<K extends string>(

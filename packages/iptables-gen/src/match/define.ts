@@ -1,51 +1,55 @@
-// The contract of a match: how it is written, read back, and decided for a packet. One file per match keeps all three.
+// The interface that each supported iptables match implements: how to print it, parse it, and evaluate it against a
+// simulated packet. The implementations are in this directory, and registry.ts lists them.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { PacketState } from '../packet.ts'
 
 /**
- * How rules are written. `restore` is the spelling that kube-proxy feeds to iptables-restore, `save` the one that
- * iptables-save 1.8.9 prints; both mean the same to the kernel.
+ * Selects how rules are printed. `restore` is the form that kube-proxy passes to iptables-restore, and `save` is the
+ * form that iptables-save 1.8.9 prints. Both describe the same rule.
  */
 export interface PrintStyle {
   readonly form: 'restore' | 'save'
   readonly family: IpFamily
 }
 
-/** One option as it stood in a rule: `! --dport 80` is `{ name: '--dport', negated: true, values: ['80'] }`. */
+/** One option of a rule: `! --dport 80` is `{ name: '--dport', negated: true, values: ['80'] }`. */
 export interface RuleOption {
   readonly name: string
   readonly negated: boolean
   readonly values: readonly string[]
 }
 
-/** Whether a match holds: yes, no, with a probability between 0 and 1, or not decidable from what is known. */
+/**
+ * Whether a packet matches: true, false, a probability between 0 and 1, or `unknown` if the simulator cannot determine
+ * it.
+ */
 export type MatchResult = boolean | number | 'unknown'
 
-/** How one kind of match is written, read and decided. */
+/** The printer, parser and evaluator of one kind of match. */
 export interface MatchDefinition<M extends { readonly kind: string }> {
   readonly kind: M['kind']
-  /** `header`: part of the rule itself (`-s`, `-p`); `module`: loaded with `-m`. */
+  /** `header` for options that need no module (`-s`, `-p`), and `module` for matches loaded with `-m`. */
   readonly place: 'header' | 'module'
-  /** Names after `-m` that belong to this match; none for header matches. */
+  /** The module names after `-m` that this definition parses. Empty for header matches. */
   readonly modules: readonly string[]
-  /** Option names and how many values each takes. */
+  /** The number of values that each option takes, by option name. */
   readonly options: { readonly [name: string]: number }
-  /** Text without `-m NAME`, words quoted where they need it. */
+  /** Prints the match's options, quoted where necessary and without `-m NAME`. */
   print(match: M, style: PrintStyle): string
-  /** The match of these options, `undefined` when an option or value is not understood. */
+  /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], module: string): M | undefined
   holds(match: M, packet: PacketState): MatchResult
-  /** The condition in words, for traces. */
+  /** Describes the condition in English, for traces. */
   describe(match: M): string
 }
 
-/** Declares a match; exists for type inference. */
+/** Returns its argument. It exists only for type inference. */
 export function defineMatch<M extends { readonly kind: string }>(definition: MatchDefinition<M>): MatchDefinition<M> {
   return definition
 }
 
-/** `!` before an option when it is negated. */
+/** Returns the `! ` that precedes a negated option, or an empty string. */
 export function not(negated: boolean | undefined): '! ' | '' {
   return negated === true ? '! ' : ''
 }

@@ -1,4 +1,6 @@
-// Decides matches that only other programs write, for the first packet of a connection. Source: iptables-extensions(8).
+// Evaluates iptables matches that kube-proxy never writes but that firewalls and CNI plugins do, so that the simulator
+// can trace a packet through a node's full ruleset. Only the first packet of a connection is modelled. Called by
+// opaque.ts. Source: iptables-extensions(8).
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { hasSourcePortIn, isInState, type PacketState, presuming } from '../packet.ts'
@@ -6,10 +8,13 @@ import { valueAfter } from '../words.ts'
 import { hasAddressType } from './addr-type.ts'
 import type { MatchResult } from './define.ts'
 
-/** `undefined`: cannot be decided. */
+/** Evaluates match arguments against a packet. Returns `undefined` if the result cannot be determined. */
 type Test = (words: readonly string[], packet: PacketState) => boolean | undefined
 
-/** Options that are conditions by themselves. A test gets the words after its option. */
+/**
+ * Tests for options that are independent conditions, by `module option`. Each test receives the arguments after its
+ * option.
+ */
 const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   [' -f', () => false],
   ['tcp --syn', () => true],
@@ -36,7 +41,7 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['pkttype --pkt-type', ([type = ''], packet) => hasPacketType(packet, type)],
 ])
 
-/** Modules whose options form one condition. A test gets all words. */
+/** Tests for modules whose options together form one condition. Each test receives all arguments. */
 const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['limit', (_, packet) => presuming(packet, 'new-client', true)],
   ['hashlimit', (words, packet) => isUnderLimit(words, packet, '--hashlimit-above')],
@@ -52,18 +57,18 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['socket', (words, packet) => (words.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
   ['policy', (words, packet) => presuming(packet, 'no-ipsec', valueAfter(words, '--pol') === 'none')],
   ['addrtype', isLocalToInterface],
-  // IPv6 extension headers, which an ordinary packet does not have.
+  // These match IPv6 extension headers, which an ordinary packet does not have.
   ['rt', () => false],
   ['frag', () => false],
 ])
 
-/** Whether all options of a match hold. */
+/** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
 export function foreignMatchHolds(module: string, words: readonly string[], packet: PacketState): MatchResult {
   if (packet.connection !== 'NEW') return 'unknown'
   const whole = moduleTests.get(module)
   if (whole !== undefined) return whole(words, packet) ?? 'unknown'
 
-  // Without a conntrack entry these modules match on the state alone, and not at all if none is named.
+  // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
   if (lacksEntry && !words.includes('--ctstate')) return false
   const results = words.flatMap((word, i) => {
@@ -86,7 +91,10 @@ function recentHolds(words: readonly string[], packet: PacketState): boolean | u
   return presuming(packet, 'new-client', (isListed && Number(valueAfter(words, '--hitcount') ?? 1) <= 1) !== isNegated)
 }
 
-/** With `--limit-iface-out`, as Calico writes it: an address that is not local is local to no interface. */
+/**
+ * Evaluates `--src-type LOCAL --limit-iface-out` and similar, which Calico writes. An address that is not local to the
+ * node is not local to any interface either.
+ */
 function isLocalToInterface(words: readonly string[], packet: PacketState): boolean | undefined {
   const [, not, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(words.join(' ')) ?? []
   if (side === undefined || hasAddressType(packet, side === 'src' ? 'source' : 'destination', 'LOCAL')) return undefined
@@ -110,7 +118,7 @@ function hasPort(range: string | undefined, port: number | undefined): boolean |
   return port === undefined ? undefined : testRange(range, (first, last) => port >= first && port <= last)
 }
 
-/** `range` is an address, a prefix or `FIRST-LAST`. */
+/** Reports whether `ip` is in `range`, which is an address, a CIDR or `FIRST-LAST`. */
 function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
   const prefix = parseCidr(range ?? '')
   if (prefix !== undefined) return contains(prefix, ip)

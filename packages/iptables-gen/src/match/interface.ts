@@ -1,4 +1,5 @@
-// `-i` and `-o`: names of interfaces, a trailing `+` stands for any rest.
+// Prints, parses and simulates the iptables matches `-i` and `-o`, which test the input and output interface. A
+// trailing `+` in the name is a wildcard.
 
 import { defineMatch, type MatchDefinition, type MatchResult, not, type RuleOption } from './define.ts'
 
@@ -16,7 +17,9 @@ export interface OutInterfaceMatch {
   readonly name: string
 }
 
-/** `-i`. At hooks without an input interface the name compared is empty (netfilter `ip_packet_match`). */
+/**
+ * At hooks that have no input interface, the kernel compares `-i` with an empty name (netfilter's `ip_packet_match`).
+ */
 export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({
   kind: 'in-interface',
   place: 'header',
@@ -31,7 +34,7 @@ export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInte
   describe: (match) => `${match.negated ? 'not ' : ''}from interface ${match.name}`,
 })
 
-/** `-o`. */
+/** At hooks that have no output interface, the kernel compares `-o` with an empty name. */
 export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutInterfaceMatch>({
   kind: 'out-interface',
   place: 'header',

@@ -1,6 +1,8 @@
+// Prints, parses and simulates the iptables match `-m mark`. The MARK target shares the helpers for mark values.
+
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
-/** `-m mark [!] --mark VALUE/MASK`: tests bits of the packet mark. */
+/** `-m mark [!] --mark VALUE/MASK`, which tests bits of the packet mark. */
 export interface MarkMatch {
   readonly kind: 'mark'
   readonly negated?: boolean
@@ -8,7 +10,6 @@ export interface MarkMatch {
   readonly mask: number
 }
 
-/** `-m mark`. */
 export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
   kind: 'mark',
   place: 'module',
@@ -28,17 +29,17 @@ export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
   describe: (match) => `mark ${match.negated ? 'is not' : 'is'} ${printMark(match.value, match.mask)}`,
 })
 
-/** `0x4000/0x4000`, as iptables-save prints a mark with its mask. */
+/** Prints a mark and its mask as iptables-save does, such as `0x4000/0x4000`. */
 export function printMark(value: number, mask: number): string {
   return `${shortHex(value)}/${shortHex(mask)}`
 }
 
-/** Eight hex digits, as kube-proxy writes its mark (`0x00004000`). */
+/** Prints a value with eight hex digits, as kube-proxy writes its mark (`0x00004000`). */
 export function longHex(value: number): string {
   return `0x${(value >>> 0).toString(16).padStart(8, '0')}`
 }
 
-/** `VALUE[/MASK]`, each decimal or hex, 32 bits. */
+/** Parses `VALUE[/MASK]`, where each part is a 32-bit decimal or hex number. The default mask is `0xffffffff`. */
 export function parseMark(text: string): { readonly value: number; readonly mask: number } | undefined {
   const match = /^(0[xX][0-9a-fA-F]{1,8}|[0-9]{1,10})(?:\/(0[xX][0-9a-fA-F]{1,8}|[0-9]{1,10}))?$/.exec(text)
   if (match === null) return undefined

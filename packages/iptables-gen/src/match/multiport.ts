@@ -1,14 +1,15 @@
-// `-m multiport`: a list of ports and ranges, of up to fifteen, for firewalls of other agents.
+// Prints, parses and simulates the iptables match `-m multiport`, a list of up to fifteen ports and ranges. kube-proxy
+// does not write it, but firewalls on the same node do.
 
 import { hasSourcePortIn } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
-/** Ports of which one has to be the packet's source, its destination, or either. */
+/** Matches if the packet's source port, destination port or either of them is in one of the ranges. */
 export interface MultiportMatch {
   readonly kind: 'multiport'
   readonly of: 'source' | 'destination' | 'either'
   readonly negated?: boolean
-  /** Both ends included. */
+  /** Inclusive ranges of ports. */
   readonly ranges: readonly (readonly [number, number])[]
 }
 

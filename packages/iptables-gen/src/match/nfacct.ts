@@ -1,19 +1,20 @@
+// Prints and parses the iptables match `-m nfacct`, with which kube-proxy counts packets for its metrics.
+
 import { quoteWord } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 
-/** `-m nfacct --nfacct-name NAME`: counts, always holds. */
+/** `-m nfacct --nfacct-name NAME`, which increments a named counter and matches every packet. */
 export interface NfacctMatch {
   readonly kind: 'nfacct'
   readonly name: string
 }
 
-/** `-m nfacct`. */
 export const nfacct: MatchDefinition<NfacctMatch> = defineMatch<NfacctMatch>({
   kind: 'nfacct',
   place: 'module',
   modules: ['nfacct'],
   options: { '--nfacct-name': 1 },
-  // iptables-save 1.8.9 prints two blanks before the name.
+  // iptables-save 1.8.9 prints two spaces before the name.
   print: (match, { form }) => `--nfacct-name ${form === 'save' ? ' ' : ''}${quoteWord(match.name)}`,
   parse: ([option]) => (option?.values[0] ? { kind: 'nfacct', name: option.values[0] } : undefined),
   holds: () => true,

@@ -1,17 +1,21 @@
-// A match that we do not know: its words are kept, printed back, and named in traces.
+// The fallback for iptables matches that have no definition of their own. The parser keeps their arguments, so that
+// they can be printed unchanged and shown in traces. foreign.ts evaluates the common ones.
 
 import { quoteWord } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
 import { foreignMatchHolds } from './foreign.ts'
 
-/** Words of an unknown match, without `-m NAME`. An empty module stands for an unknown header option. */
+/**
+ * The arguments of an unsupported match, without `-m NAME`. `module` is empty for an option that needs no module, such
+ * as `-f`.
+ */
 export interface OpaqueMatch {
   readonly kind: 'opaque'
   readonly module: string
   readonly words: readonly string[]
 }
 
-/** Everything no other definition reads. */
+/** The definition for every match that no other definition can parse. */
 export const opaque: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
   kind: 'opaque',
   place: 'module',

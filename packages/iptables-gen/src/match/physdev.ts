@@ -1,15 +1,15 @@
-// `-m physdev`: bridge ports. Nothing about bridges is known to a simulation, so it never decides.
+// Prints and parses the iptables match `-m physdev`, which tests bridge ports. The simulator does not model bridges, so
+// the result is always `unknown`.
 
 import { quoteWord } from '../words.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
-/** `-m physdev` with its options as they stood. */
+/** `-m physdev` with its options as written. */
 export interface PhysdevMatch {
   readonly kind: 'physdev'
   readonly options: readonly { readonly name: string; readonly negated: boolean; readonly values: readonly string[] }[]
 }
 
-/** `-m physdev`. */
 export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>({
   kind: 'physdev',
   place: 'module',

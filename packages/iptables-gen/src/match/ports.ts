@@ -1,16 +1,17 @@
-// `-m tcp`, `-m udp`, `-m sctp`: port ranges. kube-proxy loads the module also where no port is asked for.
+// Prints, parses and simulates the iptables matches `-m tcp`, `-m udp` and `-m sctp`, which test port ranges.
+// kube-proxy also writes them without any port.
 
 import { hasSourcePortIn, type PacketState } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not, type RuleOption } from './define.ts'
 
-/** A range of ports, both ends included. */
+/** An inclusive range of ports. */
 export interface PortRange {
   readonly first: number
   readonly last: number
   readonly negated?: boolean
 }
 
-/** Ports of one transport protocol; without a range the module is only loaded. */
+/** A port match for one transport protocol. Without a range, it matches every packet of that protocol. */
 export interface PortsMatch {
   readonly kind: 'ports'
   readonly protocol: 'tcp' | 'udp' | 'sctp'

@@ -1,13 +1,14 @@
+// Prints, parses and simulates the iptables match `-p`, which accepts a protocol name or number.
+
 import { defineMatch, type MatchDefinition, not } from './define.ts'
 
-/** `[!] -p PROTOCOL`, lower case. */
+/** `[!] -p PROTOCOL`. The protocol is stored in lower case. */
 export interface ProtocolMatch {
   readonly kind: 'protocol'
   readonly negated?: boolean
   readonly protocol: string
 }
 
-/** `-p`. */
 export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
   kind: 'protocol',
   place: 'header',

@@ -1,4 +1,5 @@
-// `-m recent`: lists of source addresses seen lately; kube-proxy's session affinity.
+// Prints, parses and simulates the iptables match `-m recent`, which keeps lists of recently seen source addresses.
+// kube-proxy uses it for session affinity.
 
 import { quoteWord } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
@@ -17,7 +18,9 @@ const masks: { readonly [family: number]: string } = {
   6: 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff',
 }
 
-/** `-m recent`, by source address. */
+/**
+ * Supports the forms that kube-proxy writes, which track the full source address. Other forms become opaque matches.
+ */
 export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   kind: 'recent',
   place: 'module',

@@ -1,4 +1,5 @@
-// The matches we know. A new one is one file beside this, named in the union and in the list.
+// Lists the supported iptables matches, for the parser, the printer and the simulator. To add one, create a file in
+// this directory and add it to `Match` and `matches`.
 
 import { type AddrTypeMatch, addrType } from './addr-type.ts'
 import { type DestinationMatch, destination, type SourceMatch, source } from './address.ts'
@@ -17,7 +18,7 @@ import { type RecentMatch, recent } from './recent.ts'
 import { type SetMatch, set } from './set.ts'
 import { type StatisticMatch, statistic } from './statistic.ts'
 
-/** Any match that a rule may hold. */
+/** A condition of an iptables rule, such as `-d 10.0.0.1` or `-m comment`. */
 export type Match =
   | SourceMatch
   | DestinationMatch
@@ -38,7 +39,7 @@ export type Match =
   | StatisticMatch
   | OpaqueMatch
 
-/** All definitions; header matches stand in the order in which iptables-save prints them. */
+/** All match definitions. The header matches (`-s` to `-p`) are in the order in which iptables-save prints them. */
 export const matches: readonly MatchDefinition<Match>[] = [
   source,
   destination,
@@ -68,19 +69,19 @@ const byHeaderOption = new Map(
     .flatMap((definition) => Object.keys(definition.options).map((name) => [name, definition] as const)),
 )
 
-/** The definition of a match. */
+/** Returns the definition that prints and evaluates a match. */
 export function matchDefinition(match: Match): MatchDefinition<Match> {
   const definition = byKind.get(match.kind)
   if (definition === undefined) throw new Error(`no definition of match ${match.kind}`)
   return definition
 }
 
-/** The definition that reads `-m NAME`. */
+/** Returns the definition that parses `-m NAME`, if there is one. */
 export function matchOfModule(name: string): MatchDefinition<Match> | undefined {
   return byModule.get(name)
 }
 
-/** The definition that reads a header option such as `-s`. */
+/** Returns the definition that parses an option without a module, such as `-s`. */
 export function matchOfHeaderOption(name: string): MatchDefinition<Match> | undefined {
   return byHeaderOption.get(name)
 }

@@ -1,5 +1,5 @@
-// `-m set`: membership in an ipset. Its content is not part of a ruleset, so a simulation follows both ways
-// unless the machine's sets are given.
+// Prints, parses and simulates the iptables match `-m set`, which tests membership in an ipset. A ruleset does not
+// include the sets' contents, so the simulator follows both branches unless `Machine.ipSets` provides them.
 
 import { contains } from '@kubewire/kube-model'
 import type { PacketState } from '../packet.ts'
@@ -14,7 +14,6 @@ export interface SetMatch {
   readonly directions: string
 }
 
-/** `-m set`. */
 export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   kind: 'set',
   place: 'module',
@@ -30,6 +29,10 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   describe: (match) => `${match.negated ? 'not ' : ''}in set ${match.name}`,
 })
 
+/**
+ * The packet matches a member if it matches every dimension of that member. `undefined` marks a dimension that cannot
+ * be evaluated.
+ */
 function setHolds(match: SetMatch, packet: PacketState): MatchResult {
   const directions = match.directions.split(',')
   const members = packet.machine.ipSets?.get(match.name)?.map((member) =>

@@ -1,15 +1,17 @@
+// Prints, parses and simulates the iptables match `-m statistic`, with which kube-proxy picks a random endpoint.
+
 import { defineMatch, type MatchDefinition } from './define.ts'
 
-/** `-m statistic --mode random --probability P`: holds for a share of packets. */
+/** `-m statistic --mode random --probability P`, which matches a random fraction of packets. */
 export interface StatisticMatch {
   readonly kind: 'statistic'
-  /** 0 to 1. The kernel keeps it in steps of 1/2^31. */
+  /** Between 0 and 1. The kernel stores it in steps of 1/2^31. */
   readonly probability: number
 }
 
 const steps = 0x80000000
 
-// One of n, as a dispatch over n endpoints asks for; spelling a fraction is dear.
+// Precomputed text of 1/n, the probability of picking one of n endpoints, because `toFixed` is slow.
 const shares: readonly string[] = Array.from({ length: 33 }, (_, n) => (1 / n).toFixed(10))
 
 function printShare(probability: number): string {
@@ -17,7 +19,7 @@ function printShare(probability: number): string {
   return (1 / n === probability ? shares[n] : undefined) ?? probability.toFixed(10)
 }
 
-/** `-m statistic --mode random`. Simulations follow both ways with their probabilities, nothing is drawn. */
+/** The simulator draws no random number. It follows both branches, each with its probability. */
 export const statistic: MatchDefinition<StatisticMatch> = defineMatch<StatisticMatch>({
   kind: 'statistic',
   place: 'module',

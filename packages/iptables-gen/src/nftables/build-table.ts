@@ -1,6 +1,8 @@
-// The fold of nftables mode: the same service ports and endpoints as iptables mode, one table out. What a table keeps
-// are the ports; chains and elements are made when somebody looks at them. A builder knows what changed since its last
-// table at the cost of the change.
+// Builds the table of nftables mode from the Service ports that the iptables ruleset builder has resolved. Called by
+// the daemon and by `generateRules`.
+//
+// A built table stores only the ports, and creates its chains and elements on first access. The builder also derives
+// the changes since its previous table, in time proportional to the changed Services.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -19,25 +21,32 @@ import { sharedMembers } from './service-chains.ts'
 import { type ContentChange, SharedContent } from './shared-content.ts'
 import type { NftChain, NftEndpointMap, NftMap, NftSet, NftTable } from './table.ts'
 
-/** A table that knows what it is made of. */
+/** An nftables table that also exposes its shared and per-port parts, so that it can be loaded incrementally. */
 export interface BuiltNftTable extends NftTable {
-  /** What leads from the table that the builder made before this one; `undefined` for every other table. */
+  /**
+   * Returns the changes from `before` to this table, if `before` is the previous table of the same builder. Otherwise
+   * returns `undefined`.
+   */
   changesSince(before: NftTable): NftChanges | undefined
-  /** What exists whatever the ports are, and what all ports put there. */
+  /** The part that all Service ports share: the static chains, and the shared sets and maps with their elements. */
   readonly frame: NftTable
-  /** What belongs to each service port alone, made when called. */
+  /** One function for each Service port, which creates the chains and sets that belong to that port alone. */
   readonly lots: readonly (() => NewParts)[]
 }
 
-/** Makes tables again and again, at the cost of what changed. */
+/** Builds successive nftables tables, in time proportional to what changed. */
 export interface NftTableBuilder {
-  /** @param built - of the same ruleset builder every time */
+  /**
+   * Builds the table for the current Service ports.
+   *
+   * @param built - must come from the same `RulesetBuilder` in every call
+   */
   build(built: BuiltRuleset, options: NftOptions): BuiltNftTable
-  /** Does what the next `build` would have to do first; a good moment is while the kernel works. */
+  /** Builds the index that the next `build` needs, ahead of time. Call it while waiting for the kernel. */
   prepare(): void
 }
 
-/** A builder with an empty memory. */
+/** Creates an incremental table builder with empty caches. For a single table, use `buildNftTable`. */
 export function createNftTableBuilder(): NftTableBuilder {
   let known: { readonly built: BuiltRuleset; readonly options: NftOptions; readonly table: NftTable } | undefined
   let content: SharedContent | undefined
@@ -59,9 +68,10 @@ export function createNftTableBuilder(): NftTableBuilder {
 }
 
 /**
- * The table that kube-proxy wants in nftables mode.
+ * Builds the table that kube-proxy installs in nftables mode. Most programs should call `generateRules`, which returns
+ * loadable text.
  *
- * @param ports - `ports` of `buildRuleset`: the facts are the same in both modes
+ * @param ports - the `ports` from `buildRuleset`, which are the same in both modes
  * @see kube-proxy 1.37 pkg/proxy/nftables/proxier.go
  * @example
  * buildNftTable(buildRuleset(snapshot, options).ports, options)
@@ -70,7 +80,9 @@ export function buildNftTable(ports: readonly PortView[], options: ProxyOptions 
   return tableOf(() => ports, { serviceCidrs: [], ...definedOptions(options) })
 }
 
-/** Makes whole tables, and keeps what belongs to a port for as long as the port lives. */
+/**
+ * Returns a function that builds complete tables, and caches the chains and elements of each port object between calls.
+ */
 export function keepingNftTables(options: NftOptions): (ports: readonly PortView[]) => NftTable {
   const usual = layoutOf(options)
   const layout: Layout = {
@@ -87,10 +99,10 @@ function tableOf(
   options: NftOptions,
   link?: { readonly from: NftTable; readonly changes: NftChanges },
 ): BuiltNftTable {
-  // Made by whoever looks, and kept as long as somebody does.
+  // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
   const frameOf = remembered(() => foldShared(portsOf(), options))
   const open = remembered(() => withOwn(frameOf(), portsOf(), options))
-  // No closure may hold `link`, or each table would keep all earlier ones alive.
+  // No closure may capture `link`, or each table would keep all earlier tables alive.
   const from = link && new WeakRef(link.from)
   const changes = link?.changes
   return {
@@ -119,6 +131,7 @@ function tableOf(
   }
 }
 
+/** Memoizes `make` with a weak reference, and calls it again if the value has been garbage-collected. */
 function remembered<T extends object>(make: () => T): () => T {
   let made: WeakRef<T> | undefined
   return () => {
@@ -134,6 +147,7 @@ function layoutOf({ layout }: NftOptions): Layout {
   return layout === 'flat' ? flatLayout : kubeProxyLayout
 }
 
+/** Builds the shared part of the table: the static chains, and the sets and maps with the elements of all ports. */
 function foldShared(
   ports: readonly PortView[],
   options: NftOptions,
@@ -167,6 +181,7 @@ function byContainer(entries: readonly Entry[], content = new Map<string, AnyEle
   return content
 }
 
+/** Adds each port's own chains and affinity sets to the shared part of the table. */
 function withOwn(frame: NftTable, ports: readonly PortView[], options: NftOptions, layout?: Layout): NftTable {
   const { chains, sets } = lotOf(ports, options, layout)()
   return {
@@ -188,7 +203,8 @@ function lotOf(ports: readonly PortView[], options: NftOptions, layout = layoutO
   }
 }
 
-// Chains and affinity sets belong to one port, so only the ports of one Service are compared with each other.
+// Computes the table changes for the changed Services. Chains and affinity sets belong to a single port, so each
+// Service is compared only with its own previous version.
 function followChanges(services: readonly PortsChange[], content: SharedContent, options: NftOptions): NftChanges {
   const fresh: (() => NewParts)[] = []
   const draft = {

@@ -1,48 +1,51 @@
-// What has to happen to the table of nftables mode, as data: made by comparing two tables, a table with a listing, or by
-// following what changed; `plan-load.ts` makes transactions of it.
+// The data model of a change to the nftables table. Changes come from comparing two tables, from comparing a table with
+// the kernel's listing, or from the incremental builder. plan-load.ts turns them into transactions.
 
 import type { NftChain, NftEndpointMap, NftMap, NftSet, NftTable } from './table.ts'
 
-/** A set or a map. */
+/** A set or a map, which this package collectively calls containers. */
 export type NftContainer = NftSet | NftMap | NftEndpointMap
 
 /** An element of a set or a map. */
 export type AnyElement = NftContainer['elements'][number]
 
-/** All sets and maps of a table, by name. */
+/** Returns all sets and maps of a table, by name. */
 export function containersOf({ sets, maps, endpointMaps }: NftTable): ReadonlyMap<string, NftContainer> {
   return new Map<string, NftContainer>([...sets, ...maps, ...(endpointMaps ?? [])])
 }
 
-/** Chains and sets that are complete together and to which nothing leads yet. */
+/** A self-contained group of new chains and sets that no existing rule refers to yet. */
 export interface NewParts {
-  /** Each chain after those that it goes to. */
+  /** Each chain comes after the chains that it jumps to. */
   readonly chains: readonly NftChain[]
   readonly sets: readonly NftSet[]
 }
 
-/** A chain that gets these rules; new ones are made. */
+/** A chain whose rules are to be replaced. If `isNew`, the chain is created first. */
 export interface ChainChange {
   readonly chain: NftChain
   readonly isNew: boolean
 }
 
-/** Elements of one set or map that go and come. A changed value is both: nft does not overwrite elements. */
+/**
+ * The elements to delete from and add to one set or map. A changed value appears in both lists, because nft does not
+ * overwrite elements.
+ */
 export interface ElementChange {
   readonly container: NftContainer
-  /** Keys. */
+  /** The keys of the elements to delete. */
   readonly gone: readonly string[]
-  /** As nft reads them. */
+  /** The elements to add, in nft syntax. */
   readonly added: readonly string[]
 }
 
-/** The difference of a table. */
+/** The changes that turn the installed nftables table into the desired one. Pass them to `planNft`. */
 export interface NftChanges {
-  /** The table is not there. */
+  /** True if the table does not exist yet. */
   readonly isNewTable: boolean
-  /** Sets and maps that are new, have another timeout, or are named by rules that change. */
+  /** The sets and maps that are new, have a different timeout, or are referenced by changed rules. */
   readonly containers: readonly NftContainer[]
-  /** Lots of new chains, made when their transaction comes. */
+  /** Groups of new chains. Each group is generated only when its transaction is printed. */
   readonly fresh: readonly (() => NewParts)[]
   readonly chains: readonly ChainChange[]
   readonly elements: readonly ElementChange[]

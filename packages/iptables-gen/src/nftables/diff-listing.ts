@@ -1,5 +1,5 @@
-// (listing of the kernel, wanted table) → what has to happen, or what is wrong, in words. Where the listing holds
-// something that cannot be changed in place the table has to be replaced.
+// Compares the kernel's listing of the nftables table with the desired table. The result is either the changes to
+// apply, or messages for the daemon's periodic audit.
 
 import type { BuiltNftTable } from './build-table.ts'
 import type { NftChanges, NftContainer } from './changes.ts'
@@ -10,8 +10,8 @@ import { printNftElement } from './print-rule.ts'
 import type { NftTable } from './table.ts'
 
 /**
- * What leads from what the kernel holds to a table; `undefined` when the kernel's has a base chain, set or map of another
- * kind under a name that is wanted.
+ * Returns the changes that turn the listed table into `wanted`. Returns `undefined` if a base chain, set or map exists
+ * with a different type, in which case the whole table must be replaced.
  */
 export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChanges | undefined {
   if (isOfAnotherKind(listed, wanted)) return undefined
@@ -29,7 +29,7 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
     containers: containersFor(chains, containers, made),
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
-    // Clients fill the sets that have a timeout, so their elements are not compared.
+    // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
     elements: [...containers.values()]
       .filter((one) => !('timeoutSeconds' in one))
       .flatMap((one) => diffElements(one, listedAs(listed, one)?.elements, one.elements.map(printNftElement).sort())),
@@ -43,15 +43,15 @@ function listedAs(listed: ListedTable, { kind, name }: NftContainer): ListedSet 
   return (kind === 'set' ? listed.sets : listed.maps)[name]
 }
 
-/** Something that is not as it was loaded. */
+/** One difference between the kernel's table and the table that was loaded. */
 export interface NftFault {
-  /** In words. */
+  /** A description for the log. */
   readonly what: string
-  /** Rules or elements are there but read otherwise: it may be that this nft writes them otherwise. */
+  /** True if the difference may only be a matter of how this version of nft formats its listing. */
   readonly mayBeSpelling: boolean
 }
 
-/** All that differs. */
+/** Returns every difference between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
 export function auditNftListing(listed: ListedTable | undefined, wanted: NftTable): readonly NftFault[] {
   const missing = (what: string): NftFault => ({ what, mayBeSpelling: false })
   const other = (what: string): NftFault => ({ what, mayBeSpelling: true })
@@ -79,7 +79,9 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   ]
 }
 
-/** What leads from no table at all to this one; the chains of service ports come in lots. */
+/**
+ * Returns the changes that create a table from scratch. The chains of Service ports are generated lazily, in groups.
+ */
 export function diffFromNothing({ frame, lots }: BuiltNftTable): NftChanges {
   return { ...diffNftTables(undefined, frame), fresh: lots }
 }
@@ -100,6 +102,7 @@ function isOfAnotherKind(listed: ListedTable, wanted: NftTable): boolean {
   )
 }
 
+/** Reports whether a line is the hook declaration with which a base chain starts. */
 function isHead(line: string | undefined): boolean {
   return line !== undefined && /^type \w+ hook /.test(line)
 }

@@ -1,12 +1,12 @@
-// (installed, wanted) tables → what has to happen. Everything of both is looked at: for two tables of the same builder
-// there is a cheaper way, `changesSince`.
+// Computes the changes between two nftables tables by comparing them in full. For consecutive tables of one builder,
+// `BuiltNftTable.changesSince` is cheaper.
 
 import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
 import { containersOf } from './changes.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
-/** The difference of two tables; `undefined`: nothing is there yet. */
+/** Returns the changes that turn `installed` into `wanted`. Pass `undefined` if no table is installed. */
 export function diffNftTables(installed: NftTable | undefined, wanted: NftTable): NftChanges {
   const knownChains = installed?.chains ?? new Map<string, NftChain>()
   const known = installed === undefined ? new Map<string, NftContainer>() : containersOf(installed)
@@ -29,7 +29,10 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
   }
 }
 
-/** New sets and maps, and those that the rules of these chains name. */
+/**
+ * Returns the sets and maps to declare in a transaction: those in `made`, and those that the rules of `chains`
+ * reference.
+ */
 export function containersFor(
   chains: readonly NftChain[],
   all: ReadonlyMap<string, NftContainer>,
@@ -68,7 +71,7 @@ function missing<T extends { readonly name: string }>(
   return [...wanted.values()].filter((one) => !known.has(one.name))
 }
 
-/** The change between two lists of printed elements; none if they are equal. */
+/** Compares two lists of printed elements. Returns one change, or an empty list if the elements are equal. */
 export function diffElements(
   container: NftContainer,
   before: readonly string[] = [],
@@ -80,7 +83,7 @@ export function diffElements(
   return gone.length + added.length === 0 ? [] : [{ container, gone, added }]
 }
 
-// `KEY [comment "…"] : VERDICT`, or the key alone.
+// Extracts the key from a printed element, which is `KEY` or `KEY [comment "…"] : VALUE`.
 function keyOf(text: string): string {
   return text.replace(/ (?:comment "|: )[\s\S]*$/, '')
 }

@@ -1,4 +1,5 @@
-// The paths of a packet through an nftables table, in the form that iptables traces have.
+// Traces a packet through an nftables table and explains the result in the same form as for iptables. Used by `kubewire
+// proxy explain`.
 
 import type { Explanation } from '@kubewire/kube-model'
 import { explainPacket } from '../explain.ts'
@@ -7,13 +8,19 @@ import type { Outcome, Trace } from '../simulate/trace.ts'
 import { type NftPath, nftPaths } from './simulate.ts'
 import type { TraceableTable } from './traceable.ts'
 
-/** The rules are in the explanation only: the steps of a `Trace` are iptables rules. */
+/**
+ * The result of `traceNftPacket`. Only `explanation` lists the rules, because the steps of a `Trace` can hold only
+ * iptables rules.
+ */
 export interface NftTrace {
   readonly trace: Trace
   readonly explanation: Explanation
 }
 
-/** Traces the first packet of a connection. The first line of the explanation states every assumption of any path. */
+/**
+ * Traces the first packet of a connection through an nftables table. The explanation's first line lists the assumptions
+ * of all paths.
+ */
 export function traceNftPacket(table: TraceableTable, packet: Packet, machine: Machine): NftTrace {
   const paths = nftPaths(table, packet, machine)
   const traceOf = (some: readonly NftPath[]): Trace => ({
@@ -40,7 +47,7 @@ function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { ent
   return { verdict, probability, packet, assumptions, path: isForThisMachine(packet) ? 'input' : leaving, steps: [] }
 }
 
-// The steps that all paths share, then each alternative with the rest of its path below it.
+// Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.
 function treeOf(paths: readonly (readonly Explanation[])[]): readonly Explanation[] {
   const groups = new Map<Explanation, Explanation[][]>()
   for (const [first, ...rest] of paths) {

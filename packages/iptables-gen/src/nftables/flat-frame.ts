@@ -1,5 +1,9 @@
-// The fixed chains, sets and maps of the flat layout. They extend kube-proxy's, so either program can take over the
-// other's table in one transaction. kube-proxy deletes the chains that it does not need if their name has a slash.
+// The static chains, sets and maps of the flat nftables layout, in which a Service port has no chains of its own and
+// consists only of set and map elements. flat-layout.ts generates those elements, and flat-ladder.ts explains slots,
+// ladders and size classes.
+//
+// The layout extends kube-proxy's table, so either program can take over the other's table in one transaction. The
+// added chains have a slash in their names, because kube-proxy deletes such chains when it does not need them.
 
 import type { NftContainer } from './changes.ts'
 import { bitsBelow, classLadder, sizeBits, sizeClasses, smallLadder } from './flat-ladder.ts'
@@ -11,7 +15,10 @@ import type { Condition, Field, NftChain, NftRule, NftSet } from './table.ts'
 /** How a packet addresses a Service: by IP and port, or by NodePort. */
 export type Addressing = 'ips' | 'nodeports'
 
-/** `local` has the endpoints for external traffic under `externalTrafficPolicy: Local`; `endpoints` is for all other traffic. */
+/**
+ * A group of endpoints to choose from. `local` serves external traffic under `externalTrafficPolicy: Local`, and
+ * `endpoints` serves all other traffic.
+ */
 export type Pool = 'endpoints' | 'local'
 
 const addressings: readonly Addressing[] = ['ips', 'nodeports']
@@ -22,30 +29,36 @@ const traits = ['external', 'external-local', 'rejected'] as const
 const keyFields = { ips: frontEnd, nodeports: nodePort }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
-/** The set of the destinations that have a trait. */
+/**
+ * Returns the name of the set of destinations that are handled a certain way: as external traffic under the Cluster or
+ * Local policy, or by rejecting them.
+ */
 export function traitSet(trait: (typeof traits)[number], addressing: Addressing): string {
   return `flat/${trait}-${addressing}`
 }
 
-/** The set of the destinations that have a size class in this pool or, with `bit`, whose class has that bit. */
+/**
+ * Returns the name of the set of destinations that have a size class in this pool. With `bit`, the set holds those
+ * whose class number has that bit set.
+ */
 export function sizeSet(pool: Pool, addressing: Addressing, bit?: number): string {
   return `flat/size-${pool}-${addressing}${bit === undefined ? '' : `-${bit}`}`
 }
 
-/** The map from slots to endpoints. */
+/** Returns the name of the map from a destination and slot number to an endpoint. */
 export function endpointMap(pool: Pool, addressing: Addressing, protocol: string): string {
   return `flat/${pool}-${addressing}-${protocol}`
 }
 
-/** The set of the destinations that have `loadBalancerSourceRanges`. */
+/** The name of the set of destinations that have `loadBalancerSourceRanges`. */
 export const restrictedSet = 'flat/restricted-ips'
 
-/** The set of their ranges. */
+/** Returns the name of the set that holds the allowed source ranges of those destinations. */
 export function sourceRangeSet(protocol: string): string {
   return `flat/source-ranges-${protocol}`
 }
 
-/** The sets and maps that the layout adds to kube-proxy's. */
+/** Returns the sets and maps that the flat layout adds to kube-proxy's. */
 export function flatContainers(): readonly NftContainer[] {
   const set = (name: string, fields: readonly Field[]): NftSet => ({ kind: 'set', name, fields, elements: [] })
   const maps = (pool: Pool, addressing: Addressing): readonly NftContainer[] =>
@@ -80,7 +93,7 @@ const sourceRangeChain: NftChain = {
   })),
 }
 
-/** Every chain but those of Services with session affinity. */
+/** Returns all chains of the flat layout, except the per-port chains of Services with session affinity. */
 export function flatChains(options: NftOptions): readonly NftChain[] {
   return [
     ...staticChains(options).map((chain) => ({
@@ -100,8 +113,9 @@ export function flatChains(options: NftOptions): readonly NftChain[] {
 }
 
 /**
- * The rules that follow a lookup in one of kube-proxy's verdict maps, and do its job with sets. Adding a `goto` element
- * to a map makes the kernel validate the whole table; adding to a set does not.
+ * For a rule that looks up one of kube-proxy's verdict maps, returns the rules that do the same job with sets. Sets are
+ * used because adding a `goto` element to a map makes the kernel validate the whole table, and adding to a set does
+ * not.
  */
 function setLookups({ when, action }: NftRule): readonly NftRule[] {
   const external = (addressing: Addressing): readonly NftRule[] => [
@@ -135,6 +149,9 @@ function pickChain(pool: Pool, addressing: Addressing): string {
   return `flat/pick-${pool}-${addressing}`
 }
 
+/**
+ * Returns the chains that pick a random endpoint: they dispatch by protocol, then by size class, and then draw a slot.
+ */
 function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
   const name = pickChain(pool, addressing)
   const hasSize = (bit?: number): Condition => ({
@@ -151,7 +168,8 @@ function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
     const chainOf = (sizeClass: number): string => `${name}-${protocol}-${sizeClass}`
     return [
       { name: `${name}-${protocol}`, rules: [gotoRule(chainOf(0), hasSize()), ...smallLadder.map(draw)] },
-      // A binomial tree: on its way to the chain of its class, a packet tests each bit once.
+      // The class chains form a binomial tree, so a packet reaches the chain of its class by testing each bit at most
+      // once.
       ...sizeClasses.map((sizeClass) => ({
         name: chainOf(sizeClass),
         rules: [

@@ -1,5 +1,9 @@
-// The flat layout: a Service port is only elements of shared sets and maps, so a change costs the same in any cluster.
-// Ports with session affinity keep kube-proxy's chains, where deleting an endpoint's set releases its clients atomically.
+// The flat nftables layout (`--nftables-layout flat`), used by build-table.ts. A Service port consists only of elements
+// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-frame.ts has the static
+// chains, and flat-ladder.ts explains how an endpoint is picked.
+//
+// Ports with session affinity keep kube-proxy's per-port chains, because deleting an endpoint's affinity set there
+// releases all its clients atomically.
 
 import type { EndpointFacts } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -22,7 +26,10 @@ import { listDisjointPrefixes } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
 import { allowedSources, natParts, served, unserved } from './service-chains.ts'
 
-/** Its claims have the ids of kube-proxy's layout, so the same Service wins a contested address in both. */
+/**
+ * The groups of elements (`Claim`) have the same IDs as in kube-proxy's layout, so if two Services use one address and
+ * port, the same Service wins in both layouts.
+ */
 export const flatLayout: Layout = {
   chains: flatChains,
   containers: (options) => [...kubeProxyLayout.containers(options), ...flatContainers()],
@@ -35,11 +42,12 @@ export const flatLayout: Layout = {
   ],
 }
 
+/** An IP address and port, or a NodePort, at which clients reach a Service port. */
 interface Destination {
   readonly addressing: Addressing
   readonly protocol: string
   readonly key: string
-  /** The key in sets and maps of one protocol. */
+  /** The key without the protocol, for sets and maps that exist once per protocol. */
   readonly shortKey: string
 }
 
@@ -95,6 +103,7 @@ function slotEntries(
   return [...slotsOf(to, 'endpoints', endpoints), ...slotsOf(to, 'local', local)]
 }
 
+/** Returns one map element for each endpoint, and the set elements that encode the destination's size class. */
 function slotsOf(to: Destination, pool: Pool, endpoints: readonly EndpointFacts[]): readonly Entry[] {
   const map = endpointMap(pool, to.addressing, to.protocol)
   const entries = inSlotOrder(endpoints).map(

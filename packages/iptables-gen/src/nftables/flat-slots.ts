@@ -1,13 +1,17 @@
-// Which endpoint gets which slot in the flat layout. The order depends only on the endpoints, so a restart changes
-// nothing, and one endpoint more or less among N moves about 2 ln N of the others.
+// Assigns endpoints to the numbered map slots from which the flat nftables layout picks at random. Called by
+// flat-layout.ts. The assignment depends only on the endpoints, so a restart does not change it. Adding or removing one
+// of N endpoints moves about 2 ln N of the others.
 
 import type { EndpointFacts } from '../proxy/endpoint.ts'
 import { exactSlots } from './flat-ladder.ts'
 
-// All destinations of a Service port share one list.
+// Caches the order, because all destinations of a Service port share one endpoint list.
 const orders = new WeakMap<readonly EndpointFacts[], readonly EndpointFacts[]>()
 
-/** A few endpoints keep their order. Of many, each takes the first free slot of its own pseudo-random sequence. */
+/**
+ * Returns the endpoints in slot order. Up to `exactSlots` endpoints keep their order. In a longer list, each endpoint
+ * takes the first free slot in its own pseudo-random sequence.
+ */
 export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly EndpointFacts[] {
   if (endpoints.length <= exactSlots) return endpoints
   const known = orders.get(endpoints)
@@ -26,7 +30,10 @@ export function inSlotOrder(endpoints: readonly EndpointFacts[]): readonly Endpo
   return slots
 }
 
-/** An even choice below `count`. When `count` grows by one, a key keeps its slot or moves to the new one. */
+/**
+ * Hashes `key` consistently and uniformly to a slot below `count`. When `count` grows by one, a key either keeps its
+ * slot or moves to the new one.
+ */
 function consistentSlot(key: number, count: number): number {
   const seed = mix(key)
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {

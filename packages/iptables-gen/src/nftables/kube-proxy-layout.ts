@@ -1,4 +1,5 @@
-// kube-proxy's layout: verdict maps lead to the chains of each Service port.
+// The default nftables layout, which is that of upstream kube-proxy: verdict maps dispatch to a set of chains for each
+// Service port. Used by build-table.ts, and extended by the flat layout.
 
 import { isLoopback } from '../proxy/node-addresses.ts'
 import type { Claim, Layout } from './layout.ts'
@@ -7,7 +8,6 @@ import { firewallChain, natParts, type PlacedElement, sharedElements } from './s
 import { frontEnd, nodePort, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
-/** The default layout. */
 export const kubeProxyLayout: Layout = {
   chains: staticChains,
   containers: (options) => [...sharedSets(options), ...sharedMaps],
@@ -19,7 +19,7 @@ export const kubeProxyLayout: Layout = {
   claims: (port) => sharedElements(port).map(claimOf),
 }
 
-/** The claim to one key of a verdict map. */
+/** Wraps a verdict map element in a `Claim`. Its ID is the map and key, so only one Service port can own that key. */
 export function claimOf({ map, element }: PlacedElement): Claim {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
 }
@@ -34,7 +34,7 @@ const mapNames = [
 
 const sharedMaps: readonly NftMap[] = mapNames.map(([name, fields]) => ({ kind: 'map', name, fields, elements: [] }))
 
-// Sets that exist whatever the ports are.
+// Returns the sets that exist even without any Service.
 function sharedSets({ nodePortAddresses }: NftOptions): readonly NftSet[] {
   const sets: NftSet[] = [
     { kind: 'set', name: 'cluster-ips', fields: ['daddr'], elements: [] },

@@ -1,24 +1,31 @@
-// What a layout of the table defines. Building, diffing and loading are the same for every layout.
+// The interface of an nftables layout, which decides how Service ports are represented as chains, sets and maps. It is
+// implemented by kube-proxy-layout.ts and flat-layout.ts. Building, diffing and loading work the same for both.
 
 import type { PortView } from '../proxy/sections/section.ts'
 import type { AnyElement, NewParts, NftContainer } from './changes.ts'
 import type { NftOptions } from './nft-options.ts'
 import type { NftChain } from './table.ts'
 
-/** An element, and the name of its set or map. */
+/** An element, with the name of the set or map that it goes into. */
 export type Entry = readonly [container: string, element: AnyElement]
 
-/** Elements that belong together. Where Services share an address and port, the last claim with an `id` wins whole. */
+/**
+ * The elements that a Service port needs for one address and port, which `id` identifies. If several Services use the
+ * same `id`, only the last one's elements are installed.
+ */
 export interface Claim {
   readonly id: string
   entries(): readonly Entry[]
 }
 
-/** How Service ports become chains and elements. */
+/**
+ * Maps Service ports to chains and elements. `ownParts` returns the chains and sets that belong to one port alone, and
+ * `claims` returns its elements in the shared sets and maps.
+ */
 export interface Layout {
-  /** The chains that exist without any Service. */
+  /** Returns the chains that exist without any Service. */
   chains(options: NftOptions): readonly NftChain[]
-  /** The sets and maps that exist without any Service. */
+  /** Returns the sets and maps that exist without any Service. */
   containers(options: NftOptions): readonly NftContainer[]
   hasOwnParts(port: PortView): boolean
   ownParts(port: PortView, options: NftOptions): NewParts

@@ -1,5 +1,5 @@
-// How nft lists an anonymous set of address ranges: what overlaps or touches is one range, and a set of one element that
-// was one from the start has no braces. Measured with nft 1.0.6.
+// Prints address ranges as nft lists them, so that generated rules can be compared with the kernel's listing. The
+// behaviour was measured with nft 1.0.6.
 
 import { type Cidr, compareIp, familyBits, type IpFamily, ipOf } from '@kubewire/kube-model'
 
@@ -8,14 +8,17 @@ interface Range {
   readonly last: bigint
 }
 
-/** The set in words: `10.0.0.1`, or `{ 10.0.0.0/29, 10.0.1.0-10.0.1.4 }`. */
+/**
+ * Prints an anonymous set, such as `{ 10.0.0.0/29, 10.0.1.0-10.0.1.4 }`. Like nft, it merges overlapping and adjacent
+ * ranges, and omits the braces only if the input is a single CIDR.
+ */
 export function listRanges(cidrs: readonly Cidr[]): string {
   const family = cidrs[0]?.family ?? 4
   const merged = mergeRanges(cidrs).map((range) => printRange(range, family))
   return cidrs.length === 1 ? merged.join() : `{ ${merged.join(', ')} }`
 }
 
-/** The prefixes that no other one covers: the kernel rejects overlapping elements in a named set. */
+/** Prints the prefixes that no other prefix covers, because the kernel rejects overlapping elements in a named set. */
 export function listDisjointPrefixes(cidrs: readonly Cidr[]): readonly string[] {
   const kept: Cidr[] = []
   for (const cidr of cidrs.toSorted((a, b) => Number(a.first - b.first) || a.bits - b.bits))

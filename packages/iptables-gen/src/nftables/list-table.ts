@@ -1,10 +1,11 @@
-// The table as `nft -s -y list table` shows it, taken apart: for comparing and for people.
+// Converts a generated nftables table to the structured form of `nft -s -y list table`, for comparison with the
+// kernel's listing and for display.
 
 import type { NftContainer } from './changes.ts'
 import { printContainerType, printNftElement, printNftRule } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
-/** A set or map of a listing. */
+/** A set or map as nft lists it. */
 export interface ListedSet {
   readonly type: string
   readonly flags?: string
@@ -12,14 +13,16 @@ export interface ListedSet {
   readonly elements: readonly string[]
 }
 
-/** A table of a listing. */
+/**
+ * An nftables table as nft lists it: the rule lines of each chain, and the definition and elements of each set and map.
+ */
 export interface ListedTable {
   readonly chains: { readonly [name: string]: readonly string[] }
   readonly sets: { readonly [name: string]: ListedSet }
   readonly maps: { readonly [name: string]: ListedSet }
 }
 
-/** Lists chains, sets and maps; elements are sorted as text. */
+/** Returns a table as nft would list it after loading it. Elements are sorted as text. */
 export function listNftTable(table: NftTable): ListedTable {
   const { family } = table
   const chains = [...table.chains.values()].map((chain) => [chain.name, listNftChain(chain, family)] as const)
@@ -37,14 +40,14 @@ export function listNftTable(table: NftTable): ListedTable {
   }
 }
 
-/** The lines of one chain; the first of a base chain is its hook. */
+/** Returns the lines of one chain. For a base chain, the first line declares the hook. */
 export function listNftChain({ hook, rules }: NftChain, family: NftTable['family']): readonly string[] {
   const head =
     hook === undefined ? [] : [`type ${hook.type} hook ${hook.hook} priority ${hook.priority}; policy accept;`]
   return [...head, ...rules.map((rule) => printNftRule(rule, family, 'list'))]
 }
 
-/** A set or map without its elements. */
+/** Returns the type, flags and timeout of a set or map, as nft lists them. */
 export function listDefinition(one: NftContainer, family: NftTable['family']): Omit<ListedSet, 'elements'> {
   const type = printContainerType(one, family)
   if (one.kind === 'map') return { type }
@@ -54,7 +57,7 @@ export function listDefinition(one: NftContainer, family: NftTable['family']): O
     : { type, flags: 'dynamic,timeout', timeout: printNftSeconds(one.timeoutSeconds) }
 }
 
-/** Seconds as nft prints a timeout: `1d`, `3h`, `1m30s`. */
+/** Formats seconds as nft prints a timeout, such as `1d`, `3h` or `1m30s`. */
 function printNftSeconds(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 86_400), 'd'],

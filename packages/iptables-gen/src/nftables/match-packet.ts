@@ -1,4 +1,4 @@
-// Whether a packet meets the conditions of an nftables rule.
+// Evaluates the conditions of an nftables rule against a packet, for the simulator in walk-chain.ts.
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
@@ -6,7 +6,7 @@ import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { Field } from './table.ts'
 import type { AddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
 
-/** Evaluates one condition. An unknown input interface matches no name. */
+/** Reports whether the packet meets one condition. An unknown input interface is treated as matching no name. */
 export function holds(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
   const address = (field: 'saddr' | 'daddr'): Ip => (field === 'saddr' ? packet.source : packet.destination)
   switch (condition.kind) {
@@ -26,7 +26,7 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
       const name = packet.inInterface ?? ''
       const pattern = condition.name
       const matches = pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern
-      // A packet of this machine has no input interface.
+      // A locally generated packet has no input interface.
       return (matches && packet.hook !== 'OUTPUT') !== (condition.isNegated === true)
     }
     case 'not':
@@ -50,7 +50,7 @@ export function holds(table: TraceableTable, condition: TraceableCondition, pack
 
 const membersOf = oncePer((elements: readonly string[]) => new Set(elements))
 
-/** The packet's key in a set or map. */
+/** Builds the packet's lookup key for a set or map, such as `10.96.0.1 . tcp . 80`. */
 export function keyOf(fields: readonly Field[], packet: PacketState): string {
   const values: { readonly [field in Field]: string } = {
     saddr: packet.source.text,
@@ -61,7 +61,7 @@ export function keyOf(fields: readonly Field[], packet: PacketState): string {
   return fields.map((field) => values[field]).join(' . ')
 }
 
-/** Reads an address, a prefix or `FIRST-LAST`. */
+/** Parses an address, a CIDR or `FIRST-LAST`. */
 export function parseRange(text: string): AddressRange | undefined {
   if (text.includes('/')) return parseCidr(text)
   const ends = text.split('-').map((end) => parseIp(end))

@@ -1,14 +1,15 @@
-// Names in nftables mode: a hash for uniqueness, the rest for people. Source: kube-proxy 1.36 pkg/proxy/nftables.
+// Names the chains and sets of a Service port in nftables mode, for service-chains.ts. Each name starts with a hash
+// that makes it unique, and the rest is for readability. Source: kube-proxy 1.36 pkg/proxy/nftables.
 
 import { hashName } from '../proxy/hash.ts'
 import type { ServicePortFacts } from '../proxy/service-port.ts'
 
 const maxLength = 240
 
-// Chains and elements of a port ask for the same name, and a hash is dear.
+// Hashing is slow, and all chains and elements of a port need the same name.
 const names = new WeakMap<ServicePortFacts, string>()
 
-/** `HASH-namespace/service/protocol/port`. */
+/** Returns `HASH-namespace/service/protocol/portName`. */
 export function nftServiceName(port: ServicePortFacts): string {
   const known = names.get(port)
   if (known !== undefined) return known
@@ -17,7 +18,7 @@ export function nftServiceName(port: ServicePortFacts): string {
   return name
 }
 
-/** `HASH-namespace/service/protocol/port__address/port`; colons of IPv6 become dots. */
+/** Returns `HASH-namespace/service/protocol/portName__address/port`. Colons in an IPv6 address become dots. */
 export function nftEndpointName(port: ServicePortFacts, address: string, endpointPort: number): string {
   return named(`${baseName(port)}__${address.replaceAll(':', '.')}/${endpointPort}`)
 }

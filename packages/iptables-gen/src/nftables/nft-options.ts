@@ -1,18 +1,24 @@
-// What nftables mode wants to know beyond iptables mode.
+// The generator options that only nftables mode has.
 
 import type { Cidr } from '@kubewire/kube-model'
 import type { ProxyOptions } from '../proxy/options.ts'
 
-/** `kube-proxy`: chains for each Service port. `flat`: a fixed number of chains, with Services as map elements. */
+/**
+ * The table layouts. `kube-proxy` has chains for each Service port. `flat` has a fixed number of chains, and stores
+ * Services as map elements.
+ */
 export const nftLayouts = ['kube-proxy', 'flat'] as const
 
 /** One of `nftLayouts`. */
 export type NftLayout = (typeof nftLayouts)[number]
 
-/** Options of iptables mode, and the ranges that Service addresses come from. */
+/** The options for building an nftables table: those of iptables mode, plus the Service CIDRs and the layout. */
 export interface NftOptions extends ProxyOptions {
-  /** Ranges of this family, from ServiceCIDR objects; empty while none is known. */
+  /**
+   * This IP family's ranges from the ServiceCIDR objects, or empty if none is known. Traffic to unallocated addresses
+   * in them is dropped.
+   */
   readonly serviceCidrs: readonly Cidr[]
-  /** Default: `kube-proxy`. */
+  /** The table layout. The default is `kube-proxy`. */
   readonly layout?: NftLayout
 }

@@ -1,4 +1,4 @@
-// Reads one set or map as `nft list` prints it.
+// Parses one set or map from the output of `nft list`, for parse-ruleset.ts.
 
 import { parseIp } from '@kubewire/kube-model'
 import type { NftContainer } from './changes.ts'
@@ -6,7 +6,10 @@ import { parseRange } from './match-packet.ts'
 import { splitElements } from './parse-listing.ts'
 import { complete, parseFields, parseTranslation, parseVerdict, protocolName } from './parse-rule.ts'
 
-/** `undefined` unless every line and element is understood. Only the rules say which fields a `type` is matched with. */
+/**
+ * Parses the body of a set or map, or returns `undefined` if any line or element is unsupported. A `type` line does not
+ * name packet fields, so `fields` is then empty and the rules that use the set supply them.
+ */
 export function parseContainer(name: string, lines: readonly string[]): NftContainer | undefined {
   if (!lines.every((line) => knownLine.test(line))) return undefined
   const after = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
@@ -41,7 +44,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
   return elements && { kind: 'map', name, protocol: /(\w+) dport/.exec(keyType)?.[1] ?? '', fields, elements }
 }
 
-/** Such as `3h`, `1m30s` or `10800s`. */
+/** Converts a timeout such as `3h`, `1m30s` or `10800s` to seconds. */
 function secondsOf(text: string): number {
   const [, days = 0, hours = 0, minutes = 0, seconds = 0] =
     /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?/.exec(text) ?? []

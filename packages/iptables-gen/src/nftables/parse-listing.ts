@@ -1,9 +1,9 @@
-// What `nft -s -y list table` prints, taken apart into the same form as `listNftTable` gives. Comments of chains and sets
-// and the size of dynamic sets are left out: the kernel adds what it likes there.
+// Parses the output of `nft -s -y list table` into the form that `listNftTable` returns, so that the two can be
+// compared. Chain and set comments and the size of dynamic sets are dropped, because they vary with the kernel.
 
 import type { ListedSet, ListedTable } from './list-table.ts'
 
-/** Reads the listing of one table; an empty text gives an empty table. */
+/** Parses the listing of one nftables table. Empty text gives an empty table. */
 export function parseNftListing(text: string): ListedTable {
   const chains: Record<string, readonly string[]> = {}
   const sets: Record<string, ListedSet> = {}
@@ -39,7 +39,7 @@ function readSet(body: string): ListedSet {
   }
 }
 
-/** Commas separate elements, except inside of quotes. */
+/** Splits a list of elements at the commas that are not inside quotes. */
 export function splitElements(text: string): string[] {
   return (text.match(/(?:"[^"]*"|[^,"])+/g) ?? []).map(single).filter((element) => element !== '')
 }

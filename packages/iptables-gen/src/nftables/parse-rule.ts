@@ -1,14 +1,18 @@
-// Reads one rule as `nft list` prints it. Knows what kube-proxy 1.29 to 1.37 and the flat layout write.
+// Parses one rule from the output of `nft list`, so that the simulator can trace packets through a node's real table.
+// It supports what kube-proxy 1.29 to 1.37 and the flat layout write. Called by parse-ruleset.ts.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseRange } from './match-packet.ts'
 import type { Field, Translation, Verdict } from './table.ts'
 import type { ParsedRule, TraceableCondition, TraceableStatement, TraceableTable } from './traceable.ts'
 
-/** The sets and maps that could be read. A rule that uses another one is unread. */
+/** The sets and maps that were parsed successfully. A rule that looks up any other is treated as unsupported. */
 export type Containers = Omit<TraceableTable, 'chains'>
 
-/** Reads conditions as far as it knows them, so an unread rule matters only to the packets that meet those. */
+/**
+ * Parses a rule from left to right. At the first unsupported expression the action becomes `unread`, but the conditions
+ * before it are kept, so the rule affects only the traces of packets that meet them.
+ */
 export function parseNftRule(text: string, containers: Containers): ParsedRule {
   let rest = `${text.replace(/ ?\bcomment ".*"$/, '')} `.replace(counters, '')
   const when: TraceableCondition[] = []
@@ -22,31 +26,31 @@ export function parseNftRule(text: string, containers: Containers): ParsedRule {
   }
 }
 
-/** `drop`, `jump CHAIN` or `goto CHAIN`. */
+/** Parses `drop`, `jump CHAIN` or `goto CHAIN`. */
 export function parseVerdict(text: string): Verdict | undefined {
   const [, kind, chain = ''] = /^(goto|jump) "?([^\s"]+)"?$/.exec(text) ?? []
   if (kind === 'goto' || kind === 'jump') return { kind, chain }
   return text === 'drop' ? { kind: 'drop' } : undefined
 }
 
-/** `ADDRESS . PORT` or `ADDRESS:PORT`. */
+/** Parses a DNAT target, which is `ADDRESS . PORT` or `ADDRESS:PORT`. */
 export function parseTranslation(text: string): Translation | undefined {
   const [, joined, v4, v6, port] = /^(?:(\S+) \. |([\d.]+):|\[(\S+)\]:)(\d+)$/.exec(text) ?? []
   const ip = parseIp(joined ?? v4 ?? v6 ?? '')
   return ip && { address: ip.text, port: Number(port) }
 }
 
-/** The fields of a key such as `ip daddr . tcp dport`. */
+/** Extracts the packet fields from a key expression such as `ip daddr . tcp dport`. */
 export function parseFields(text: string): readonly Field[] {
   return (text.match(/saddr|daddr|l4proto|dport/g) ?? []) as readonly Field[]
 }
 
-/** nft prints protocol numbers with `-n`, and on hosts without /etc/protocols. */
+/** Converts a protocol number to its name. nft prints numbers with `-n`, and on hosts without /etc/protocols. */
 export function protocolName(text: string): string {
   return protocolNames.get(text) ?? text
 }
 
-/** The list, unless an item is missing. */
+/** Returns the list, or `undefined` if any item is `undefined`. */
 export function complete<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
   return items.includes(undefined) ? undefined : (items as readonly T[])
 }
@@ -60,6 +64,10 @@ const counters = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
 
 type Form<T> = readonly [pattern: RegExp, read: (groups: readonly string[], containers: Containers) => T | undefined]
 
+/**
+ * Parses the start of `text` with the first form that accepts it, and returns the value and the number of characters
+ * consumed.
+ */
 function readStart<T>(
   text: string,
   forms: readonly Form<T>[],
@@ -169,7 +177,10 @@ function negatedIf(operator: string | undefined, condition: TraceableCondition):
   return operator === undefined ? condition : { kind: 'not', condition }
 }
 
-/** The values of `0 : A, 1 : B`, if every number below `count` has one. */
+/**
+ * Parses the values of an anonymous map such as `0 : A, 1 : B`. Returns `undefined` unless it has `count` entries with
+ * keys below `count`.
+ */
 function choicesOf<T>(list: string, count: number, read: (value: string) => T | undefined): readonly T[] | undefined {
   const items = list.split(', ').map((item) => item.split(' : '))
   if (items.length !== count) return undefined

@@ -1,4 +1,5 @@
-// Reads the proxy's table from the output of `nft list ruleset` or `nft list table`, and names whatever it skips.
+// Parses the `kube-proxy` table from the output of `nft list ruleset` or `nft list table`, so that the simulator can
+// trace packets through it. Anything that the parser skips is reported as an assumption.
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
 import { parseContainer } from './parse-container.ts'
@@ -6,19 +7,24 @@ import { type Containers, parseNftRule } from './parse-rule.ts'
 import { type NftEndpointMap, type NftHook, type NftMap, type NftSet, nftTableName } from './table.ts'
 import type { TraceableChain, TraceableTable } from './traceable.ts'
 
-/** The table `kube-proxy` of one family. */
+/** The `kube-proxy` table of one IP family, ready for `traceNftPacket`. */
 export interface ParsedNftRuleset {
   readonly table: TraceableTable
-  /** What every trace through it takes for granted. Unread rules are assumptions only of the paths that meet them. */
+  /**
+   * Assumptions that apply to every trace through this table. An unsupported rule is not listed here, but on the paths
+   * that reach it.
+   */
   readonly assumptions: readonly string[]
 }
 
-/** Whether a text looks like the output of `nft list`. */
+/** Reports whether text looks like the output of `nft list`. */
 export function isNftRuleset(text: string): boolean {
   return /^[ \t\uFEFF]*table \w+ \S+ \{/m.test(text)
 }
 
-/** `undefined` if the text has no table `kube-proxy` of this family. */
+/**
+ * Parses the `kube-proxy` table of one IP family from an nft listing. Returns `undefined` if there is no such table.
+ */
 export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRuleset | undefined {
   const [ip, otherIp] = family === 4 ? ['ip', 'ip6'] : ['ip6', 'ip']
   const tables = blocksOf(text).filter(({ head }) => !head.startsWith(`table ${otherIp} `))
@@ -53,7 +59,7 @@ interface Block {
   isClosed: boolean
 }
 
-// Indentation does not count: pasted listings often lose it.
+// Splits the listing into nested `{ … }` blocks. Indentation is ignored, because pasted listings often lose it.
 function blocksOf(text: string): readonly Block[] {
   const tables: Block[] = []
   let open: Block[] = []
@@ -63,7 +69,7 @@ function blocksOf(text: string): readonly Block[] {
       const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
       const isTable = line.startsWith('table ')
       ;(isTable ? tables : parent?.blocks)?.push(block)
-      // A block inside a chain or set stays there as a line that cannot be read.
+      // A block nested in a chain or set is also recorded there as a line, which is later treated as unsupported.
       if (!isTable && open.length > 1) parent?.lines.push(line)
       if (isTable) open = []
       open.push(block)

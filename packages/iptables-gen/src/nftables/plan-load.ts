@@ -1,6 +1,9 @@
-// What has to happen → transactions for `nft -f -`. Chains, elements and sets that are equal are not mentioned. Many new
-// chains, to which nothing leads yet, come first in transactions of their own: in one, the kernel compares every new map
-// with every other. Then one transaction switches; what nobody needs any more goes at its end.
+// Turns changes to the nftables table into transactions for `nft -f -`. Called by the daemon and by `generateRules`.
+// Unchanged chains, sets and elements are not mentioned.
+//
+// If there are many new chains, they are created first, in batches, while nothing refers to them yet. (Within one
+// transaction, the kernel compares every new map with every other.) A final transaction then switches traffic over and
+// deletes what is no longer needed.
 
 import { oncePer } from '../once-per.ts'
 import type { ElementChange, NewParts, NftChanges, NftContainer } from './changes.ts'
@@ -8,29 +11,41 @@ import { diffNftTables } from './diff-tables.ts'
 import { printContainerType, printNftRule } from './print-rule.ts'
 import { type NftChain, type NftTable, nftTableName } from './table.ts'
 
-/** One transaction; its text is made when its time has come. */
+/**
+ * One nft transaction. `create` adds objects that traffic does not use yet, and `switch` activates the change. The text
+ * is generated on demand.
+ */
 export interface NftStep {
   readonly kind: 'create' | 'switch'
   text(): string
 }
 
-/** What a plan depends on besides the changes. */
+/** Options of `planNft`. */
 export interface NftPlanOptions {
   readonly family: NftTable['family']
   /**
-   * The program takes rules inside of `add chain` (nft 1.0.7, and 1.0.6 of Debian). It then reads nothing but the names
-   * of tables from the kernel before it works, instead of every chain and set.
+   * Whether nft accepts rules inside `add chain` (nft 1.0.7, and Debian's 1.0.6). With that syntax, nft reads only the
+   * table names from the kernel before a transaction, instead of every chain and set.
    */
   readonly takesRulesInChains: boolean
-  /** Service ports in one transaction of new chains; 500 unless given, five times as many where each reads everything. */
+  /**
+   * The number of Service ports in each transaction of new chains. The default is 500, or 2500 without
+   * `takesRulesInChains`.
+   */
   readonly batchPorts?: number
-  /** Replaces the table whatever is in it, in one transaction. */
+  /** Deletes and recreates the table in a single transaction, whatever it contains. */
   readonly replaces?: boolean
-  /** Chains that nobody needs are only emptied: before 6.2 the kernel refuses to delete them in the same transaction. */
+  /**
+   * Flushes unused chains instead of deleting them. Before Linux 6.2, the kernel rejects deleting a chain in the
+   * transaction that stops using it.
+   */
   readonly keepsChains?: boolean
 }
 
-/** The transactions in order; none when nothing differs. */
+/**
+ * Returns the transactions that apply the changes, in the order in which to run them. The list is empty if nothing
+ * differs.
+ */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
   const { fresh, isNewTable } = changes
   const {
@@ -43,7 +58,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const head = isNewTable || replaces ? printer.newTable(replaces) : ''
   if (head === '' && isEmpty(changes)) return []
   const isSmall = replaces || fresh.length <= batchPorts
-  // No packet reaches the endpoint maps of a new table before its last transaction.
+  // The endpoint maps of a new table can be filled early, because no packet reaches them before the last transaction.
   const isEarly = ({ container, added }: ElementChange): boolean =>
     isNewTable && !replaces && 'protocol' in container && added.length > batchSlots
   const rest = { ...changes, elements: changes.elements.filter((one) => !isEarly(one)) }
@@ -66,18 +81,19 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   }))
 }
 
-// Bounds the memory of nft, which holds the syntax tree of a whole transaction.
+// The maximum number of map elements per batch. It bounds the memory of nft, which holds the syntax tree of a whole
+// transaction.
 const batchSlots = 10_000
 
-/** The transaction that deletes chains which were emptied some time ago. */
+/** Prints a transaction that deletes chains which an earlier transaction flushed because of `keepsChains`. */
 export function printNftRemoval(chains: readonly string[], family: NftTable['family']): string {
   const printer = createPrinter({ family, takesRulesInChains: false })
   return chains.map((name) => printer.removed('chain', name)).join('')
 }
 
 /**
- * The text that turns one table into the other, as one transaction; empty when nothing differs. `undefined`: the table
- * is made anew, whatever is there.
+ * Prints the nft input that turns `installed` into `wanted` in one transaction, or an empty string if they are equal.
+ * If `installed` is `undefined`, the input replaces any existing table. Most programs should call `generateRules`.
  */
 export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): string {
   const options = { family: wanted.family, takesRulesInChains: false, replaces: installed === undefined }
@@ -86,7 +102,10 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
     .join('')
 }
 
-/** Prints the texts that replace a table, and keeps that of a chain for as long as the chain lives. */
+/**
+ * Returns a function that prints the transaction to replace the whole table. It caches the text of each chain object
+ * between calls.
+ */
 export function keepingNftLoads(family: NftTable['family']): (wanted: NftTable) => string {
   const usual = createPrinter({ family, takesRulesInChains: false })
   const printer = { ...usual, rules: oncePer(usual.rules) }
@@ -111,7 +130,8 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
   return Array.from({ length: Math.ceil(list.length / size) }, (_, i) => list.slice(i * size, (i + 1) * size))
 }
 
-// Chains, sets and maps first: rules and elements may name any of them.
+// Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
+// of them.
 function printSwitch(changes: NftChanges, fresh: NftChanges['fresh'], printer: Printer, keepsChains: boolean): string {
   const { containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
   return [
@@ -150,7 +170,7 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
     const interval = one.kind === 'set' && one.hasRanges ? ' flags interval;' : ''
     return `add ${one.kind} ${target} ${one.name} { ${type};${flags}${interval}${content} }\n`
   }
-  // One command makes a chain with its rules where the program can.
+  // If nft supports it, a single command creates the chain with its rules.
   const newChain = (one: NftChain): string =>
     takesRulesInChains && one.rules.length > 0 ? rules(one, hookOf(one)) : chain(one) + rules(one)
   return {
@@ -162,7 +182,8 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
     newParts: ({ sets, chains }: NewParts): string =>
       sets.map((set) => container(set)).join('') + chains.map(newChain).join(''),
     flush: (name: string): string => `flush chain ${target} ${name}\n`,
-    // As part of a definition where the program is to read little: adding them alone makes it read all sets first.
+    // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
+    // all sets first.
     elements: (one: NftContainer, added: readonly string[]): string => {
       if (!takesRulesInChains) return added.map((text) => `add element ${target} ${one.name} { ${text} }\n`).join('')
       return added.length === 0 ? '' : container(one, ` elements = { ${added.join(', ')} };`)

@@ -1,12 +1,16 @@
-// From what `nft list ruleset` prints to the wanted table, in one transaction. The sets that clients fill are not
-// touched, so session affinity survives.
+// Plans one transaction that updates the table in the output of `nft list ruleset` to the desired table.
+// `generateRules` uses it for the option `installed`. The elements of affinity sets are left alone, so session affinity
+// survives.
 
 import { diffNftListing } from './diff-listing.ts'
 import { parseNftListing } from './parse-listing.ts'
 import { planNft } from './plan-load.ts'
 import { type NftTable, nftTableName } from './table.ts'
 
-/** The text for `nft -f`; empty when nothing differs. A table that is missing or cannot be edited is replaced. */
+/**
+ * Returns the input for `nft -f`, or an empty string if nothing differs. If the table is missing or cannot be edited in
+ * place, `printLoad` is used to replace it.
+ */
 export function planNftReload(listing: string, wanted: NftTable, printLoad: (wanted: NftTable) => string): string {
   const { family } = wanted
   const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
@@ -20,10 +24,10 @@ export function planNftReload(listing: string, wanted: NftTable, printLoad: (wan
     .join('')
 }
 
-/** nft(8), "Standard priority names". */
+/** From nft(8), "Standard priority names". */
 const priorities: { readonly [name: string]: number } = { dstnat: -100, filter: 0, srcnat: 100 }
 
-/** Without `-y`, nft prints a priority such as -10 as `filter - 10`. */
+/** Converts named priorities to numbers. Without `-y`, nft prints a priority such as -10 as `filter - 10`. */
 function withNumericPriorities(text: string): string {
   return text.replaceAll(
     / priority (dstnat|filter|srcnat)(?: ([+-]) (\d+))?;/g,

@@ -1,15 +1,16 @@
-// One rule of nftables mode → text: as `nft -s -y list` prints it (`list`), or as `nft -f` reads it (`load`). They
-// differ where nft 1.0.6 lists what it does not read.
+// Prints nftables rules, elements and set types. The planner uses the `load` form, which `nft -f` reads, and
+// comparisons use the `list` form, which `nft -s -y list` prints. The two differ because nft 1.0.6 cannot read all of
+// its own output.
 
 import { type Cidr, joinHostPort } from '@kubewire/kube-model'
 import type { AnyElement, NftContainer } from './changes.ts'
 import { listRanges } from './list-ranges.ts'
 import type { Condition, Field, NftRule, NftTable, Statement, Verdict } from './table.ts'
 
-/** Which of the two forms. */
+/** `list` is the syntax that `nft list` prints, and `load` the syntax for `nft -f`. */
 export type NftForm = 'list' | 'load'
 
-/** The rule in one line. */
+/** Prints a rule as one line. */
 export function printNftRule(rule: NftRule, family: NftTable['family'], form: NftForm): string {
   const words = [
     ...rule.when.map((condition) => printCondition(condition, family, form)),
@@ -19,7 +20,10 @@ export function printNftRule(rule: NftRule, family: NftTable['family'], form: Nf
   return words.join(' ')
 }
 
-/** `KEY`, `KEY : ADDRESS . PORT` or `KEY [comment "…"] : VERDICT`. Comments are cut to the kernel's 128 bytes. */
+/**
+ * Prints an element as `KEY`, `KEY : ADDRESS . PORT` or `KEY [comment "…"] : VERDICT`. Comments are truncated to the
+ * kernel's limit of 128 bytes.
+ */
 export function printNftElement(element: AnyElement): string {
   if (typeof element === 'string') return element
   if ('address' in element) return `${element.key} : ${element.address} . ${element.port}`
@@ -28,20 +32,23 @@ export function printNftElement(element: AnyElement): string {
   return `${key}${note} : ${printVerdict(verdict)}`
 }
 
-/** Names of fields as a key: `ip daddr . meta l4proto . th dport`. */
+/** Prints packet fields as a key expression, such as `ip daddr . meta l4proto . th dport`. */
 function printFields(fields: readonly Field[], family: NftTable['family'], header = 'th'): string {
   const ip = family === 4 ? 'ip' : 'ip6'
   const names = { saddr: `${ip} saddr`, daddr: `${ip} daddr`, l4proto: 'meta l4proto', dport: `${header} dport` }
   return fields.map((field) => names[field]).join(' . ')
 }
 
-/** What follows `type` in a definition, or `typeof` for an endpoint map: the type of a slot number has no name. */
+/**
+ * Prints the type in a set or map definition. An endpoint map is declared with `typeof` and expressions, because nft
+ * has no name for the type of a slot number.
+ */
 export function printContainerType(one: NftContainer, family: NftTable['family']): string {
   if (!('protocol' in one)) return `${printTypes(one.fields, family)}${one.kind === 'map' ? ' : verdict' : ''}`
   return `${printFields(one.fields, family, one.protocol)} . numgen random mod 2 : ${printFields(['daddr', 'dport'], family, one.protocol)}`
 }
 
-/** Types of fields: `ipv4_addr . inet_proto . inet_service`. */
+/** Prints the data types of fields, such as `ipv4_addr . inet_proto . inet_service`. */
 function printTypes(fields: readonly Field[], family: NftTable['family']): string {
   const address = family === 4 ? 'ipv4_addr' : 'ipv6_addr'
   const types = { saddr: address, daddr: address, l4proto: 'inet_proto', dport: 'inet_service' }
@@ -115,7 +122,8 @@ function printVerdict(verdict: Verdict): string {
   return verdict.kind === 'drop' ? 'drop' : `${verdict.kind} ${verdict.chain}`
 }
 
-// Every element with its length: without one nft takes a set of addresses, in which nothing may overlap.
+// Every element keeps its prefix length. Otherwise nft would create a set of plain addresses, in which nothing may
+// overlap.
 function loadRanges(cidrs: readonly Cidr[]): string {
   return `{ ${cidrs.map((cidr) => cidr.text).join(', ')} }`
 }

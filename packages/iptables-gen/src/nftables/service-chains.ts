@@ -1,4 +1,5 @@
-// What one service port adds to the table: chains, elements of the shared maps and sets, affinity sets.
+// Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
+// shared sets and verdict maps. Used by both layouts.
 
 import { type Cidr, cidrOf, contains, familyBits } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
@@ -10,13 +11,13 @@ import type { NftOptions } from './nft-options.ts'
 import { localTraffic } from './static-chains.ts'
 import type { Condition, NftChain, NftElement, NftRule, NftSet, Verdict } from './table.ts'
 
-/** An element and the map it goes to. */
+/** An element, with the name of the verdict map that it goes into. */
 export interface PlacedElement {
   readonly map: string
   readonly element: NftElement
 }
 
-/** The chains and affinity sets that translate the traffic of one Service port. */
+/** Returns the chains and affinity sets that DNAT the traffic of one Service port. */
 export function natParts(port: PortView, options: NftOptions): NewParts {
   return {
     chains: [...endpointChains(port), ...dispatchChains(port), ...externalChain(port, options)],
@@ -24,12 +25,15 @@ export function natParts(port: PortView, options: NftOptions): NewParts {
   }
 }
 
-/** What one service port puts into the maps that all share. Two ports may want the same key. */
+/** Returns the port's elements in the shared verdict maps. Another port may need the same key. */
 export function sharedElements(port: PortView): readonly PlacedElement[] {
   return [...served(port), ...unserved(port)]
 }
 
-/** What one service port puts into the sets that all share, by set; others may put the same. */
+/**
+ * Returns the port's members of the shared sets `cluster-ips` and `hairpin-connections`. Other ports may add the same
+ * members.
+ */
 export function sharedMembers(port: PortView): readonly (readonly [set: string, member: string])[] {
   const members: (readonly [string, string])[] = [['cluster-ips', port.facts.clusterIp.text]]
   for (const endpoint of port.endpoints.reachable)
@@ -62,6 +66,10 @@ function dispatchChains(port: PortView): readonly NftChain[] {
   ]
 }
 
+/**
+ * Returns the rules that pick an endpoint. With session affinity, a known client is first sent to its previous
+ * endpoint.
+ */
 function dispatch(port: PortView, endpoints: readonly EndpointFacts[]): readonly NftRule[] {
   const { facts } = port
   if (facts.affinitySeconds === undefined) {
@@ -87,7 +95,10 @@ function externalChain({ facts, endpoints }: PortView, options: NftOptions): rea
   return [{ name: `external-${name}`, rules }]
 }
 
-/** `externalTrafficPolicy: Cluster`, given the chain that picks among all endpoints. */
+/**
+ * Returns the rules for external traffic under `externalTrafficPolicy: Cluster`. `clusterChain` picks among all
+ * endpoints.
+ */
 export function clusterPolicyRules(clusterChain: string, { masqueradeBit }: NftOptions): readonly NftRule[] {
   return [
     { when: [], action: { kind: 'mark', mark: 2 ** masqueradeBit }, comment: 'masquerade' },
@@ -95,7 +106,10 @@ export function clusterPolicyRules(clusterChain: string, { masqueradeBit }: NftO
   ]
 }
 
-/** `externalTrafficPolicy: Local`, given the chains that pick among all endpoints and among this node's. */
+/**
+ * Returns the rules for external traffic under `externalTrafficPolicy: Local`. Traffic from Pods and from the node goes
+ * to `clusterChain`, which picks among all endpoints, and the rest to `localChain`, which picks among this node's.
+ */
 export function localPolicyRules(
   clusterChain: string,
   localChain: string | undefined,
@@ -112,12 +126,15 @@ export function localPolicyRules(
   ]
 }
 
-/** A rule that continues in another chain and does not come back. */
+/** Builds a `goto` rule, which continues in another chain and does not return. */
 export function gotoRule(chain: string, ...when: readonly Condition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: goto(chain) } }
 }
 
-/** The sources that may use the load balancer IPs; empty if all may. */
+/**
+ * Returns the source ranges that may use the load balancer IPs, or an empty list if there is no restriction. If the
+ * node's IP is allowed, the load balancer IPs are allowed as sources too.
+ */
 export function allowedSources({ facts }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
   if (facts.vips.length === 0 || facts.sourceRanges.length === 0) return []
   const isNodeAdmitted = nodeIp !== undefined && facts.sourceRanges.some((cidr) => contains(cidr, nodeIp))
@@ -125,7 +142,10 @@ export function allowedSources({ facts }: PortView, { nodeIp }: NftOptions): rea
   return [...facts.sourceRanges, ...vips]
 }
 
-/** Enforces `loadBalancerSourceRanges`, before DNAT and also without endpoints. */
+/**
+ * Returns the chain that enforces `loadBalancerSourceRanges`, if needed. It runs before DNAT, even if the Service has
+ * no endpoints.
+ */
 export function firewallChain(port: PortView, options: NftOptions): readonly NftChain[] {
   const cidrs = allowedSources(port, options)
   if (cidrs.length === 0) return []
@@ -163,7 +183,7 @@ function affinitySets({ facts, endpoints }: PortView): readonly NftSet[] {
   }))
 }
 
-/** The elements that lead to the chains of a Service port. */
+/** Returns the verdict map elements that dispatch to the chains of a Service port. */
 export function served(port: PortView): readonly PlacedElement[] {
   const { facts, endpoints } = port
   const name = nftServiceName(facts)
@@ -197,7 +217,10 @@ export function served(port: PortView): readonly PlacedElement[] {
   return [...internal, ...external, ...nodePorts, ...firewalls]
 }
 
-/** The elements that drop or reject traffic for which there is no endpoint. */
+/**
+ * Returns the verdict map elements for traffic without a usable endpoint. It is rejected if the Service has no
+ * endpoints at all, and dropped if it only lacks local ones.
+ */
 export function unserved(port: PortView): readonly PlacedElement[] {
   const { facts, endpoints } = port
   const protocol = protocolOf(port)

@@ -1,23 +1,27 @@
-// Who put what into the sets and maps that all service ports share: so that one change of a port gives the few elements
-// that come and go, although two ports may want the same element.
+// Tracks which Service ports need each element of the shared nftables sets and maps. The incremental builder in
+// build-table.ts uses it to find the few elements that a change adds or removes, even when several ports need the same
+// element.
 
 import { compareText } from '@kubewire/kube-model'
 import type { PortView } from '../proxy/sections/section.ts'
 import type { Claim, Entry } from './layout.ts'
 import { sharedMembers } from './service-chains.ts'
 
-/** The elements that a change of some ports may have affected, as they were and as they are. */
+/** The elements that a change of ports may have affected, before and after the change. */
 export interface ContentChange {
   readonly before: readonly Entry[]
   readonly after: readonly Entry[]
 }
 
-/** The shared content of some service ports; changes in place. A class because it has a lifetime. */
+/**
+ * A mutable index of the shared elements. A `Claim` is the group of elements for one address and port; if several ports
+ * have the same one, the last port in name order wins.
+ */
 export class SharedContent {
   readonly #claimsOf: (port: PortView) => readonly Claim[]
-  // The id of a claim → the ports that make it, the one that wins last.
+  // The ports that have a claim, by its ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
-  // `name key` of a member → how many ports want it.
+  // The number of ports that need a set member, by `set member`.
   readonly #counts = new Map<string, number>()
 
   constructor(ports: readonly PortView[], claimsOf: (port: PortView) => readonly Claim[]) {
@@ -25,7 +29,7 @@ export class SharedContent {
     for (const port of ports) this.#add(port)
   }
 
-  /** Takes ports out and others in. */
+  /** Removes the ports in `gone`, adds those in `come`, and returns the affected elements. */
   replace(gone: readonly PortView[], come: readonly PortView[]): ContentChange {
     const ports = [...gone, ...come]
     const ids = [...new Set(ports.flatMap((port) => this.#claimsOf(port).map(({ id }) => id)))]

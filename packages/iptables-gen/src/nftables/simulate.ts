@@ -1,4 +1,5 @@
-// Follows a packet through the hooks of a table of nftables mode. Random picks are enumerated with their probabilities.
+// Simulates a packet's passage through the netfilter hooks of an nftables table. Instead of picking a random endpoint,
+// it returns every possible path with its probability. walk-chain.ts evaluates the individual chains.
 
 import { oncePer } from '../once-per.ts'
 import { enterPacket, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
@@ -6,12 +7,12 @@ import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
 import { type Branch, runChain } from './walk-chain.ts'
 
-/** One path that the packet can take. */
+/** The result of one path that the packet can take. */
 export interface NftOutcome {
   readonly verdict: 'accept' | 'drop' | 'reject'
   readonly probability: number
   readonly packet: PacketState
-  /** Chains that were entered, in order. */
+  /** The names of the chains that the packet entered, in order. */
   readonly chains: readonly string[]
 }
 
@@ -19,9 +20,10 @@ export interface NftOutcome {
 export type NftPath = NftOutcome & Branch
 
 /**
- * Every path that the first packet of a connection can take.
+ * Returns the outcome of every path that the first packet of a connection can take. For a readable explanation, use
+ * `traceNftPacket`.
  *
- * @param machine - local addresses
+ * @param machine - the node's local addresses
  */
 export function simulateNftPacket(table: TraceableTable, packet: Packet, machine: Machine): readonly NftOutcome[] {
   return nftPaths(table, packet, machine).map(({ verdict, probability, packet, chains }) => ({
@@ -32,7 +34,7 @@ export function simulateNftPacket(table: TraceableTable, packet: Packet, machine
   }))
 }
 
-/** The same, with details. */
+/** Like `simulateNftPacket`, but each path also has its steps and assumptions. */
 export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
   const start: Branch = {
     packet: enterPacket(packet, machine),
@@ -67,6 +69,10 @@ const baseChains = oncePer(({ chains }: TraceableTable) =>
   [...chains.values()].filter(({ hook }) => hook !== undefined),
 )
 
+/**
+ * Runs the base chains of one hook in priority order. Returns the paths that continue, and appends dropped and rejected
+ * ones to `denied`.
+ */
 function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],

@@ -1,5 +1,6 @@
-// Base chains and the chains that every cluster has. Priorities are written as numbers: nft 1.0.6 does not know
-// `dstnat` at the output hook. Source: kube-proxy 1.36 pkg/proxy/nftables/proxier.go.
+// The base chains and other nftables chains that exist regardless of Services. Used by both layouts. Priorities are
+// written as numbers, because nft 1.0.6 does not accept `dstnat` at the output hook. Source: kube-proxy 1.36
+// pkg/proxy/nftables/proxier.go.
 
 import type { Cidr } from '@kubewire/kube-model'
 import { parseCidr } from '@kubewire/kube-model'
@@ -7,12 +8,12 @@ import type { LocalDetector } from '../proxy/local-traffic.ts'
 import type { NftOptions } from './nft-options.ts'
 import type { Condition, Field, NftChain, NftHook, NftRule } from './table.ts'
 
-/** `address . protocol . port`, the key of a front end. */
+/** The lookup key for a Service IP: `address . protocol . port`. */
 export const frontEnd: readonly Field[] = ['daddr', 'l4proto', 'dport']
-/** `protocol . port`, the key of a node port. */
+/** The lookup key for a NodePort: `protocol . port`. */
 export const nodePort: readonly Field[] = ['l4proto', 'dport']
 
-/** All chains that do not belong to a service. */
+/** Returns all chains that do not belong to a Service. */
 export function staticChains(options: NftOptions): readonly NftChain[] {
   return [...baseChains(), ...checkChains(options), ...natChains(options, 2 ** options.masqueradeBit)]
 }
@@ -21,7 +22,7 @@ function base(name: string, hook: NftHook, ...rules: readonly NftRule[]): NftCha
   return { name, hook, rules }
 }
 
-/** A rule that runs another chain and then continues. */
+/** Builds a `jump` rule, which runs another chain and then returns. */
 export function jump(chain: string, ...when: readonly Condition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: { kind: 'jump', chain } } }
 }
@@ -34,7 +35,7 @@ function baseChains(): readonly NftChain[] {
   const services = jump('service-endpoints-check', isNew)
   const clusterIps = jump('cluster-ips-check', isNew)
   return [
-    // Source ranges are checked on untranslated packets.
+    // Source ranges are checked before DNAT, while the destination is still the load balancer IP.
     base('filter-prerouting-pre-dnat', filter('prerouting', -110), jump('firewall-check', isNew)),
     base('filter-output-pre-dnat', filter('output', -110), jump('firewall-check', isNew)),
     base('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), services),
@@ -117,7 +118,7 @@ function servesNodePorts({ nodePortAddresses, family }: NftOptions): Condition {
     : { kind: 'in-set', fields: ['daddr'], set: 'nodeport-ips' }
 }
 
-/** The condition that holds for pod traffic. */
+/** Returns the condition that matches traffic from Pods. */
 export function localTraffic(detector: LocalDetector): Condition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', cidr: detector.cidr }
@@ -130,7 +131,7 @@ function notLocalTraffic(detector: LocalDetector): Condition {
     : { kind: 'in-interface', isNegated: true, name: interfaceName(detector.name) }
 }
 
-// iptables writes a prefix with `+`, nftables with `*`.
+// The wildcard in an interface name is `+` in iptables and `*` in nftables.
 function interfaceName(name: string): string {
   return name.replace(/\+$/, '*')
 }

@@ -1,17 +1,18 @@
-// The table of nftables mode as data: base chains, chains, sets and verdict maps of one family.
+// The data model of nftables mode: the chains, rules, sets and maps of the `kube-proxy` table in one IP family. The
+// builder produces it, and the printer, planner and simulator read it.
 
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
 
-/** Where a key or a condition looks. */
+/** A packet field that a lookup key or condition reads. */
 export type Field = 'saddr' | 'daddr' | 'l4proto' | 'dport'
 
-/** What a map or rule decides. */
+/** The verdict of a rule or of a verdict map element. */
 export type Verdict =
   | { readonly kind: 'goto'; readonly chain: string }
   | { readonly kind: 'jump'; readonly chain: string }
   | { readonly kind: 'drop' }
 
-/** One condition of a rule; all must hold. */
+/** One condition of a rule. The rule applies if all its conditions are true. */
 export type Condition =
   | { readonly kind: 'new-connection' }
   | { readonly kind: 'translated' }
@@ -22,23 +23,29 @@ export type Condition =
   | { readonly kind: 'in-interface'; readonly isNegated?: boolean; readonly name: string }
   | { readonly kind: 'marked'; readonly mark: number }
   | { readonly kind: 'protocol'; readonly protocol: string }
-  /** The packet is of this protocol, and no element `address . port . source range` of the set covers it. */
+  /** True if the packet has this protocol and no element `address . port . source range` of the set covers it. */
   | { readonly kind: 'source-not-in'; readonly protocol: string; readonly set: string }
 
-/** An endpoint to translate to. */
+/** The address and port of an endpoint, as a DNAT target. */
 export interface Translation {
   readonly address: string
   readonly port: number
 }
 
-/** What a rule does. */
+/**
+ * The action of a rule. `pick` goes to a random chain, `translate` DNATs to a random target, and `remember` adds the
+ * source address to an affinity set.
+ */
 export type Statement =
   | { readonly kind: 'verdict'; readonly verdict: Verdict }
   | { readonly kind: 'reject' }
   | { readonly kind: 'vmap'; readonly fields: readonly Field[]; readonly map: string }
   | { readonly kind: 'pick'; readonly chains: readonly string[] }
   | { readonly kind: 'translate'; readonly to: readonly Translation[] }
-  /** Draws one of the first `slots` slots in an endpoint map. If that slot is empty, the next rule runs. */
+  /**
+   * Flat layout only: draws a random number below `slots`, and DNATs to the endpoint under that number in `map`. If
+   * there is none, the next rule runs.
+   */
   | {
       readonly kind: 'draw'
       readonly protocol: string
@@ -50,36 +57,35 @@ export type Statement =
   | { readonly kind: 'masquerade'; readonly clears?: number }
   | { readonly kind: 'remember'; readonly set: string }
 
-/** One rule. */
 export interface NftRule {
   readonly when: readonly Condition[]
   readonly action: Statement
   readonly comment?: string
 }
 
-/** Where a base chain hooks in. */
+/** The netfilter hook that a base chain is attached to. */
 export interface NftHook {
   readonly type: 'filter' | 'nat'
   readonly hook: 'prerouting' | 'input' | 'forward' | 'output' | 'postrouting'
   readonly priority: number
 }
 
-/** One chain. */
+/** A chain. Only a base chain has a `hook`. */
 export interface NftChain {
   readonly name: string
   readonly hook?: NftHook
   readonly rules: readonly NftRule[]
 }
 
-/** One set: fields of its elements, and the elements as nft writes them. */
+/** A named set. Its elements are in nft syntax, such as `10.96.0.1 . tcp . 80`. */
 export interface NftSet {
   readonly kind: 'set'
   readonly name: string
   readonly fields: readonly Field[]
   readonly elements: readonly string[]
-  /** A dynamic set whose elements leave after this many seconds. */
+  /** Makes the set dynamic, with elements that expire after this many seconds. */
   readonly timeoutSeconds?: number
-  /** The last field of each element is a prefix. */
+  /** True for an interval set, in which the last field of each element is a CIDR. */
   readonly hasRanges?: boolean
 }
 
@@ -90,7 +96,7 @@ export interface NftElement {
   readonly comment?: string
 }
 
-/** One verdict map. */
+/** A named verdict map. */
 export interface NftMap {
   readonly kind: 'map'
   readonly name: string
@@ -98,12 +104,15 @@ export interface NftMap {
   readonly elements: readonly NftElement[]
 }
 
-/** One element of an endpoint map. Its key ends in the slot's number. */
+/** One element of an endpoint map. Its key is a destination followed by a slot number. */
 export interface NftSlot extends Translation {
   readonly key: string
 }
 
-/** A map from a destination and a slot number to an endpoint. */
+/**
+ * A map of the flat layout. It stores the endpoints of each destination in numbered slots, so that a rule can pick one
+ * at random.
+ */
 export interface NftEndpointMap {
   readonly kind: 'map'
   readonly name: string
@@ -112,15 +121,15 @@ export interface NftEndpointMap {
   readonly elements: readonly NftSlot[]
 }
 
-/** Everything in table `kube-proxy` of one family. */
+/** The contents of the nftables table `kube-proxy` in one IP family. */
 export interface NftTable {
   readonly family: IpFamily
   readonly chains: ReadonlyMap<string, NftChain>
   readonly sets: ReadonlyMap<string, NftSet>
   readonly maps: ReadonlyMap<string, NftMap>
-  /** Only the flat layout has any. */
+  /** Only the flat layout has endpoint maps. */
   readonly endpointMaps?: ReadonlyMap<string, NftEndpointMap>
 }
 
-/** Name of the table in both families. */
+/** The name of the nftables table, in both IP families. */
 export const nftTableName = 'kube-proxy'

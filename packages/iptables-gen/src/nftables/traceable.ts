@@ -1,40 +1,43 @@
-// What the simulator can follow: a generated table, or one read from text, which may have rules that are never generated.
+// The table model that the nftables simulator accepts. It extends the model in table.ts with constructs that this
+// package never generates, but that a table parsed from a node may contain.
 
 import type { Condition, NftChain, NftRule, NftTable, Statement } from './table.ts'
 
-/** Includes what kube-proxy wrote before 1.37. */
+/** A rule condition, including those that kube-proxy wrote before 1.37. */
 export type TraceableCondition =
   | Condition
   | { readonly kind: 'not'; readonly condition: TraceableCondition }
   | { readonly kind: 'port'; readonly protocol: string; readonly port: number }
   | { readonly kind: 'in-ranges'; readonly field: 'saddr' | 'daddr'; readonly ranges: readonly AddressRange[] }
 
-/** Both ends are included. */
+/** An inclusive range of IP addresses. */
 export interface AddressRange {
   readonly first: bigint
   readonly last: bigint
 }
 
-/** `unread` stands for the rest of a rule, from the first word that was not understood. */
+/** A rule action. `unread` represents the rest of a rule from the first expression that the parser does not support. */
 export type TraceableStatement =
   | Statement
   | { readonly kind: 'return' | 'accept' | 'continue' | 'unread' }
   | { readonly kind: 'toggle-mark'; readonly mark: number }
 
-/** A rule that was read from text. */
+/** A rule parsed from an nft listing, with its original text. */
 export interface ParsedRule {
   readonly when: readonly TraceableCondition[]
   readonly action: TraceableStatement
   readonly text: string
 }
 
-/** A chain of either kind of table. */
+/** A chain that was generated or parsed. */
 export interface TraceableChain extends Omit<NftChain, 'rules'> {
   readonly rules: readonly (NftRule | ParsedRule)[]
   readonly hasDropPolicy?: boolean
 }
 
-/** Every `NftTable` is one. */
+/**
+ * A table that the simulator can trace packets through: either a generated `NftTable`, or one from `parseNftRuleset`.
+ */
 export interface TraceableTable extends Omit<NftTable, 'chains'> {
   readonly chains: ReadonlyMap<string, TraceableChain>
 }

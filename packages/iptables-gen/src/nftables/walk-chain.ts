@@ -1,4 +1,5 @@
-// Runs a packet through one nftables chain and those that it leads to, along every path.
+// Evaluates one nftables chain, and the chains that it jumps to, against a packet. Each random choice forks the path,
+// so that all outcomes are found. Called by simulate.ts for each base chain.
 
 import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -9,34 +10,40 @@ import { printNftElement, printNftRule } from './print-rule.ts'
 import type { NftElement, NftSlot, Statement, Translation, Verdict } from './table.ts'
 import type { TraceableChain, TraceableStatement, TraceableTable } from './traceable.ts'
 
-/** One path so far. */
+/** The state of one path through the table. */
 export interface Branch {
   readonly packet: PacketState
   readonly probability: number
   readonly entered: EnteredChain | undefined
-  /** The rules that had an effect. Paths share the objects of their common steps. */
+  /** The rules that had an effect. Paths share the same objects for their common steps. */
   readonly steps: readonly Explanation[]
   readonly assumptions: readonly string[]
 }
 
-/** The last chain of a path, in a list that paths share. */
+/** A linked list of the chains that a path entered, newest first. Paths share its tail. */
 interface EnteredChain {
   readonly name: string
   readonly count: number
   readonly previous: EnteredChain | undefined
 }
 
-/** How a path left a rule or chain. `through`: the next rule runs. `returned`: the rule after the last jump runs. */
+/**
+ * How a path left a rule or chain. With `through`, the next rule runs. With `returned`, evaluation resumes after the
+ * last jump.
+ */
 export interface Result {
   readonly branch: Branch
   readonly end: 'through' | 'returned' | 'accept' | 'drop' | 'reject'
-  /** The slot that a draw hit. */
+  /** The endpoint map element that a `draw` statement selected. */
   readonly slot?: NftSlot
 }
 
 const [maxDepth, maxChainsOnPath, maxPaths] = [500, 100_000, 200_000]
 
-/** Runs a chain. `callers` are the chains that led to it. */
+/**
+ * Runs a chain and returns the result of every path through it. `callers` names the chains on the stack, for loop and
+ * depth checks.
+ */
 export function runChain(
   table: TraceableTable,
   chain: TraceableChain,
@@ -90,7 +97,8 @@ function runRule(rule: TraceableChain['rules'][number], where: string, start: Br
   }
   const what = 'text' in rule ? rule.text : printNftRule(rule, table.family, 'list')
   const results = act(rule.action, { where, what }, branch, walk)
-  // A jump to a chain in which nothing happened is not worth a line.
+  // Omit the steps of a rule that neither changed the packet nor ended the path, such as a jump to a chain where
+  // nothing matched.
   return results.map((result) =>
     result.end === 'through' && result.branch.packet === packet
       ? through({ ...result.branch, steps: branch.steps })
@@ -158,6 +166,10 @@ function translate({ address, port }: Translation, choices: number, where: strin
   return { branch: { ...branch, packet, probability: branch.probability / choices }, end: 'accept' }
 }
 
+/**
+ * Simulates the flat layout's random slot lookup: one path for each filled slot, and one that continues if the slot is
+ * empty.
+ */
 function draw(
   { protocol, fields, slots, map }: Extract<Statement, { readonly kind: 'draw' }>,
   branch: Branch,
@@ -172,7 +184,8 @@ function draw(
   return probability > 0 ? [...hits, through({ ...branch, probability })] : hits
 }
 
-// Many rules of a ladder can hit the same slot. That is one path, unless a rule between them matters.
+// In the flat layout, several consecutive `draw` rules can select the same slot. Those paths are merged, unless their
+// marks or assumptions differ.
 function mergeDraws(results: readonly Result[]): readonly Result[] {
   const merged = new Map<string | Result, Result>()
   for (const result of results) {

@@ -1,5 +1,6 @@
-// A slow look at what is installed: some chains at a time, so that a rule that somebody else changed by hand is found
-// at a bounded cost. Which chains are due, and what is wrong with one; reading them is the caller's business.
+// Supports the daemon's audit, which detects rules that another process has changed. To bound its cost, each turn of
+// the audit checks only a few chains. This file selects those chains and compares them; the daemon reads them from the
+// kernel.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -9,28 +10,28 @@ import { parseSave } from '../text/parse-save.ts'
 import { printSaveRule } from '../text/print-rule.ts'
 import { isShared } from './diff-table.ts'
 
-/** A chain to look at. */
+/** A chain to audit, with the rules that it should have. */
 export interface AuditedChain {
   readonly table: 'filter' | 'nat'
   readonly chain: Chain
 }
 
-/** What is due now, and where the next turn goes on. */
+/** The chains to check in one turn of the audit, and where the next turn starts. */
 export interface AuditTurn {
   readonly due: readonly AuditedChain[]
-  /** Place among the Services; 0: the round is over. */
+  /** The index of the Service at which the next turn starts, or 0 after the last Service. */
   readonly next: number
 }
 
-/** Rounds in which the shared chains of a cluster of this many Services are looked at every time. */
+/** With at most this many Services, the shared chains are checked in every turn. */
 const fewParts = 500
 
 /**
- * The chains of one turn: those of some Services, and at the start of a round those that all Services share. In a small
- * cluster the shared ones are due in every turn.
+ * Selects the chains for one turn of the audit: those of the next few Services, plus the shared chains at the start of
+ * each pass. In a small cluster, every turn includes the shared chains.
  *
- * @param place - what the last turn gave as `next`, 0 at first
- * @param count - about how many chains of Services, at least those of one Service
+ * @param place - the `next` of the previous turn, or 0 for the first
+ * @param count - the approximate number of per-Service chains to return; a Service is never split
  */
 export function auditTurn(installed: Ruleset, place: number, count: number): AuditTurn {
   const due: AuditedChain[] = []
@@ -54,9 +55,10 @@ export function auditTurn(installed: Ruleset, place: number, count: number): Aud
 }
 
 /**
- * What is wrong with a chain, in words; `undefined` when it is as it was written. Built-in chains may hold rules of others.
+ * Describes how a chain differs from what was installed, or returns `undefined` if it is intact. Built-in chains may
+ * also contain the rules of other programs.
  *
- * @param listing - output of `iptables -S CHAIN`; `undefined` when there is no such chain
+ * @param listing - the output of `iptables -S CHAIN`, or `undefined` if the chain does not exist
  */
 export function auditChain(
   { table, chain }: AuditedChain,
@@ -77,14 +79,14 @@ export function auditChain(
     : 'the rules are out of order'
 }
 
-// The chains that dispatch by address and port grow at their heads.
+// Incremental updates insert rules at the head of the dispatch chains, so order matters only in per-Service chains.
 function isUnordered(name: string): boolean {
   return !/^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/.test(name)
 }
 
 function readListing(listing: string, table: string, chain: string, family: IpFamily): readonly string[] {
   const rules = listing.split('\n').filter((line) => line.startsWith('-A '))
-  // A jump is told from a target of a module by its chain being known.
+  // Declare the jump targets, because the parser treats an undeclared target as an extension and not as a chain.
   const targets = rules.flatMap((rule) => / -[jg] (KUBE-\S+)/.exec(rule)?.[1] ?? [])
   const heads = [...new Set([chain, ...targets])].map((name) => `:${name} - [0:0]\n`)
   const text = `*${table}\n${heads.join('')}${rules.map((rule) => `${rule}\n`).join('')}COMMIT\n`

@@ -1,15 +1,19 @@
-// Plans the removal of what kube-proxy installs in its iptables, IPVS and former userspace modes.
+// Plans the removal of what kube-proxy installs in iptables, IPVS and the former userspace mode. The daemon uses it for
+// `--cleanup`, and to remove the leftovers of another mode.
 
 import { contains, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { chainNames, isProxyChain } from '../proxy/chain-names.ts'
 
-/** nat chains whose presence shows that IPVS or userspace mode has run. */
+/** The nat chains whose presence shows that kube-proxy has run in IPVS or userspace mode. */
 export const obsoleteModeMarkers: readonly string[] = ['KUBE-LOAD-BALANCER', 'KUBE-PORTALS-HOST']
 
 /** `obsolete` removes the chains of IPVS and userspace mode, and keeps those of iptables mode. */
 export type CleanupScope = 'all' | 'obsolete'
 
-/** The chains of IPVS and userspace mode by table. The kubelet's KUBE-FIREWALL is the one in the filter table. */
+/**
+ * The chains of IPVS and userspace mode, by table. KUBE-FIREWALL is listed only for nat, because the one in the filter
+ * table belongs to the kubelet.
+ */
 export const obsoleteChains: ReadonlyMap<string, readonly string[]> = new Map([
   [
     'nat',
@@ -35,7 +39,7 @@ export const obsoleteChains: ReadonlyMap<string, readonly string[]> = new Map([
   ],
 ])
 
-/** Whether a cleanup of this scope removes the chain. */
+/** Reports whether a cleanup with this scope removes the chain. */
 export function isRemovedChain(table: string, name: string, scope: CleanupScope): boolean {
   const obsolete = obsoleteChains.get(table)
   if (obsolete?.includes(name)) return true
@@ -43,10 +47,11 @@ export function isRemovedChain(table: string, name: string, scope: CleanupScope)
 }
 
 /**
- * The input for `iptables-restore --noflush` that removes kube-proxy's chains and the jumps from built-in chains to them.
- * A chain that another program jumps to is only flushed; KUBE-MARK-MASQ, which CNI plugins use, is then left as it is.
+ * Returns the input for `iptables-restore --noflush` that removes kube-proxy's chains and the jumps to them from
+ * built-in chains. A chain that another program jumps to is only flushed. KUBE-MARK-MASQ, which CNI plugins use, is
+ * left intact in that case.
  *
- * @param saved - output of iptables-save
+ * @param saved - the output of iptables-save
  * @param scope - `obsolete` keeps the chains of iptables mode
  */
 export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
@@ -87,7 +92,10 @@ function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolea
   ]
 }
 
-/** The input for `ipvsadm --restore` that deletes the virtual servers of `ipvsadm --save -n`, except in `ipvs.excludeCIDRs`. */
+/**
+ * Returns the input for `ipvsadm --restore` that deletes the virtual servers listed by `ipvsadm --save -n`, except
+ * those in `excludeCidrs`.
+ */
 export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]): string {
   const excluded = excludeCidrs.flatMap((text) => parseCidrSloppy(text) ?? [])
   return [...saved.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)]
@@ -98,7 +106,10 @@ export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]):
     .join('')
 }
 
-/** The input for `ipset restore` that destroys the sets of IPVS mode among those of `ipset list -name`. */
+/**
+ * Returns the input for `ipset restore` that destroys the ipsets of IPVS mode. `names` is the output of `ipset list
+ * -name`.
+ */
 export function planIpSetCleanup(names: string): string {
   const own =
     /^KUBE-(?:6-)?(?:LOOP-BACK|CLUSTER-IP|EXTERNAL-IP|LOAD-BALANCER|NODE-PORT|HEALTH-CHECK-NODE-PORT|IPVS-IPS)\S*$/gm

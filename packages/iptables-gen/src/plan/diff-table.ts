@@ -1,5 +1,9 @@
-// What is different between an installed and a wanted table. Of a wanted table in parts nothing is made that is not
-// needed: two tables in parts are compared part by part, and new chains are made when their transaction comes.
+// Computes the difference between an installed and a desired iptables table, for `planRestore`.
+//
+// A generated table is a `PartTable`: it has static chains (its "frame") and one part for each Service, and creates
+// rules only on demand. Two such tables are compared part by part, and the rules of new chains are not generated until
+// their transaction is printed. Dispatch chains are the shared chains, such as KUBE-SERVICES, to which every Service
+// adds rules.
 
 import { deepEqual, type IpFamily } from '@kubewire/kube-model'
 import { isDispatchChain, isHashedChain } from '../proxy/chain-names.ts'
@@ -10,48 +14,47 @@ import type { Table, TableName } from '../ruleset/ruleset.ts'
 import { printSaveChain } from '../text/print-restore.ts'
 import { printSaveRule } from '../text/print-rule.ts'
 
-/** A rule and the chain it goes into or comes out of. */
+/** A rule, and the chain to insert it into or delete it from. */
 export interface RuleOfChain {
   readonly chain: string
   readonly rule: Rule
 }
 
-/** New chains that are complete together: they jump to each other and to what is there already. */
+/** A group of new chains that jump only to each other and to existing chains. */
 export interface NewChains {
-  /** About how many rules. */
+  /** The estimated number of rules. */
   readonly ruleCount: number
   make(): readonly Chain[]
 }
 
-/** Chains that are written whole, made when their transaction comes. */
+/** Chains whose rules are replaced entirely. The rules are generated when the transaction is printed. */
 export interface RewrittenChains {
   readonly names: readonly string[]
-  /** The chains, or pieces of them in the order of their rules, so that nobody holds ten thousand rules. */
+  /** Yields the chains. A large chain may come in consecutive pieces, so that its rules are never all in memory. */
   make(): Iterable<Chain>
 }
 
-/** What has to happen to one table. */
+/** The changes to make to one table. */
 export interface TableDiff {
   readonly table: TableName
-  /** Chains to which nothing leads yet; each lot after those that it jumps to. */
+  /** New chains that nothing jumps to yet. Each group comes after the groups that it jumps to. */
   readonly creates: readonly NewChains[]
-  /** Chains that traffic uses, emptied (or made) and filled. */
+  /** Chains that traffic uses, to be flushed or created and then filled. */
   readonly rewrites: readonly RewrittenChains[]
-  /** Made if missing, content left alone. */
+  /** Chains to create if they are missing, without changing their rules. */
   readonly ensures: readonly string[]
   readonly inserts: readonly RuleOfChain[]
   readonly deletes: readonly RuleOfChain[]
   readonly removes: readonly string[]
 }
 
-/** What decides how a difference is made up for. */
 export interface DiffOptions {
   readonly family: IpFamily
 }
 
 type Draft = { -readonly [key in Exclude<keyof TableDiff, 'table'>]: TableDiff[key][number][] }
 
-/** The difference of one table; `undefined` when there is none. */
+/** Returns the changes that turn `installed` into `wanted`, or `undefined` if there are none. */
 export function diffTable(
   table: TableName,
   installed: Table | undefined,
@@ -73,7 +76,7 @@ interface Context extends DiffOptions {
   readonly draft: Draft
 }
 
-// Both were made here: only parts that are not the same value can differ.
+// Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
 function diffParts<P extends Part>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
   const { draft } = context
   const places = new Map<string, RuleLists>()
@@ -121,7 +124,7 @@ function listsOf(places: Map<string, RuleLists>, name: string): RuleLists {
   return lists
 }
 
-// What the kernel holds, read back or nothing at all.
+// Compares a generated table with one that was read from the kernel, or with an empty table.
 function diffWithSaved(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   diffFrame(installed, wanted, context)
@@ -150,7 +153,9 @@ function removeStale(
   }
 }
 
-/** Takes what is still wanted out of `stale`. */
+/**
+ * Compares each Service's own chains with the installed ones, and removes the names that are still needed from `stale`.
+ */
 function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, { draft, family }: Context): void {
   for (const part of wanted.parts) {
     const fresh: Chain[] = []
@@ -164,7 +169,8 @@ function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, 
   }
 }
 
-// Rules of new chains that are made together, about: what is one Service's alone would cost more to keep than to make.
+// The approximate number of rules in a group of new chains. One group per Service would cost more to track than to
+// generate.
 const lotRules = 100
 
 function createLots<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
@@ -184,8 +190,8 @@ function createLots<P extends Part>(wanted: PartTable<P>, draft: Draft): void {
   add(from, parts.length, count)
 }
 
-// Parts add to the dispatch chains alone. Where those are missing their rules are not made before their transaction
-// comes, which is the last one: the kernel has been at work for long by then.
+// Compares the static chains. Services add rules only to the dispatch chains. If those are missing, generating their
+// rules is deferred to the last transaction, so that the kernel can start on the earlier ones.
 function diffFrame(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   const fresh = new Set<string>()
@@ -204,7 +210,7 @@ function rewritten(chain: Chain): RewrittenChains {
   return { names: [chain.name], make: () => [chain] }
 }
 
-// Tables of which nothing is known but their chains.
+// Compares two plain tables chain by chain.
 function diffChains(installed: Table, wanted: Table, context: Context): void {
   const { draft, table } = context
   for (const chain of jumpedToFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
@@ -235,19 +241,21 @@ function diffChain(before: Chain | undefined, chain: Chain, { draft, table, fami
   } else if (printSaveChain(before, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
 }
 
-// Rules of services in a chain whose own rules are as they were.
+// Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
 function placeEdits(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
   if (edits.added.length + edits.removed.length === 0) return
   if (isEditable(wanted.parts.length, edits)) pushEdits(name, edits, draft)
   else draft.rewrites.push({ names: [name], make: () => wanted.framePieces(new Set([name])) })
 }
 
-// KUBE-FIREWALL without rules of ours belongs to the kubelet: it must exist, its content is not ours to clear.
+// Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
+// because the kubelet also writes to it.
 export function isShared(chain: Chain): boolean {
   return chain.name === 'KUBE-FIREWALL' && chain.rules.length === 0
 }
 
-// The wanted chain lists the jumps as they stand; each is inserted at the head, so the last one goes first.
+// Returns the jumps that a built-in chain lacks. Each is inserted at the head of the chain, so they are returned in
+// reverse order.
 function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
   const present = new Set(before?.rules.map((rule) => printSaveRule(rule, family)))
   return chain.rules
@@ -256,7 +264,7 @@ function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily)
     .map((rule) => ({ chain: chain.name, rule }))
 }
 
-// Each deletion removes the first of the equal rules, so the oldest one stays.
+// Returns one deletion for each duplicate of a jump. `-D` removes the first equal rule, so the oldest copy remains.
 function repeatedJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
   const present = before?.rules.map((rule) => printSaveRule(rule, family)) ?? []
   return chain.rules.flatMap((rule) => {
@@ -271,7 +279,8 @@ interface RuleEdits {
   readonly removed: readonly Rule[]
 }
 
-// Below this size a chain is cheaper to rewrite than to edit, and so it is for many edits.
+// It is cheaper to rewrite a chain than to edit it if the chain is this small, or if there are more than `maxEdits`
+// edits.
 const smallChain = 100
 const maxEdits = 64
 
@@ -284,12 +293,12 @@ function pushEdits(chain: string, { added, removed }: RuleEdits, draft: Draft): 
   for (const rule of removed) draft.deletes.push({ chain, rule })
 }
 
-// The jump to the node ports has its place at the end, so a chain in which it changes is rewritten.
+// The jump to KUBE-NODEPORTS must be the last rule, so the chain is rewritten when that jump changes.
 function isNodePortJump(rule: Rule): boolean {
   return rule.target?.kind === 'jump' && rule.target.chain === 'KUBE-NODEPORTS'
 }
 
-/** Rules of one list that the other lacks, as multisets; order does not count. */
+/** Returns the added and removed rules, comparing the lists as multisets. */
 function diffRules(before: readonly Rule[], after: readonly Rule[], family: IpFamily): RuleEdits {
   const left = new Map<string, Rule[]>()
   for (const rule of before) {
@@ -302,7 +311,8 @@ function diffRules(before: readonly Rule[], after: readonly Rule[], family: IpFa
   return { added, removed: [...left.values()].flat() }
 }
 
-// iptables-restore wants the chain of a jump to exist; the depth first order gives that across transactions too.
+// Sorts chains so that each follows the chains that it jumps to. iptables-restore requires a jump's target to exist,
+// and this order ensures that even across transactions.
 function jumpedToFirst(chains: readonly Chain[]): readonly Chain[] {
   const byName = new Map(chains.map((chain) => [chain.name, chain]))
   const ordered = new Set<Chain>()

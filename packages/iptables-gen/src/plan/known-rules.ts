@@ -1,4 +1,5 @@
-// The jumps and chains of kube-proxy that can be named without a listing, for tables that iptables-save cannot print.
+// Lists kube-proxy's jumps and chains that have fixed names. The daemon's cleanup deletes them one by one from tables
+// that iptables-save cannot print.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { chainNames } from '../proxy/chain-names.ts'
@@ -7,13 +8,13 @@ import { printRestoreRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import { type CleanupScope, isRemovedChain, obsoleteChains } from './cleanup.ts'
 
-/** A jump from a built-in chain, as the arguments of `iptables -D`. */
+/** A jump from the built-in chain `from`. `words` are the rule's arguments for `iptables -D`. */
 export interface KnownJump {
   readonly from: string
   readonly words: readonly string[]
 }
 
-// Those of IPVS mode in the filter table that iptables mode does not have: chain, comment and target.
+// The filter table jumps that only IPVS mode installs, as source chain, comment and target.
 const ipvsJumps = [
   ['INPUT', 'kubernetes health check rules', 'KUBE-NODE-PORT'],
   ['INPUT', 'kube-proxy firewall rules', chainNames.proxyFirewall],
@@ -22,7 +23,7 @@ const ipvsJumps = [
   ['OUTPUT', 'kubernetes ipvs access filter', 'KUBE-IPVS-OUT-FILTER'],
 ] as const
 
-/** The jumps that a cleanup deletes from a table. Those to the kubelet's KUBE-FIREWALL are not among them. */
+/** Returns the jumps that a cleanup deletes from a table. Jumps to the kubelet's KUBE-FIREWALL are kept. */
 export function knownJumps(table: string, family: IpFamily, scope: CleanupScope): readonly KnownJump[] {
   const ofIptables = jumpHooks
     .filter((hook) => hook.table === table)
@@ -35,7 +36,10 @@ export function knownJumps(table: string, family: IpFamily, scope: CleanupScope)
   return [...ofIptables, ...ofIpvs].filter(({ to }) => isRemovedChain(table, to, scope))
 }
 
-/** The chains with fixed names that a cleanup deletes from a table, except KUBE-MARK-MASQ, which CNI plugins share. */
+/**
+ * Returns the chains with fixed names that a cleanup deletes from a table, except KUBE-MARK-MASQ, which CNI plugins
+ * share.
+ */
 export function knownChains(table: string, scope: CleanupScope): readonly string[] {
   const names = new Set([...Object.values(chainNames), ...(obsoleteChains.get(table) ?? [])])
   return [...names].filter((name) => name !== chainNames.markMasq && isRemovedChain(table, name, scope))

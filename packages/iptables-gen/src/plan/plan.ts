@@ -1,52 +1,61 @@
-// (installed, wanted) → the transactions that lead from one to the other.
+// Plans the iptables-restore transactions that turn the installed ruleset into the desired one. Called by the daemon in
+// each sync, and by `generateRules`.
 //
-// No moment in between interrupts a service: chains that nobody jumps to yet are made first, then one transaction
-// switches everything that traffic uses, then what nobody jumps to any more is removed. Small changes are one
-// transaction. With iptables-nft a transaction costs what it mentions, so unchanged chains are not mentioned and large
-// dispatch chains are edited rule by rule; with legacy iptables every transaction copies the whole table, so there is
-// only one, of the same edits. Figures: docs/compat/kube-proxy.md.
+// No intermediate state interrupts a Service. New chains are created first, while nothing jumps to them. One
+// transaction then switches everything that traffic uses, and unused chains are removed last. A small change is a
+// single transaction.
+//
+// With iptables-nft, the cost of a transaction depends on what it mentions, so unchanged chains are omitted, and large
+// dispatch chains such as KUBE-SERVICES are edited rule by rule. With legacy iptables, every transaction copies the
+// whole table, so all edits go into one. For measurements, see docs/compat/kube-proxy.md.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
 import { diffTable, type NewChains, type RewrittenChains, type RuleOfChain, type TableDiff } from './diff-table.ts'
 
-/** What one transaction does to one table. */
+/** The changes that one transaction makes to one table. */
 export interface TableEdit {
   readonly table: TableName
-  /** New chains, made when they are taken, so that nobody holds all of them; each lot after those that it jumps to. */
+  /**
+   * Groups of new chains, generated on demand to limit memory use. Each group comes after the groups that it jumps to.
+   */
   readonly creates: readonly NewChains[]
-  /** Emptied (or made) and filled, after the new ones. */
+  /** Chains to flush or create and then fill, after the new chains. */
   readonly rewrites: readonly RewrittenChains[]
-  /** Made if missing, content left alone. */
+  /** Chains to create if they are missing, without changing their rules. */
   readonly ensures: readonly string[]
-  /** Rules put at the head of a chain, in this order: the last one ends up first. */
+  /** Rules to insert at the head of a chain, so that the last one in this list ends up first. */
   readonly inserts: readonly RuleOfChain[]
   readonly deletes: readonly RuleOfChain[]
-  /** Emptied and removed. */
+  /** Chains to flush and delete. */
   readonly removes: readonly string[]
 }
 
-/** One transaction. */
+/**
+ * One run of iptables-restore. `create` adds chains that are not used yet, `switch` activates the change, and `remove`
+ * deletes unused chains.
+ */
 export interface RestoreStep {
   readonly kind: 'create' | 'switch' | 'remove'
   readonly family: IpFamily
   readonly edits: readonly TableEdit[]
 }
 
-/** What a plan depends on besides the two rulesets. */
+/** Options of `planRestore`. `backend` is the iptables variant on the node. */
 export interface PlanOptions {
   readonly backend: 'nft' | 'legacy'
-  /** Rules in one transaction of new chains, about; 2000 unless given. */
+  /** The approximate number of rules in each transaction of new chains. The default is 2000. */
   readonly batchRules?: number
 }
 
 /**
- * Plans the transactions that turn what is installed into what is wanted.
+ * Plans the transactions that turn `installed` into `wanted`. Most programs should call `generateRules` with the option
+ * `installed`.
  *
- * Only chains of `wanted` and hashed chains of kube-proxy are touched; built-in chains get the jumps they lack. Costs
- * what differs when both rulesets come from the same builder.
+ * The plan touches only the chains of `wanted` and kube-proxy's hash-named chains, and adds missing jumps to built-in
+ * chains. If both rulesets come from the same builder, the time is proportional to the difference.
  *
- * @returns steps in order; none when nothing differs
+ * @returns the steps in the order in which to run them, or an empty list if nothing differs
  * @example
  * for (const step of planRestore(emptyRuleset(4), wanted, { backend: 'nft' })) console.log(printStep(step))
  */

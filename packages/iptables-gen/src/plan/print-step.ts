@@ -1,4 +1,5 @@
-// One planned transaction → input for `iptables-restore --noflush`, as a whole or part by part.
+// Prints a transaction from `planRestore` as input for `iptables-restore --noflush`, either whole or in chunks for
+// streaming.
 
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { TableName } from '../ruleset/ruleset.ts'
@@ -6,23 +7,23 @@ import { printRestoreChain } from '../text/print-restore.ts'
 import { printRestoreRule } from '../text/print-rule.ts'
 import type { RestoreStep, TableEdit } from './plan.ts'
 
-/** A piece of a transaction, and how many rules it writes to which table. */
+/** A chunk of a transaction's text, with its table and the number of rules that it writes. */
 export interface StepPart {
   readonly text: string
   readonly table: TableName
   readonly rules: number
 }
 
-/** One transaction as input for `iptables-restore --noflush`, chain lines sorted. */
+/** Prints one transaction as input for `iptables-restore --noflush`, with the chain declarations sorted. */
 export function printStep(step: RestoreStep): string {
   return [...printStepParts(step)].map(({ text }) => text).join('')
 }
 
 /**
- * The same piece by piece, each made when it is taken: the program can read the first while the next is made.
+ * Prints a transaction lazily in chunks, so that iptables-restore can read one chunk while the next is generated.
  *
- * @param partRules - about how many rules of new chains are in a piece. Chain lines are sorted within a piece: with many
- * pieces iptables-nft takes a tenth longer, the legacy program does not care.
+ * @param partRules - the approximate number of rules in a chunk. Chain declarations are sorted only within a chunk, so
+ * many chunks make iptables-nft about 10% slower. Legacy iptables is not affected.
  */
 export function* printStepParts(
   { edits, family }: RestoreStep,
@@ -31,7 +32,7 @@ export function* printStepParts(
   for (const edit of edits) yield* printEdit(edit, family, partRules)
 }
 
-/** What a transaction does to one table. */
+/** Prints one table's section of a transaction, from `*table` to `COMMIT`, in chunks. */
 export function* printEdit(
   edit: TableEdit,
   family: IpFamily,
@@ -40,14 +41,14 @@ export function* printEdit(
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
   let opening = `*${table}\n`
-  // Chains that are there for all are declared first: the new ones jump to them.
+  // Shared chains are declared first, because the new chains jump to them.
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let rules = 0
   const printLot = (): string => {
-    // Without a function the order is that of `compareText`, in a third of the time.
+    // The default sort gives the same order as `compareText`, in a third of the time.
     const heads = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
-    // Joined lot by lot: a string that is added to keeps all its pieces until the end.
+    // Join each chunk separately, because a string built by appending retains all its pieces in memory.
     const text = opening + heads + lines.join('')
     opening = ''
     declared = []
@@ -74,7 +75,7 @@ export function* printEdit(
       ends = []
       rules = 0
     }
-  // New rules first: a front end that moves is never without a rule.
+  // Insert before deleting, so that a Service address whose rule changes is never without one.
   for (const { chain, rule } of inserts) ends.push(`-I ${chain} ${printRestoreRule(rule, family)}\n`)
   for (const { chain, rule } of deletes) ends.push(`-D ${chain} ${printRestoreRule(rule, family)}\n`)
   for (const name of removes.toSorted(compareText)) ends.push(`-X ${name}\n`)
