@@ -1,6 +1,9 @@
-// What Lua decides in the dynamic form, in nginx's own words: redirects to https, 503 for empty backends, canaries. Every
-// change of endpoints, weights or certificates is a change of the text then. Affinity by cookie needs Lua and is left out;
-// so are backends behind external names, which nginx would have to resolve before it starts.
+// Renders plain nginx directives for the decisions that Lua otherwise makes: HTTPS redirects, 503 for backends without
+// endpoints, and canaries. Used for the static form of nginx.conf (`generateNginx` and `--dynamic=false`), in which
+// every change of endpoints, weights or certificates needs a reload.
+//
+// Cookie affinity needs Lua and is not supported. Neither are ExternalName backends, because nginx would have to
+// resolve their names before it starts.
 
 import { parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -18,20 +21,25 @@ import type { SslRedirect } from '../../read/annotations/ssl-redirect.ts'
 import type { Backend, CanaryPolicy } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 
-/** Backends by name. */
+/** The backends of the model, keyed by name. */
 export type Backends = ReadonlyMap<string, Backend>
 
-/** Endpoints that can stand in an upstream block. */
+/**
+ * Returns the endpoints that can be written in an `upstream` block: those with an IP address rather than a DNS name.
+ */
 export function staticEndpoints(backend: Backend): Backend['endpoints'] {
   return backend.endpoints.filter(({ address }) => parseIp(address) !== undefined)
 }
 
-/** The backend of a location: its name, or the variable that chooses between main and canary. */
+/**
+ * Returns the upstream that a location proxies to: the backend's name or, if it has a canary, the variable that chooses
+ * between the two.
+ */
 export function upstreamArgument(backend: string, backends: Backends): TextArgument {
   return canaryOf(backend, backends) === undefined ? literal(backend) : word(`$upstream_${idOf(backend)}`)
 }
 
-/** Directives of a location that Lua would do: the redirect to https. */
+/** Renders the redirect from HTTP to HTTPS. In the mode `tls`, only a host with a certificate redirects. */
 export function renderStaticRedirect(
   redirect: SslRedirect,
   mode: 'always' | 'tls' | 'off',
@@ -46,7 +54,7 @@ export function renderStaticRedirect(
   return redirects ? [block('if', ['$pass_access_scheme', '=', 'http'], [directive('return', code, target)])] : []
 }
 
-/** 503 where a backend has no endpoints, except for the requests of its canary. */
+/** Renders `return 503` if the backend has no endpoints. Requests that go to its canary are still proxied. */
 export function renderStaticUnavailable(name: string, backends: Backends): readonly ConfigNode[] {
   const backend = backends.get(name)
   if (backend !== undefined && staticEndpoints(backend).length > 0) return []
@@ -55,7 +63,10 @@ export function renderStaticUnavailable(name: string, backends: Backends): reado
   return [block('if', [upstreamArgument(name, backends), '=', literal(name)], answer)]
 }
 
-/** Maps of `http`: the host without its port, and for each backend with a canary the choice between the two. */
+/**
+ * Renders maps for the `http` block: `$redirect_host` (the host without its port), and the choice between each backend
+ * and its canary.
+ */
 export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
   const host = block(
     'map',
@@ -88,7 +99,7 @@ interface Choice {
   readonly alternative: TextArgument
 }
 
-/** Chance decides; nothing where no share is wanted. */
+/** Renders the random split by canary weight. Returns `undefined` if the weight is 0. */
 function renderWeight(
   { weight, weightTotal }: CanaryPolicy,
   { id, main, alternative }: Choice,
@@ -100,7 +111,10 @@ function renderWeight(
   return block('split_clients', ['$request_id', `$canary_weight_${id}`], [...part, rest])
 }
 
-/** A map on one request value; without `keys` the words always and never decide. */
+/**
+ * Renders a map that chooses the backend by a cookie or header. A value in `keys` selects the canary. If `keys` is
+ * empty, `always` selects the canary and `never` the main backend. Any other value gives `undecided`.
+ */
 function renderSwitch(
   kind: 'cookie' | 'header',
   source: string | undefined,
@@ -117,12 +131,15 @@ function renderSwitch(
 }
 
 function headerKeys({ headerValue, headerPattern }: CanaryPolicy): readonly string[] {
-  // A backslash keeps nginx from reading a value as one of its own words or as an expression.
+  // The backslash stops nginx from reading the value as a map keyword, such as `default`, or as a regex.
   if (headerValue !== undefined) return [`\\${headerValue}`]
   return headerPattern === undefined ? [] : [regex(`~${headerPattern}`).text]
 }
 
-/** nginx reads only cookies whose names are letters, digits and underscores. */
+/**
+ * Returns the `$cookie_` variable of a cookie. nginx has one only for names that consist of letters, digits and
+ * underscores.
+ */
 function cookieVariable(name: string | undefined): string | undefined {
   return name !== undefined && /^[A-Za-z0-9_]+$/.test(name) ? `$cookie_${name}` : undefined
 }

@@ -1,5 +1,8 @@
-// The configuration of the daemon's second nginx, which serves only TCP and UDP. A reload ends every UDP session of an nginx,
-// so nothing in here depends on HTTP. SSL passthrough on the HTTPS port stays in the first one.
+// Renders the configuration of the TCP/UDP nginx, a second nginx process that ingress-ts runs for stream traffic only.
+// Called by the controller's pipeline.
+//
+// A reload ends all UDP sessions, so nothing in this configuration depends on HTTP settings or routes. SSL passthrough
+// on the HTTPS port stays in the HTTP nginx.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -20,21 +23,30 @@ import {
 import { renderScript } from './stream-script.ts'
 import { renderTempPaths } from './temp-paths.ts'
 
-/** Where the nginx for streams runs. */
+/** The environment of the TCP/UDP nginx. */
 export interface StreamNginxOptions {
-  /** Its run directory, with `control/` and `tables/` inside. */
+  /** The run directory, which contains `control/` and `tables/`. */
   readonly directory: string
-  /** The njs script. Without the module there is none: the endpoints are in the text, and each change of them needs a reload. */
+  /**
+   * The source of the njs script that picks endpoints, or `undefined` if the njs module is not installed. Without the
+   * script, endpoints are written into the configuration, and every endpoint change needs a reload.
+   */
   readonly script: string | undefined
 }
 
-/** The script's file in `tables/`. It is named by its content, so another release needs a reload. */
+/**
+ * Returns the script's file name in `tables/`. The name is a hash of the content, so a release that changes the script
+ * causes a reload.
+ */
 export const scriptName = (script: string): string => `${hashText(script)}.js`
 
-/** A worker takes several MiB before its first session, and passing bytes on takes little CPU. */
+/**
+ * The upper limit for `worker-processes: auto`. Each worker needs several MiB even when idle, and relaying bytes takes
+ * little CPU.
+ */
 const mostAutomaticWorkers = 4
 
-/** The whole file. */
+/** Renders the complete nginx.conf of the TCP/UDP nginx. */
 export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamNginxOptions): ConfigTree {
   const { directory, script } = own
   const tables = `${directory}/tables`
@@ -49,7 +61,8 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
     ({ name, text }) =>
       name === 'load_module' && text.includes('ngx_stream_') && !modules.some((one) => text.includes(one)),
   )
-  // The servers of a snippet run in the first nginx, where `nginx -t` can find the Ingress of a broken one.
+  // The servers of stream snippets run in the HTTP nginx, where the controller can use `nginx -t` to find the Ingress
+  // with a broken snippet. Only the other directives are copied here.
   const defaults = streamSnippetsOf(model)
     .flatMap(statementsOf)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
@@ -78,7 +91,10 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, own: StreamN
   ]
 }
 
-/** The connection counters, for the controller's metrics. The timers of `lua` run in the same workers as the streams. */
+/**
+ * Renders a minimal `http` block that serves connection counters for the controller's metrics. It also holds the `lua`
+ * directives, whose timers run in the same workers as the streams.
+ */
 function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode {
   const server = [directive('listen', literal(`unix:${directory}/control/status.sock`)), directive('stub_status')]
   return block(
@@ -94,7 +110,7 @@ function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode
   )
 }
 
-/** The outermost statements of a snippet, as they are written. */
+/** Splits a snippet into its top-level statements, and returns the name and source text of each. */
 function statementsOf(snippet: string): readonly { readonly name: string; readonly text: string }[] {
   const lines = snippet.split('\n')
   const nodes = parseConfig(snippet).value.flatMap((node) => {

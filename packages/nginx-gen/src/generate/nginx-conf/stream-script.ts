@@ -1,5 +1,6 @@
-// The directives that call the daemon's njs script. It picks the targets of the nginx for streams, and in the other nginx the
-// endpoints of headless Services that get passthrough.
+// Renders the directives that call the njs script of ingress-ts. In the TCP/UDP nginx, the script picks the endpoint
+// for each session. In the HTTP nginx, it picks the endpoints of headless Services for SSL passthrough. It reads the
+// files that stream-tables.ts renders.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
@@ -10,12 +11,12 @@ import type { StreamBackend } from '../../read/model/stream.ts'
 import type { ConfigPaths } from './paths.ts'
 import { closingUpstream } from './stream-target.ts'
 
-/** The file with the endpoints of a backend. */
+/** Returns the name of the table file that lists a backend's endpoints. */
 export function tableName({ service, protocol, port }: StreamBackend): string {
   return hashText(JSON.stringify([service.namespace, service.name, protocol, port]))
 }
 
-/** The headless Services that get passthrough on an HTTPS port. */
+/** Returns the headless Services that are targets of TLS passthrough on an HTTPS port. */
 export function headlessBackends({ servers, gateway }: Model): readonly StreamBackend[] {
   const targets = (gateway?.passthrough ?? []).flatMap(({ hosts }) => hosts).flatMap((host) => host.targets)
   return [
@@ -24,7 +25,11 @@ export function headlessBackends({ servers, gateway }: Model): readonly StreamBa
   ]
 }
 
-/** For the `stream` block: the script, and its DNS server. Each nginx has one, on the UDP twin of a reserved port. */
+/**
+ * Renders the `stream` directives that load the script, and a small DNS server that the script implements (see
+ * `withSpares` in stream-tables.ts). Each nginx has its own DNS server, on the UDP port with the same number as one of
+ * its reserved TCP ports.
+ */
 export function renderScript(
   { file, tables }: NonNullable<ConfigPaths['streamScript']>,
   dnsPort: number,
@@ -44,7 +49,7 @@ export function renderScript(
       [],
       [
         directive('listen', `127.0.0.1:${dnsPort}`, 'udp'),
-        // A snippet may restrict all servers.
+        // Overrides any `deny` that a stream snippet applies to all servers.
         directive('allow', 'all'),
         directive('access_log', 'off'),
         directive('js_preread', 'streams.readQuery'),
@@ -54,7 +59,7 @@ export function renderScript(
   ]
 }
 
-/** Passes to what the script picks for the port. */
+/** Renders a `proxy_pass` to the endpoint that the script picks for the server's port. */
 export function renderScriptedPass(
   { streamPort, ipv6 }: ControllerOptions,
   dnsPort: number = streamPort,
@@ -65,7 +70,7 @@ export function renderScriptedPass(
   ]
 }
 
-/** Passes to an endpoint of a headless Service. */
+/** Renders a `proxy_pass` to the endpoint that the script picks from a headless Service. */
 export function renderHeadlessPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
   return [
     directive('set', '$stream_backend', tableName(backend)),

@@ -1,10 +1,15 @@
-// The files from which the njs script picks the target of a session. A change to them needs no reload, which would end
-// the UDP sessions of every port. All rows of a file are equally long, so that the script can read any one of them.
+// Renders the table files from which the njs script picks the target of a TCP or UDP session. Called by the
+// controller's pipeline. Changing a table needs no reload, which would end the UDP sessions of every port. All rows of
+// a file have the same length, so the script can seek to any row.
 //
-//   tcp-5432   HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN   sorted; a session draws a number below 10⁹ and takes the first row at or after it
-//   BACKEND    TARGET                            one row for each endpoint
-//   ORIGIN     the route and its Service, which the script notes with each session; a stream ConfigMap's port has none
-//   tcp-5432.ranges   allow4-LAST allow4-FIRST   also allow6, deny4 and deny6; sorted, disjoint and in hexadecimal
+// The files are:
+// - `tcp-5432`: sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. For each session, the script draws a random
+//   number below 10⁹ and takes the hostname's first row whose LAST-DRAW is at least that number.
+// - BACKEND (a hash): one row with the target of each endpoint.
+// - ORIGIN (a hash): the route and its Service, which the script records with each session. Ports from the TCP and UDP
+//   ConfigMaps have none.
+// - `tcp-5432.ranges`: source ranges as `allow4-LAST allow4-FIRST`, and likewise `allow6`, `deny4` and `deny6`. They
+//   are sorted, disjoint and hexadecimal.
 
 import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -18,7 +23,7 @@ import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
 import { rangesOf, servedHosts } from './gateway-streams.ts'
 import { tableName } from './stream-script.ts'
 
-/** File name → content. A backend comes before the ports that name it. */
+/** Maps file names to contents. A backend's file comes before the files of the ports that refer to it. */
 export type StreamTables = ReadonlyMap<string, string>
 
 interface Share {
@@ -28,12 +33,18 @@ interface Share {
 }
 
 const draws = 1e9
-/** A DNS name has room for this many IPv6 addresses. */
+/** The number of IPv6 addresses that fit into one DNS name (see `withSpares`). */
 const groupSize = 6
-/** With a name for each of more endpoints, the queries of a burst of connections could overflow a socket's buffer. */
+/**
+ * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
+ * connections could overflow a socket buffer.
+ */
 const mostOwnNames = 64
 
-/** The tables of all streams, and of the `headless` backends of passthrough. `resolve` gives the addresses of an ExternalName. */
+/**
+ * Renders the tables of all stream ports, and of the `headless` backends of SSL passthrough. `resolve` returns the
+ * addresses of an ExternalName.
+ */
 export function renderStreamTables(
   model: Model,
   resolve: (name: string) => readonly string[],
@@ -58,7 +69,7 @@ export function renderStreamTables(
     const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol === 'UDP', endpoints)
     tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
   }
-  // The hostnames of a route share its backends.
+  // Cached, because all hostnames of a route share its backends.
   const nameOf = oncePerObject((one: StreamBackend) =>
     addBackend(tableName(one), one.protocol === 'UDP', one.endpoints),
   )
@@ -85,12 +96,12 @@ export function renderStreamTables(
     tables.set(`${port}.ranges`, printRows(ranges))
     tables.set(port, printRows(rows.sort()))
   }
-  // nginx.conf names these files, so one without endpoints must be emptied.
+  // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
   for (const backend of headless) if (nameOf(backend) === '') tables.set(tableName(backend), '')
   return tables
 }
 
-/** Valid CIDRs and addresses, without those that another one covers. */
+/** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
 function rangeRows(verdict: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
   const spans = ranges.map((range) => {
     const [address = '', length] = range.split('/')
@@ -109,7 +120,10 @@ function rangeRows(verdict: 'allow' | 'deny', ranges: readonly string[]): readon
     })
 }
 
-/** A row without a backend closes the connection. */
+/**
+ * Returns the rows that split a hostname's sessions by weight. A row without a backend makes the script close the
+ * connection.
+ */
 function rowsOf(hostname: string, shares: readonly Share[]): string[] {
   const key = hashText(hostname)
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
@@ -125,8 +139,9 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
 }
 
 /**
- * After a failed connect, nginx tries another address only if a name gave it several. So the target of an endpoint is a name
- * that spells out the addresses of its group, and that the script itself resolves.
+ * Returns a target for each TCP endpoint that gives nginx other endpoints to fail over to. After a failed connect,
+ * nginx tries another address only if a DNS name resolved to several. Each target is therefore a name that encodes the
+ * addresses of a group of endpoints, and the script's DNS server decodes it.
  */
 function withSpares(endpoints: readonly BackendEndpoint[]): readonly string[] {
   return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, all]) => {
@@ -135,7 +150,8 @@ function withSpares(endpoints: readonly BackendEndpoint[]): readonly string[] {
     return [...members.values()].flatMap((group) => {
       const labels = group.map(([, { address }]) => hexOf(address))
       return group.map(([, { address }], at) => {
-        // nginx rotates a cached answer, but gives its first address to every session that waited for it.
+        // Each endpoint gets a name that starts with its own address. nginx rotates a cached answer, but all sessions
+        // that were waiting for an answer get its first address.
         const first = all.length <= mostOwnNames ? at : 0
         const name = [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
         return joinHostPort(all.length === 1 ? address : name, port)

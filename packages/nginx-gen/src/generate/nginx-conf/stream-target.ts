@@ -1,4 +1,5 @@
-// The `proxy_pass` of stream servers.
+// Renders the `proxy_pass` of stream servers whose targets are written into the configuration, with the upstreams and
+// weighted splits that it needs. Used for TCP and UDP services, Gateway listeners and SSL passthrough.
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -8,32 +9,37 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
 
-/** The target that closes a connection. nginx logs "no live upstreams" with this name. */
+/** The name of the upstream that closes connections. It appears in nginx's "no live upstreams" log message. */
 const noEndpoints = 'no-endpoints'
-/** The upstream of that target. */
+/** An upstream without endpoints, which closes every connection that is passed to it. */
 export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
 
-/** How an nginx serves its streams. */
+/** How one nginx process serves TCP and UDP. */
 export interface StreamMode {
-  /** It serves no HTTP. */
+  /** Whether this is the TCP/UDP nginx, which serves no HTTP traffic. */
   readonly isAlone: boolean
-  /** The njs script picks the targets. */
+  /** Whether the njs script picks the targets. */
   readonly isScripted: boolean
 }
 
-/** Where `proxy_pass` sends a connection, and the block that takes it there. */
+/**
+ * The address that `proxy_pass` connects to, with the `upstream` or `server` block that defines it, if one is needed.
+ */
 export interface Hop {
   readonly address: string
   readonly upstream?: ConfigNode
 }
 
-/** An `upstream` block. Without endpoints it closes connections. */
+/** Renders an `upstream` block. If there are no endpoints, the upstream closes every connection. */
 export function renderUpstream(name: string, endpoints: readonly BackendEndpoint[]): ConfigNode {
   const servers = endpoints.map(({ address, port }) => directive('server', literal(joinHostPort(address, port))))
   return block('upstream', [name], servers.length > 0 ? servers : [directive('server', '0.0.0.1:1', 'down')])
 }
 
-/** Resolves the name at each connection: in a constant `proxy_pass`, a name that does not exist would stop every reload. */
+/**
+ * Renders a `proxy_pass` to a DNS name that nginx resolves for each connection. In a constant `proxy_pass`, a name that
+ * does not resolve would make every reload fail.
+ */
 export function renderNamedTarget(
   endpoint: BackendEndpoint,
   namespace: string,
@@ -42,18 +48,24 @@ export function renderNamedTarget(
   return renderPass(literal(addressOf(endpoint, namespace, options)), options)
 }
 
-/** Passes to the address or name in a value. */
+/**
+ * Renders a `proxy_pass` through a variable. `value` is an address, a DNS name, an upstream or a variable that contains
+ * one.
+ */
 export function renderPass(value: ReturnType<typeof literal>, options: ControllerOptions): readonly ConfigNode[] {
   return [
     ...(options.host?.hasResolver ? [renderDestinationResolver(options)] : []),
-    // `set` runs before the server name is read, so a variable is passed as it is.
+    // `set` runs before the SNI name is read, so a value with variables must go directly into `proxy_pass`.
     ...(value.kind === 'interpolated'
       ? [directive('proxy_pass', value)]
       : [directive('set', '$stream_target', value), directive('proxy_pass', '$stream_target')]),
   ]
 }
 
-/** A value for `renderPass` that picks among targets by weight, and what it needs in the `stream` block. */
+/**
+ * Returns a value for `renderPass` that chooses among the targets by weight, and the blocks that it needs in `stream`.
+ * `hopOf` can send a target through another stream server.
+ */
 export function renderChoice(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
@@ -65,7 +77,7 @@ export function renderChoice(
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
   if (shares.length === 1) return { value: literal(shares[0].address), nodes: upstreams }
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
-  // nginx takes hundredths of a percent, and no share of 0. The largest share gets the remainder.
+  // `split_clients` accepts hundredths of a percent, and rejects 0%. The largest share gets the remainder.
   const [largest, ...others] = shares.toSorted((a, b) => b.weight - a.weight)
   const entries = others.flatMap(({ address, weight }) => {
     const hundredths = Math.floor((10_000 * weight) / total)

@@ -1,4 +1,5 @@
-// The `stream` block: TCP and UDP services, the stream listeners of Gateways, and SSL passthrough.
+// Renders the `stream` block: the ports of the TCP and UDP ConfigMaps, the stream listeners of Gateways, and SSL
+// passthrough. Called by render.ts. stream-nginx.ts reuses parts of it for the separate TCP/UDP nginx.
 
 import { parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -19,7 +20,7 @@ import { notesPassthrough, renderPassthroughNotes } from './sessions.ts'
 import { renderScript, renderScriptedPass } from './stream-script.ts'
 import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
 
-/** The whole block; nothing when no port is exposed. */
+/** Renders the `stream` block of the HTTP nginx, or nothing if no port, snippet or log setting needs it. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
   const { options } = model
   const snippets = streamSnippetsOf(model)
@@ -54,22 +55,24 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   ]
 }
 
-/** The snippets of the ConfigMap and of Ingresses. */
+/** Returns the non-empty stream snippets of the ConfigMap and of Ingresses. */
 export function streamSnippetsOf({ settings, streamSnippets }: Model): readonly string[] {
   return [settings['stream-snippet'], ...streamSnippets].filter((text) => text !== '')
 }
 
-/** What holds for all servers of a `stream` block. */
+/** Renders the logs and the resolver, which apply to all servers of a `stream` block. */
 export function renderStreamSettings(model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   return [...renderStreamLogs(model, paths), renderErrorLog(model, paths), ...renderResolver(model, paths)]
 }
 
-/** Room in maps for this many host names. */
+/** Renders map hash sizes that are large enough for the given number of host names. */
 export function renderMapSizes(names: number): readonly ConfigNode[] {
   return [directive('map_hash_bucket_size', 512), directive('map_hash_max_size', Math.max(2048, 4 * names))]
 }
 
-/** The TCP and UDP services and the stream listeners of Gateways. */
+/**
+ * Renders the servers and upstreams for the ports of the TCP and UDP ConfigMaps and the stream listeners of Gateways.
+ */
 export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
   const streams = model.gateway?.streams ?? []
   if (model.stream.length + streams.length === 0) return []
@@ -84,7 +87,11 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
   ]
 }
 
-/** The daemon quarantines a setting only if this file fails `nginx -t`, even if the streams run in another nginx. */
+/**
+ * Reports whether a stream log setting must be written even without stream ports. The controller can quarantine
+ * (ignore) an invalid setting only if this nginx.conf fails `nginx -t`, even though the streams run in the TCP/UDP
+ * nginx.
+ */
 function hasLogToTest({ settings, options }: Model): boolean {
   const keys = ['log-format-stream', 'stream-access-log-path'] as const
   return options.host !== undefined && keys.some((key) => settings[key] !== settingTable[key].fallback)
@@ -94,13 +101,19 @@ function upstreamName({ protocol, port }: StreamService): string {
   return `${protocol.toLowerCase()}-${port}`
 }
 
-/** Whether nginx looks the endpoint up at each connection: in an upstream a name that does not exist stops every change. */
+/**
+ * Reports whether nginx resolves the service's DNS name for each connection. In an `upstream` block, a name that does
+ * not resolve would make every reload fail.
+ */
 function isLookedUp({ endpoints }: StreamService, { options }: Model, { resolvers }: ConfigPaths): boolean {
   const canResolve = resolvers.length > 0 || options.host?.hasResolver === true
   return canResolve && endpoints.some(({ address }) => parseIp(address) === undefined)
 }
 
-/** The sender of a PROXY header counts as the client, towards Services that get such a header, too. */
+/**
+ * Renders the trusted proxies for `enable-real-ip`. The source address in their PROXY header then counts as the
+ * client's, including in the PROXY header that nginx sends to a Service.
+ */
 export function renderStreamRealIp({ settings }: Model): readonly ConfigNode[] {
   if (!settings['enable-real-ip']) return []
   return settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
@@ -109,7 +122,7 @@ export function renderStreamRealIp({ settings }: Model): readonly ConfigNode[] {
 function renderService(service: StreamService, model: Model, paths: ConfigPaths, mode: StreamMode): ConfigNode {
   const { settings } = model
   const isUdp = service.protocol === 'UDP'
-  // Without reuseport, the datagrams of one session would reach different workers.
+  // Without `reuseport`, the datagrams of one UDP session would reach different workers.
   const options = [...(isUdp ? ['udp', 'reuseport'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
   return block(
     'server',

@@ -1,9 +1,14 @@
-// nginx creates all five of its temporary directories at every start, by default where only root may write.
+// Renders the `*_temp_path` directives of an `http` block. All five are needed, because nginx creates these directories
+// at every start, and by default in a location that only root can write to.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 
-/** @param httpSnippet - a path that it sets is skipped, because nginx rejects a duplicate */
+/**
+ * Renders one directive for each temporary directory.
+ *
+ * @param httpSnippet - paths that this snippet sets are skipped, because nginx rejects a duplicate directive
+ */
 export function renderTempPaths(pathOf: (name: string) => string, httpSnippet = ''): ConfigNode[] {
   const inSnippet = parseConfig(httpSnippet).value.flatMap((node) => (node.kind === 'directive' ? node.name : []))
   return ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']

@@ -1,6 +1,8 @@
-// Which servers have a TLS context of their own. A certificate in a server block makes nginx read it and build a context
-// for that server, a millisecond each; without one the connection keeps the context of the listener's default server, in
-// which Lua has chosen the certificate by name before (nginx 1.22 ngx_http_ssl_module: merge, servername callback).
+// Decides which servers get their own TLS context, and renders their certificate directives for server.ts.
+//
+// For each server block with a certificate, nginx reads the file and builds a context, which takes about a millisecond.
+// Most servers therefore have none. Their connections keep the context of the listener's default server, in which Lua
+// has already chosen the certificate by SNI name (nginx 1.22 ngx_http_ssl_module: merge, servername callback).
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificate, luaClientHello } from '../../read/annotations/lua-directives.ts'
@@ -16,7 +18,10 @@ interface Rendering {
   readonly paths: ConfigPaths
 }
 
-/** The certificate of a server and who chooses it; nothing where the default server's context does. */
+/**
+ * Renders a server's certificate and the Lua hook that replaces it. Returns nothing if the default server's context is
+ * enough.
+ */
 export function renderTlsContext(server: Server, { model, paths }: Rendering): readonly ConfigNode[] {
   const isDefault = server.host === catchAllHost
   if (!isDefault && !ownsTlsContext(server, model)) return []
@@ -24,12 +29,13 @@ export function renderTlsContext(server: Server, { model, paths }: Rendering): r
   const file = literal(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
   if (!hasLua(model.options)) return pair
-  // The hello is read before the server is known, so that it serves all names; a server of its own context chooses again.
+  // The ClientHello hook runs before nginx selects a server, so it covers all names. A server with its own context
+  // chooses the certificate again in its own hook.
   const isByHello = isDefault && !needsEveryContext(model)
   return [...pair, isByHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
 }
 
-/** The certificate of a server that only redirects; nothing where the default server's context does. */
+/** Renders the certificate of a www redirect server. Returns nothing if the default server's context is enough. */
 export function renderRedirectContext(host: string, { model, paths }: Rendering): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
   const hasFile = !hasLua(model.options) && hasOwnPair({ certificate })
@@ -43,7 +49,7 @@ function ownsTlsContext(server: Server, model: Model): boolean {
   return needsEveryContext(model) || hasTlsSettings(server, model)
 }
 
-/** Whether something of the server is read from the TLS context and not with the request. */
+/** Reports whether the server has settings that nginx reads from the TLS context, before there is a request. */
 function hasTlsSettings(server: Server, { options }: Model): boolean {
   return (
     server.clientAuth?.kind === 'verify' ||
@@ -54,7 +60,10 @@ function hasTlsSettings(server: Server, { options }: Model): boolean {
   )
 }
 
-/** Whether an Ingress without a host has changed the context of the default server, which no other may then keep. */
+/**
+ * Reports whether an Ingress without a host has changed the TLS settings of the default server. If so, other servers
+ * must not share that context.
+ */
 export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject((model: Model) =>
   model.servers.some((server) => server.host === catchAllHost && hasTlsSettings(server, model)),
 )
@@ -64,9 +73,11 @@ const namesTls = /\bssl_/
 function needsEveryContext(model: Model): boolean {
   const { settings, options } = model
   if (hasTenantDefaultContext(model)) return true
-  // Lua then looks for the hello's handler in the server of the name, and only a server with a context can have one.
+  // With such an nginx version, Lua looks for the ClientHello hook in the server that matches the name, and only a
+  // server with a context can have one.
   if (choosesServerByHello(options) && hasLua(options)) return true
-  // The hello is too early to staple, and what runs after it is looked up in the server of the name.
+  // The ClientHello hook is too early for OCSP stapling, and later hooks are looked up in the server that matches the
+  // name.
   if (settings['enable-ocsp'] && hasLua(options)) return true
   return namesTls.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }

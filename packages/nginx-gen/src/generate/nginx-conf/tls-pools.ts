@@ -1,5 +1,7 @@
-// A connection pool for each TLS identity. nginx reuses an idle upstream connection by address alone, so a shared pool
-// would lend one Ingress the client certificate and the verified handshake of another.
+// Gives each set of backend TLS settings its own `upstream`, and thus its own connection pool. Called by location.ts.
+//
+// nginx reuses an idle upstream connection by address alone. With a shared pool, one Ingress could get a connection
+// that was opened with another's client certificate and verification settings.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
@@ -13,13 +15,16 @@ import type { RenderContext } from '../../read/model/annotation.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderBackend, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
 
-/** A location's directives, and the upstreams they name. */
+/** A location's directives, and the `upstream` blocks that they need in `http`. */
 export interface PooledLocation {
   readonly body: readonly ConfigNode[]
   readonly http: readonly ConfigNode[]
 }
 
-/** Points a location that has TLS settings of its own at a pool of its own. */
+/**
+ * Rewrites the `proxy_pass` or `grpc_pass` of a location with backend TLS settings to use a separate pool. Other
+ * locations are returned unchanged.
+ */
 export function withTlsPool(
   body: readonly ConfigNode[],
   { location, server }: RenderContext,
@@ -44,7 +49,7 @@ export function withTlsPool(
     ...defaults.filter((node) => !identity.some(({ name }) => name === node.name)),
   ]
   const text = JSON.stringify([scheme, identity])
-  // With a variable in it, the identity can differ from one request to the next.
+  // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
   const isVariable = text.includes('$')
   const withoutReuse = renderWithoutReuse(model.options, isVariable)
   if (!hasLua(model.options)) {
@@ -67,7 +72,10 @@ export function withTlsPool(
   }
 }
 
-/** Where the version of nginx is not known, no `keepalive` directive suits all. But each accepts one request for a connection. */
+/**
+ * Renders the directives that disable connection reuse. No `keepalive` setting works in every nginx version, so if the
+ * version is unknown, a variable identity gets `keepalive_requests 1`, which all versions accept.
+ */
 function renderWithoutReuse(options: ControllerOptions, isVariable: boolean): readonly ConfigNode[] {
   if (isVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]
   return renderNoKeepalive(options)

@@ -1,5 +1,5 @@
-// Upstream blocks. In the dynamic form there is one, balanced by Lua; in the static form one per backend, with its
-// endpoints in the text, so that no Lua module is needed and every change of endpoints reloads.
+// Renders the `upstream` blocks of `http`. With Lua there is a single upstream, and Lua picks the endpoint. Without Lua
+// each backend has an upstream that lists its endpoints, so every endpoint change needs a reload.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
@@ -11,7 +11,7 @@ import type { Backend } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { staticEndpoints } from './static-balancing.ts'
 
-/** All upstream blocks of the model. */
+/** Renders the shared Lua upstream, or one upstream per backend if Lua is not used. */
 export function renderUpstreams(model: Model): readonly ConfigNode[] {
   if (hasLua(model.options)) {
     return [block('upstream', ['upstream_balancer'], [...luaUpstream(), ...renderKeepalive(model)])]
@@ -19,19 +19,19 @@ export function renderUpstreams(model: Model): readonly ConfigNode[] {
   return model.backends.map((backend) => renderBackend(backend, renderKeepalive(model)))
 }
 
-/** An upstream with the endpoints of a backend. */
+/** Renders an `upstream` block that lists the endpoints of a backend. */
 export function renderBackend(backend: Backend, keepalive: readonly ConfigNode[]): ConfigNode {
   const servers = staticEndpoints(backend).map(({ address, port }) =>
     directive('server', literal(joinHostPort(address, port))),
   )
-  // nginx wants a server line; one that is down answers 502 at once.
+  // nginx requires at least one `server`. One that is marked `down` gives an immediate 502.
   const lines = servers.length > 0 ? servers : [directive('server', '127.0.0.1:1', 'down')]
   const { balancing } = backend
   const hash = balancing.kind === 'hash' ? [directive('hash', interpolated(balancing.key), 'consistent')] : []
   return block('upstream', [literal(backend.name)], [...hash, ...lines, ...keepalive])
 }
 
-/** The keepalive directives of an upstream. */
+/** Renders an upstream's keepalive directives from the `upstream-keepalive-*` settings. */
 export function renderKeepalive({ settings, options }: Model): readonly ConfigNode[] {
   const connections = settings['upstream-keepalive-connections']
   if (connections <= 0) return renderNoKeepalive(options)
@@ -43,7 +43,7 @@ export function renderKeepalive({ settings, options }: Model): readonly ConfigNo
   ]
 }
 
-/** The directives of an upstream that keeps no connections. */
+/** Disables keepalive in an upstream. Only nginx versions that enable it by default need a directive for that. */
 export function renderNoKeepalive(options: ControllerOptions): readonly ConfigNode[] {
   return keepsAliveByDefault(options) ? [directive('keepalive', 0)] : []
 }

@@ -1,4 +1,5 @@
-// Variables that every location uses, as maps: computed when first read, once per request, without Lua.
+// Defines the nginx variables that all locations use, for the `http` block. They are `map` blocks, so nginx computes
+// each one at most once per request, when it is first read, and without Lua.
 // Source: ingress-nginx 1.15 template (http part) and lua_ingress.lua (rewrite).
 
 import {
@@ -16,7 +17,7 @@ import type { Model } from '../../read/model/model.ts'
 import { hasHidingHop } from './real-ip.ts'
 import { headerVariable } from './request-headers.ts'
 
-/** The maps of `http`. */
+/** Renders the `map` blocks of all shared variables. */
 export function renderVariables(model: Model): readonly ConfigNode[] {
   const { settings } = model
   const keepsAlive = settings['upstream-keepalive-connections'] > 0
@@ -30,7 +31,7 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
       ...(settings['generate-request-id'] ? [['', '$request_id'] as const] : []),
     ),
     ...renderOrigin(model),
-    // A path without the slash at its end, for redirects.
+    // The request URI without its trailing slash, for redirects.
     block(
       'map',
       ['$request_uri', '$slashless_uri'],
@@ -44,7 +45,10 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
   ]
 }
 
-/** Scheme, host and port as the client used them. */
+/**
+ * Defines the variables for the scheme, host and port that the client used, which may come from forwarded headers or
+ * the PROXY protocol.
+ */
 function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
   const trusts = settings['use-forwarded-headers']
   const proxied = settings['use-proxy-protocol']
@@ -72,7 +76,12 @@ function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
   ]
 }
 
-/** COMPAT: port 443 in a PROXY header means https, whatever X-Forwarded-Proto says (lua_ingress.lua, rewrite). */
+/**
+ * Defines `$pass_access_scheme`.
+ *
+ * COMPAT: destination port 443 in a PROXY header means HTTPS, regardless of X-Forwarded-Proto (lua_ingress.lua,
+ * rewrite).
+ */
 function renderScheme(trusts: boolean, proxied: boolean): readonly ConfigNode[] {
   const name = '$pass_access_scheme'
   const header = '$http_x_forwarded_proto'
@@ -83,7 +92,10 @@ function renderScheme(trusts: boolean, proxied: boolean): readonly ConfigNode[] 
   return trusts ? [forwarded(told), byPort] : [byPort]
 }
 
-/** Over https our value replaces that of the backend; over http that of the backend stays. Locations send it. */
+/**
+ * Defines `$hsts`, which locations send as Strict-Transport-Security. Over HTTPS it is the configured value, and over
+ * HTTP it is the backend's own header.
+ */
 function renderHsts({ settings }: Model): readonly ConfigNode[] {
   if (!settings.hsts) return []
   const subdomains = settings['hsts-include-subdomains'] ? '; includeSubDomains' : ''
@@ -100,7 +112,8 @@ function renderHsts({ settings }: Model): readonly ConfigNode[] {
 function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
   const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
-  // $proxy_add_x_forwarded_for would hold the address after the real-IP module has replaced it.
+  // `$proxy_add_x_forwarded_for` would append the address that the realip module has substituted, instead of the
+  // peer's.
   const peer = hasHidingHop(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')
@@ -123,12 +136,12 @@ function renderBlocked(source: string, name: string, patterns: readonly string[]
   ]
 }
 
-/** nginx compares keys without case and refuses one that stands there twice. */
+/** Removes duplicate map keys, which nginx rejects. nginx compares keys other than regexes case-insensitively. */
 function withoutTwins(keys: readonly string[]): readonly string[] {
   return [...new Map(keys.map((key) => [key.startsWith('~') ? key : key.toLowerCase(), key] as const)).values()]
 }
 
-/** nginx reads a few words specially where it expects a key; a backslash takes that away. */
+/** Escapes a map key with a backslash if nginx would read it as a keyword, such as `default`. */
 export function mapKey(text: string): string {
   return /^(?:default|hostnames|include|volatile)$/.test(text) ? `\\${text}` : text
 }
@@ -149,7 +162,10 @@ function literalOrVariables(value: string): TextArgument {
   return { kind: 'interpolated', text: value }
 }
 
-/** Pattern of a host that begins with `*.`: one label, captured. */
+/**
+ * Returns the regex for a wildcard host such as `*.example.org`. The wildcard matches exactly one label, and captures
+ * it.
+ */
 export function wildcardPattern(host: string): TextArgument {
   return regex(patternRegex(hostPattern(host)))
 }

@@ -1,17 +1,21 @@
-// The `ssl-client-*` request headers of a route with client validation. The router writes them into the request
-// (lua/kubewire/request_headers.lua), so backends, mirrors and authentication services all get the same values.
+// Defines the `ssl-client-*` request headers for a Gateway API route with client certificate validation. They are
+// stored in the routing table, and lua/kubewire/request_headers.lua writes them into the request. Backends, mirrors and
+// authentication services therefore all get the same values.
 
 import { isGiven, passCertificateKey } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 
-/** Header name → the nginx variable with its value. The header is removed if either is empty. */
+/**
+ * Maps each header name to the nginx variable that has its value. The header is removed if the variable's name or value
+ * is empty.
+ */
 export type IdentityHeaders = Readonly<Record<string, string>>
 
 /**
- * The headers on one listener of such a route.
+ * Returns the identity headers of a route for one of its listeners.
  *
- * @param isValidated - whether that listener validates. On any other, the connection may have been verified against the
- * CA of another host, so the variables are not used.
+ * @param isValidated - whether this listener validates client certificates. If it does not, the connection may have
+ * been verified against another host's CA, so the headers are removed.
  */
 export function identityHeaders(isValidated: boolean, features: FeatureValues): IdentityHeaders {
   const ifValidated = (variable: string): string => (isValidated ? variable : '')

@@ -1,17 +1,25 @@
-// The scheme and port that the client of a route used at a trusted proxy. An Ingress takes them from any peer.
+// Renders the variables for the scheme and port that the client used at a proxy in front of nginx, for
+// gateway-servers.ts. A Gateway API route accepts the forwarded values only from trusted proxies, whereas an Ingress
+// accepts them from any peer.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { type ClientSource, renderPeerTrust, renderSenderTrust, sharedSource } from '../nginx-conf/real-ip.ts'
 
-/** The maps of the shared address. Its router also serves Ingresses, so lua/kubewire/route.lua reads them once it has a route. */
+/**
+ * Renders the maps for the address that Gateways share with Ingresses. The same Lua router serves both there, so
+ * lua/kubewire/route.lua reads the maps only after it has matched a Gateway API route.
+ */
 export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
   const source = sharedSource(model)
   return model.settings['use-forwarded-headers'] ? renderMaps('shared', source, source.usesProxyProtocol) : []
 }
 
-/** For a Gateway's own port: the maps of `http`, and the directives that come before the router. */
+/**
+ * Renders the maps for the `http` block, and the directives that precede the Lua router, for a port of a Gateway that
+ * has its own address.
+ */
 export function renderForwardedOrigin(
   { parameters, localPort, isAssumedShared }: GatewayPort,
   source: ClientSource,
@@ -27,7 +35,8 @@ export function renderForwardedOrigin(
   ]
   return {
     http: renderMaps(id, source, readsProxyPort),
-    // Without the parameter, the ConfigMap's key only tells backends the scheme.
+    // Without the Gateway's `usesForwardedProto` parameter, `use-forwarded-headers` only changes the scheme that
+    // backends are sent, unless the Gateway is assumed to share the address.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
       ...(hasParameter || isAssumedShared ? forRedirects : []),
@@ -38,9 +47,10 @@ export function renderForwardedOrigin(
 const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5][0-9]{4}|[1-9][0-9]{0,3}'
 
 /**
- * Defines `$gateway_scheme_ID` and `$gateway_port_ID`. The port is empty where that of the listener applies.
+ * Defines `$gateway_scheme_ID` and `$gateway_port_ID`. The port is empty if the listener's port applies.
  *
- * @param readsProxyPort - the destination port of a PROXY header counts where the headers say nothing, and 443 means HTTPS
+ * @param readsProxyPort - whether the destination port of a PROXY header is the fallback for missing forwarded headers;
+ * port 443 then means HTTPS
  */
 function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): readonly ConfigNode[] {
   const isTrusted = `$gateway_trusts_${id}`

@@ -1,5 +1,8 @@
-// The frame of a configuration with dynamic routing: everything in nginx.conf except the settings classes. Another frame
-// needs a reload.
+// Renders the "frame" of a configuration with dynamic routing: all of nginx.conf except the settings classes, which are
+// the named locations that routes with equal settings share. Any change of the frame needs a reload. Called by the
+// controller's pipeline and by render-routed.ts.
+//
+// Most hosts are "routed": they have no server block, and a Lua router looks them up in the routing table.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
@@ -34,17 +37,23 @@ import { solverPaths } from './solver-paths.ts'
 import { challengesOf, withChallengeLocations } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
-/** A frame, with the table of the hosts in its model. */
+/**
+ * A rendered frame, with the routing table for the hosts of its model. `hash` identifies the frame, and `treeWith`
+ * returns nginx.conf with the given settings classes inserted.
+ */
 export interface Frame {
   readonly hash: string
   readonly treeWith: (classes: readonly SettingsClass[]) => ConfigTree
   readonly table: RouteTable
-  /** Empty without a router. */
+  /** The settings classes that the routes use, by name. Empty if the configuration has no router. */
   readonly used: ReadonlyMap<string, SettingsClass>
   readonly hosts: readonly HostPlan[]
 }
 
-/** Renders the frame of a model. */
+/**
+ * Renders the frame of a model. The router serves Ingress hosts and Gateways if possible, otherwise only Gateways,
+ * otherwise it is omitted.
+ */
 export function renderFrame(routing: Routing): Frame {
   const hosts = planModel(routing)
   const { treeWith, table, used } =
@@ -52,7 +61,10 @@ export function renderFrame(routing: Routing): Frame {
   return { hash: hashText(printConfig(treeWith([]))), treeWith, table, used, hosts }
 }
 
-/** The whole configuration. Its first line tells a controller that takes over which frame nginx has. */
+/**
+ * Returns the complete configuration. Its first line is a comment with the frame's hash, from which a restarted
+ * controller learns which frame nginx is running.
+ */
 export function withClasses({ hash, treeWith, used }: Frame, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
 }
@@ -63,7 +75,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefi
   const { render } = routing
   const { model } = render
   if (whyNoRouter(model) !== undefined) return undefined
-  // Plans are in the order of the servers.
+  // `hosts` has one plan for each server, in the same order.
   const routed = model.servers.filter((_, at) => hosts[at]?.kind === 'routed')
   const own = model.servers.filter((_, at) => hosts[at]?.kind !== 'routed')
   const [asServers, asRoutes] = areRedirectsServers(model) ? [model.wwwRedirects, []] : [[], model.wwwRedirects]
@@ -90,12 +102,12 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): Form | undefi
     return withRouterHttp(withSharedAddress(tree, model, classes), more)
   }
   const { table, used } = routesOf(routed, asRoutes, routing)
-  // A frame with a router always has a class.
+  // Adds the built-in classes, so `used` is never empty when there is a router.
   const builtIn = routerParts(render).own.map(({ settingsClass }) => [settingsClass.name, settingsClass] as const)
   return { table, used: new Map([...used, ...builtIn]), treeWith }
 }
 
-/** Adds what the server blocks of Ingresses need where Gateways share their address. */
+/** Adds the directives that the server blocks of Ingresses need when Gateways share their address. */
 function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly SettingsClass[]): ConfigTree {
   if (model.gateway === undefined) return tree
   return withChallengeLocations(
@@ -112,12 +124,15 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
   )
 }
 
-/** Ingress hosts have server blocks. Only Gateways are routed, and the solvers on the hosts of their routes. */
+/**
+ * Renders the frame in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
+ * Ingresses on the hosts of their routes.
+ */
 function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Form | undefined {
   const { render } = routing
   const { gateway, servers } = render.model
   if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
-  // Requests that no rule takes get the answers of the default server, unless an Ingress has that.
+  // Requests that match no rule get the default server's responses, unless an Ingress without a host uses that server.
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const mayBeTaken = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
@@ -153,7 +168,10 @@ function planModel({ render: { model }, lookAt }: Routing): readonly HostPlan[] 
   })
 }
 
-/** The hosts with only ACME challenges whose other paths belong to a route. A server block would take those too. */
+/**
+ * Returns the servers that have only ACME challenge paths and whose other paths belong to a Gateway API route. They
+ * must be routed, because a server block would take all paths of the host.
+ */
 function solversBesideRoutes(model: Model): readonly Server[] {
   if (whyNoGateways(model) !== undefined) return []
   const names = otherNames(model)
@@ -167,7 +185,7 @@ function solversBesideRoutes(model: Model): readonly Server[] {
 }
 
 function withRouterHttp(tree: ConfigTree, more: readonly ConfigNode[]): ConfigTree {
-  // Regexes of paths are compiled once per worker.
+  // Each worker compiles a path regex once and caches it, so the cache must be large.
   return withInHttp(withServingName(withInHttp(tree, more)), [
     directive('lua_regex_cache_max_entries', 16384),
     servingName,

@@ -1,4 +1,6 @@
-// The filters, timeouts and retries of a rule as data for Lua. Values never pass through nginx's configuration syntax.
+// Converts the filters, timeouts and retries of a Gateway API rule into an "action": JSON in the routing table that Lua
+// applies to each request. Called by gateway-rules.ts. The values never appear in nginx.conf, so they need no nginx
+// escaping.
 
 import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
@@ -12,14 +14,17 @@ import { isUsualAuthHeader, managedVariable, sentVariable, valueVariable } from 
 import type { ServedTarget } from './target-features.ts'
 import { redirectsLate } from './target-features.ts'
 
-/** The action of a target; `undefined` if it only forwards. `headers` are those that nginx sets itself. */
+/**
+ * Returns the action for one target of a rule, or `undefined` if requests are forwarded unchanged. `headers` are the
+ * request headers that nginx sets itself.
+ */
 export function actionOf(
   rule: ResolvedRule,
   { target: { backend, filters, failure }, isExempt, features }: ServedTarget,
   isGrpc: boolean,
   { headers: managed, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
 ): ActionEntry | undefined {
-  // gRPC clients read 503 as UNAVAILABLE.
+  // gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
   const { redirect, rewrite, cors } = filters
   const { path, ...target } = redirect ?? rewrite ?? {}
@@ -61,7 +66,8 @@ function authOf(
   settings: Settings,
 ): AuthEntry {
   const { requestHeaders: changes = [], rewrite } = before ?? {}
-  // A route must not choose the address that its Gateway's source ranges see.
+  // A route must not be able to choose the client address that its Gateway's source ranges check. A change to one of
+  // these headers, and every later change, is therefore applied after the access checks.
   const ofAddress = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']].map(
     headerVariable,
   )
@@ -78,12 +84,17 @@ function authOf(
   }
 }
 
-/** Lua tests for absence more cheaply than for emptiness. */
+/**
+ * Returns `undefined` for an empty list, because Lua can test for a missing field more cheaply than for an empty one.
+ */
 export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list
 }
 
-/** nginx cannot disable a timeout, and counts milliseconds in 31 bits. */
+/**
+ * Replaces a timeout of 0 (disabled) and caps longer ones. nginx cannot disable a timeout, and stores milliseconds in
+ * 31 bits.
+ */
 const longestTimeoutMs = 2 ** 31 - 1000
 
 function secondsOf(ms: number | undefined): number | undefined {
@@ -107,9 +118,10 @@ function corsOf({
   allowCredentials = false,
   maxAge = 5,
 }: CorsFilter): CorsEntry {
-  // Browsers omit the default port.
+  // Browsers omit the default port from the Origin header.
   const origins = allowOrigins.map((origin) => origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'))
-  // Browsers take "*" literally in a request with credentials, so it is answered with what was asked for.
+  // Browsers take `*` literally in a request with credentials, so the response echoes the requested methods or headers
+  // instead.
   const listOr = (list: readonly string[], echoes: string): string | Echo =>
     list.join() === '*' ? { echoes } : list.join(', ')
   return {

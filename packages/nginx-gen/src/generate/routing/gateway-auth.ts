@@ -1,4 +1,5 @@
-// The subrequest of an ExternalAuth filter. Its Service and path are data, which lua/kubewire/gateway_auth.lua reads.
+// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-class.ts. The filter's Service and path
+// are not in nginx.conf: lua/kubewire/gateway_auth.lua reads them from the routing table.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'
@@ -8,17 +9,23 @@ import { type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/re
 import { renderBackendTls, renderPool, type UpstreamTls } from './gateway-upstream.ts'
 import { sentVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
 
-/** What nginx must know in advance about a filter. */
+/** The parts of an ExternalAuth filter that must be written into nginx.conf. */
 export interface AuthTransport {
-  /** Those of `allowedHeaders` that are not among `usualAuthHeaders`. */
+  /** The filter's `allowedHeaders`, except those in `usualAuthHeaders`. */
   readonly headers: readonly string[]
   readonly tls: UpstreamTls | undefined
 }
 
-/** These belong to the client's connection, not to its request. */
+/**
+ * Hop-by-hop headers describe the client's connection rather than its request, so they are never sent to the auth
+ * service.
+ */
 const hopByHop = /^(?:transfer-encoding|keep-alive|te|upgrade|expect)$/i
 
-/** The directive that asks, and the location that it names. `bufferSize` limits the headers of the response. */
+/**
+ * Renders the `auth_request` directive, its internal location and its upstream. `bufferSize` limits the size of the
+ * auth response's headers.
+ */
 export function renderAuth(
   { headers, tls }: AuthTransport,
   bufferSize: string,
@@ -30,7 +37,8 @@ export function renderAuth(
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
     ...withoutModsecurity(settings, options),
-    // Neither an inherited error page nor an internal redirect may answer for the service. nginx never raises 306.
+    // Neither an inherited error page nor an internal redirect may replace the auth service's response. Any
+    // `error_page` cancels the inherited ones, and nginx never generates 306.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
     directive('proxy_ignore_headers', 'X-Accel-Redirect'),

@@ -1,5 +1,9 @@
-// The settings classes of Gateway API routes: what the annotation families render, with the directives that actions,
-// mirrors, retries and backend TLS need. Whatever can be data is not here.
+// Renders the settings classes of Gateway API routes, for gateway-rules.ts. A settings class is a named location that
+// all routes with equal settings share; it is unrelated to the GatewayClass resource.
+//
+// A class contains the directives that annotations would produce, plus those needed for filters, mirrors, retries and
+// backend TLS. Everything that Lua can read from the routing table is kept out of it, because a new class needs a
+// reload.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
 import { upstreaming } from '../../read/annotations/backend-protocol.ts'
@@ -21,26 +25,28 @@ import { hasClientAddress, managedVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 
-/** What nginx must know in advance about a target. */
+/** The properties of a rule's target that need directives in nginx.conf, and therefore select its settings class. */
 export interface Transport {
   readonly isHttp2: boolean
   readonly hasAction: boolean
-  /** `mirror` directives; Lua ends the subrequests that are not needed. */
+  /** The number of `mirror` directives. Lua ends the subrequests of those that a rule does not use. */
   readonly mirrorSlots: number
-  /** Set where Lua counts the tries. */
+  /** The status codes that cause a retry. Set only if Lua counts the attempts. */
   readonly retryCodes?: readonly number[] | undefined
   readonly tls?: UpstreamTls | undefined
   readonly auth?: AuthTransport | undefined
-  /** That of the Gateway. */
+  /** The Gateway's compression settings. */
   readonly compression?: CompressionSettings | undefined
 }
 
-/** The slots for some mirrors, in steps, so that the usual numbers share a class. */
+/**
+ * Rounds a number of mirrors up to a multiple of four, so that rules with the usual numbers of mirrors share a class.
+ */
 export function mirrorSlots(count: number): number {
   return Math.ceil(count / 4) * 4
 }
 
-/** nginx always has these, so that adding a route or a filter needs no reload. */
+/** The transports whose classes are always in nginx.conf, so that adding a typical route or filter needs no reload. */
 export const commonTransports: readonly Transport[] = [false, true].flatMap(listCommonTransports)
 
 function listCommonTransports(isHttp2: boolean): readonly Transport[] {
@@ -48,18 +54,18 @@ function listCommonTransports(isHttp2: boolean): readonly Transport[] {
   const withAction: Transport = { ...plain, hasAction: true }
   const withFilters: Transport[] = [withAction, { ...withAction, mirrorSlots: mirrorSlots(1) }]
   if (!isHttp2) withFilters.push({ ...withAction, auth: { headers: [], tls: undefined } })
-  // A rule with a timeout or `retry` has Lua count its tries.
+  // For a rule with a timeout or `retry`, Lua counts the attempts.
   const withRetries = withFilters.map((transport) => ({ ...transport, retryCodes: [] }))
   return [plain, ...withFilters, ...withRetries]
 }
 
-/** The class and the table entry of a route. */
+/** Splits a route's target into its settings class and its entry in the routing table. */
 export type SplitTarget = (route: Route, features: FeatureValues, transport: Transport) => SplitLocation
 
-/** Creates a splitter that renders equal settings once. */
+/** Creates a `SplitTarget` function that renders each distinct set of settings only once. */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
-  // A target with an action sends the usual headers through variables, so that a filter can change them.
+  // A target with an action takes the standard request headers from variables, so that a filter can change them.
   const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
   const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
@@ -84,7 +90,10 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
   }
 }
 
-/** Whether a class was rendered here: only those have an upstream of that name. */
+/**
+ * Reports whether a settings class belongs to Gateway API routes. Only those classes have an upstream whose name starts
+ * with `gateway_`.
+ */
 export function isGatewayClass({ http }: SettingsClass): boolean {
   return http.some(
     (node) =>
@@ -104,7 +113,10 @@ const overHttp2 = oncePerObject(
 
 const nothing: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
 
-/** Adds what a transport needs to the settings of the annotation families. A directive of ours replaces theirs of that name. */
+/**
+ * Adds the directives that a transport needs to the `common` settings from annotations. An added directive replaces a
+ * common one of the same name.
+ */
 function withTransport(
   common: RenderedSettings,
   transport: Transport,
@@ -141,14 +153,17 @@ function withoutDirectives(nodes: readonly ConfigNode[], names: readonly string[
   return nodes.filter((node) => !('name' in node && names.includes(node.name)))
 }
 
-/** A filter can change a header that nginx sets, because the directive takes its value from one of these variables. */
+/**
+ * Initializes a variable for each request header that nginx sets. The header directives read these variables, so a
+ * filter can change the headers.
+ */
 function renderHeaderVariables({ headers }: RenderModel): readonly ConfigNode[] {
   return headers
     .filter((header) => !hasClientAddress(header))
     .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
 }
 
-/** The directives that send a request to the backend, and the upstream that they name. */
+/** Renders the directives that proxy a request to the backend, and the upstream that they refer to. */
 function renderPass(
   { isHttp2, hasAction, retryCodes, tls }: Transport,
   features: FeatureValues,
@@ -164,23 +179,26 @@ function renderPass(
   }
   if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
   if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', headerBuffer))
-  // The request of a bidirectional stream may be quiet for as long as its response.
+  // In a bidirectional gRPC stream, the request body may be idle for as long as the response.
   if (isHttp2 && !render.model.settings['location-snippet'].includes('client_body_timeout'))
     body.push(directive('client_body_timeout', retryCodes === undefined ? `${readTimeout}s` : '1d'))
   if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))
 
   const pool = renderPool(module, tls, render)
   const scheme = `${isHttp2 ? 'grpc' : 'http'}${tls === undefined ? '' : 's'}`
-  // `grpc_pass` takes no URI.
+  // `grpc_pass` does not accept a URI.
   const uri = hasAction && !isHttp2 ? '$gateway_target' : ''
   body.push(directive(`${module}_pass`, `${scheme}://${pool.name}${uri}`))
   return { body, http: [pool.node] }
 }
 
-/** The buffer limits the headers of a response, and its default of 4k is too small for large cookies and tokens. */
+/** The size of the buffer for response headers. nginx's default of 4k is too small for large cookies and tokens. */
 const headerBuffer = '32k'
 
-/** The settings with that buffer, for the backend and for the auth subrequest. */
+/**
+ * Returns the features with `headerBuffer` as the buffer size, unless buffers are configured explicitly. It applies to
+ * the backend and to the auth subrequest.
+ */
 function withHeaderBuffer(features: FeatureValues, render: RenderModel): FeatureValues {
   if (!hasDefaultBuffers(features, render)) return features
   return { ...features, [proxy.name]: { ...featureOf(features, proxy), bufferSize: headerBuffer } }
@@ -198,7 +216,11 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
   return isDefault && !snippets.some(setsBuffers)
 }
 
-/** Authentication must see the client's headers. With `satisfy any`, though, Lua in the access phase would admit all. */
+/**
+ * Renders the Lua hooks that apply an action. The request is normally changed in the access phase, because
+ * authentication must see the client's original headers. Under `satisfy any`, a Lua access handler would admit every
+ * client, so the request is changed in the rewrite phase instead. The same applies if a snippet controls access.
+ */
 function renderHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
   const ofResponse = [
     lua('header_filter_by_lua_block', 'kubewire.gateway.change_response()'),

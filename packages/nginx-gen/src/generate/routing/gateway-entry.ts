@@ -1,5 +1,9 @@
-// Gateway API in the routing table, as lua/kubewire/gateway_match.lua and gateway-match.ts read it. Keys start with a
-// capital letter: hosts and SNI are lower-cased, so no client can name one.
+// Defines the keys and JSON entries with which Gateway API listeners and rules are stored in the routing table.
+// lua/kubewire/gateway_match.lua reads them in nginx, and gateway-match.ts in the simulator.
+//
+// A "socket" in a key is `http` or `https` on the address shared with Ingresses, or else the local port of a Gateway.
+// Keys start with a capital letter. Host headers and SNI names are lower-cased before a lookup, so a client cannot
+// request one of these keys.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { HeaderChange, RequestRedirect } from '@kubewire/kube-model/gateway'
@@ -10,50 +14,62 @@ import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from 
 import type { RouteEntry } from './route.ts'
 import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
 
-/** Under this socket, the shared HTTP listeners have only the solver routes that may answer for a host of an Ingress. */
+/**
+ * A pseudo-socket for the shared HTTP listeners. Its entries contain only the ACME solver routes that may answer
+ * challenges for the host of an Ingress.
+ */
 export const challengeSocket = 'acme'
 
-/** The key of a listener's entry. */
+/** Returns the key of a listener's entry. */
 export function listenerKey(socket: string, hostname: string): string {
   return `L${socket} ${hostname}`
 }
 
-/** The key that marks a hostname whose Gateway is rejected. */
+/** Returns the key that marks a hostname whose Gateway is rejected. */
 export function closedKey(socket: string, hostname: string): string {
   return `X${socket} ${hostname}`
 }
 
-/** The key that keeps a namespace's routes without hostnames from an owned hostname, on the shared address. */
+/**
+ * Returns the key that stops a namespace's routes without hostnames from serving a hostname that another namespace
+ * owns. It applies on the shared address.
+ */
 export function foreignKey(namespace: string, hostname: string): string {
   return `O${namespace} ${hostname}`
 }
 
-/** The key of the rules that a listener has for one route hostname. */
+/** Returns the key of the rules that a listener has for one route hostname. */
 export function rulesKey(socket: string, listenerHostname: string, routeHostname: string): string {
   return `R${socket} ${listenerHostname} ${routeHostname}`
 }
 
-/** The entry of a hostname with many routes keeps only the regexes. Its other paths are spread over this many parts. */
+/**
+ * The number of parts that the paths of a hostname with many routes are distributed over. Its regexes stay in the main
+ * entry.
+ */
 export const partCount = 32
 
-/** The key of a part. Part 0 is the entry itself. */
+/** Returns the key of one part of an entry. Part 0 is the main entry. */
 export function partKey(key: string, part: number): string {
   return part === 0 ? key : `P${part} ${key}`
 }
 
-/** The part that has the matches of a path. Readers look in all parts, so any spread is correct. */
+/**
+ * Returns the part that stores the matches for a path. Readers search all parts, so correctness does not depend on this
+ * hash.
+ */
 export function partOf(path: string): number {
   let sum = 0
   for (let at = 0; at < path.length; at++) sum = (sum * 31 + path.charCodeAt(at)) % 65_521
   return 1 + (sum % partCount)
 }
 
-/** The rules for one route hostname. */
+/** The rules for one route hostname, indexed by path. */
 export interface RulesEntry extends PathIndex<MatchEntry> {
   readonly name: string
 }
 
-/** One match and where it leads. Exactly one of `exact`, `prefix` and `pattern` is set. */
+/** One match of a rule, with its targets. Exactly one of `exact`, `prefix` and `pattern` is set. */
 export interface MatchEntry extends IndexedRoute {
   readonly exact?: string
   readonly prefix?: string
@@ -62,97 +78,124 @@ export interface MatchEntry extends IndexedRoute {
   readonly method?: string | undefined
   readonly headers?: readonly ValueEntry[] | undefined
   readonly query?: readonly ValueEntry[] | undefined
-  /** Kind, namespace and name of the route, and the index of the rule. */
+  /** The kind, namespace and name of the route, and the index of the rule. */
   readonly source: readonly [string, string, string, number]
   readonly targets: readonly TargetEntry[]
 }
 
-/** A condition on a header or query parameter. */
+/** A condition on a header or query parameter: either an exact `value` or a regex `pattern`. */
 export interface ValueEntry {
   readonly name: string
   readonly value?: string
   readonly pattern?: string
 }
 
-/** A share of the requests. Without an action it is served exactly like the route of an Ingress. */
+/**
+ * A backendRef of a rule, which gets a weighted share of the requests. Without an action, it is served exactly like an
+ * Ingress path.
+ */
 export interface TargetEntry extends RouteEntry {
   readonly weight: number
   readonly backend?: string | undefined
   /** Whether an affinity cookie keeps a client on this target. */
   readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
-  /** The `sharedKey` of the request headers that nginx sets. */
+  /**
+   * The `sharedKey` of the list of request headers that nginx sets, which clients must not send in another spelling.
+   */
   readonly reserved?: string
-  /** Set on every listener of a route with client validation. */
+  /** The `ssl-client-*` headers. Set on every listener of a route with client certificate validation. */
   readonly identity?: IdentityHeaders
-  /** For an h2c backend: nginx can upgrade only HTTP/1.1, and a mirror would wait for the end of a gRPC stream. */
+  /**
+   * Alternative routes for an h2c backend. `websocket` uses HTTP/1.1, because nginx can upgrade only that. `grpc` has
+   * no mirrors, because a mirror would wait for the end of a gRPC stream.
+   */
   readonly websocket?: RouteEntry
   readonly grpc?: RouteEntry
 }
 
-/** What lua/kubewire/gateway_action.lua does to a request. Absent where there is nothing to do. */
+/**
+ * The filters, timeouts and retries that lua/kubewire/gateway_action.lua applies to a request. A target that needs none
+ * has no action.
+ */
 export interface ActionEntry {
-  /** Fail with this status. */
+  /** If set, the request fails with this status. */
   readonly status?: number | undefined
   readonly redirect?: Omit<RequestRedirect, 'path'> | undefined
-  /** Source ranges or an ExternalAuth filter come before the redirect. */
+  /** Whether the redirect waits until the source ranges or an ExternalAuth filter have been checked. */
   readonly redirectsLate?: boolean | undefined
-  /** For the redirect or the backend; `value` is percent-encoded. */
+  /** The new path for the redirect or the backend. `value` is percent-encoded. */
   readonly path?: { readonly value: string; readonly isPrefix: boolean } | undefined
-  /** `variable` holds the value of a header that nginx sets itself. */
+  /** Changes to request headers. For a header that nginx sets itself, `variable` names the variable to change. */
   readonly request?: readonly (HeaderChange & { readonly variable: string | undefined })[] | undefined
   readonly response?: readonly HeaderChange[] | undefined
   readonly cors?: CorsEntry | undefined
   readonly mirrors?: readonly { readonly backend: string; readonly fraction: number }[] | undefined
-  /** In seconds. */
+  /** Both timeouts are in seconds. */
   readonly requestTimeout?: number | undefined
   readonly backendTimeout?: number | undefined
   readonly retries?: number | undefined
-  /** A try that times out after it has connected is not repeated. */
+  /** Whether an attempt that times out after connecting is final, rather than retried. */
   readonly endsOnTimeout?: boolean | undefined
   readonly isHttp2?: boolean | undefined
   readonly auth?: AuthEntry | undefined
-  /** The rule is exempt from a protection, so it takes only what an ACME server sends. */
+  /**
+   * Whether the rule is exempt from an access rule because it solves ACME challenges. It then accepts only the requests
+   * that an ACME server sends.
+   */
   readonly isChallenge?: boolean | undefined
 }
 
-/** An ExternalAuth filter, for lua/kubewire/gateway_auth.lua. Header names are in lower case. */
+/** An ExternalAuth filter, as lua/kubewire/gateway_auth.lua reads it. Header names are in lower case. */
 export interface AuthEntry {
   readonly backend: string
   readonly pathPrefix: string
-  /** The headers that the backend gets from the authentication service and never from the client; absent for all that it sends. */
+  /**
+   * The headers that the backend gets from the auth service's response, and never from the client. If absent, all
+   * headers of that response are copied.
+   */
   readonly copied?: readonly string[] | undefined
-  /** The variables of the usual headers that the service gets, each with the one that has its value. */
+  /**
+   * For each of the `usualAuthHeaders` that the auth service gets: the variable to fill, and the variable to copy from.
+   */
   readonly sent?: readonly (readonly [target: string, source: string])[]
-  /** How many of the changes to request headers are written before the filter. */
+  /** How many of the request header changes come before this filter in the rule. */
   readonly changesBefore?: number
-  /** Those of a URLRewrite that is written before it. */
+  /** `path` and `host` come from a URLRewrite filter that precedes this filter. */
   readonly path?: ActionEntry['path']
   readonly host?: string | undefined
-  /** The variables of the headers that nginx sets itself. */
+  /** Maps each header that nginx sets itself to the variable with its value. */
   readonly variables: { readonly [header: string]: string }
 }
 
-/** A CORS filter. */
+/** A CORS filter, with its precomputed response headers. */
 export interface CorsEntry {
-  /** A regex. */
+  /** A regex that matches the allowed origins. */
   readonly origins: string
   readonly response: readonly CorsHeader[]
 }
 
-/** The key of an action, or of the targets of a rule. Entries name them by it, so the table holds each once. */
+/**
+ * Returns a content-based key for a shared value, such as an action or the targets of a rule. Entries refer to the
+ * value by this key, so the table stores it only once.
+ */
 export function sharedKey(text: string): string {
   return `S${hashText(text)}`
 }
 
-/** A match as it is written into the table. */
+/** A match in its serialized form, with the fields needed to index it. */
 export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'pattern', string | undefined>> {
-  /** Its JSON. `targets` is a `sharedKey`, and `path` the value of `$location_path` unless that is the prefix. */
+  /**
+   * The JSON of the match. In it, `targets` is a `sharedKey`, and `path` is the value of `$location_path` unless that
+   * equals the prefix.
+   */
   readonly text: string
   readonly part: number
 }
 
-/** The entry for matches in order of precedence. Those with the same path form a chain. */
+/**
+ * Serializes a `RulesEntry`. `matches` must be in order of precedence. Matches with the same path are linked by `next`.
+ */
 export function printRulesEntry(
   name: string,
   matches: readonly StoredMatch[],
@@ -161,7 +204,7 @@ export function printRulesEntry(
 ): string {
   const routes: string[] = []
   const paths: IndexedPath[] = []
-  // Equal regexes stay apart, because another one may rank between them.
+  // Equal regexes are not chained, because another regex may rank between them.
   const chains = groupBy(matches, (match) =>
     match.pattern === undefined ? (match.exact ?? `prefix ${match.prefix}`) : match,
   )
@@ -174,13 +217,16 @@ export function printRulesEntry(
       routes.push(at + 1 < chain.length ? `${text.slice(0, -1)},"next":${route + at + 1}}` : text)
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  // `classesIn` reads `needs`.
+  // `classesIn` finds the settings classes of an entry through `needs`.
   const needs = classes.map((one) => ({ class: one }))
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return `${head.slice(0, -1)},"routes":[${routes.join()}]}`
 }
 
-/** The targets of a rule in the table. They have the `sharedKey` of their action, and lack `$location_path`. */
+/**
+ * The targets of a rule as stored in the table. Each has the `sharedKey` of its action instead of the action, and does
+ * not set `$location_path`.
+ */
 export interface StoredTargets extends Pick<MatchEntry, 'source'> {
   readonly targets: readonly (Omit<TargetEntry, 'action'> & { readonly action: string | undefined })[]
 }
@@ -190,7 +236,10 @@ interface PrintedEntry extends Omit<RulesEntry, 'routes'> {
   readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
 }
 
-/** Reads an entry of `printRulesEntry`, with its parts, targets and actions in place. */
+/**
+ * Parses an entry written by `printRulesEntry`. Merges its parts, and replaces the keys of targets and actions with
+ * their values.
+ */
 export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry {
   const parsed = new Map<string, unknown>()
   const read = <T>(key: string): T => {

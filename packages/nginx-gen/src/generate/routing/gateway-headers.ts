@@ -1,5 +1,8 @@
-// Request headers that are valid for a route, but not with nginx's defaults: names with underscores, and long lines.
-// nginx decides before it knows the route, so it admits them, and lua/kubewire/request_headers.lua undoes that for Ingresses.
+// Lets Gateway API routes receive request headers that nginx's defaults drop or reject: names with underscores, and
+// long header lines. Used when the servers and rules of Gateways are rendered.
+//
+// nginx parses headers before the route is known, so it accepts them for every request.
+// lua/kubewire/request_headers.lua then restores the default behaviour for requests that go to an Ingress.
 
 import { type ConfigNode, type ConfigTree, directive, lua } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
@@ -9,10 +12,13 @@ import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-/** What nginx admits beyond the ConfigMap. */
+/** The kinds of header that a server accepts in addition to what the ConfigMap allows. */
 type Admitted = readonly [underscores: boolean, longLines: boolean]
 
-/** What a Gateway's own ports admit. A snippet that reads a header before the router, or changes one, keeps the defaults. */
+/**
+ * Returns the additional kinds of header that a Gateway's own ports accept. Underscores stay disabled if a snippet may
+ * read a header before the router runs, or may change one.
+ */
 export function admittedHeaders({ settings }: Model): Admitted {
   const snippet = settings['server-snippet']
   const isUnguarded =
@@ -24,7 +30,10 @@ export function admittedHeaders({ settings }: Model): Admitted {
   ]
 }
 
-/** The same for the address of the Ingresses, whose other servers must be able to restore the defaults. */
+/**
+ * Like `admittedHeaders`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
+ * that address can restore the default.
+ */
 function admittedOnShared(model: Model): Admitted {
   const { settings, options } = model
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
@@ -36,7 +45,7 @@ function admittedOnShared(model: Model): Admitted {
   ]
 }
 
-/** The directives of a server that admits them. */
+/** Renders the directives that make a server accept these kinds of header. */
 export function renderAdmitted([underscores, longLines]: Admitted): readonly ConfigNode[] {
   return [
     ...(underscores ? [directive('underscores_in_headers', 'on')] : []),
@@ -44,7 +53,9 @@ export function renderAdmitted([underscores, longLines]: Admitted): readonly Con
   ]
 }
 
-/** The directives and the router of a server for both Ingresses and routes. */
+/**
+ * Renders the header directives and the Lua router call for a server that serves both Ingresses and Gateway API routes.
+ */
 export function renderSharedRouter(model: Model): {
   readonly head: readonly ConfigNode[]
   readonly router: ConfigNode
@@ -53,7 +64,10 @@ export function renderSharedRouter(model: Model): {
   return { head: renderAdmitted(admitted), router: lua('rewrite_by_lua_block', `kubewire.route_shared(${admitted})`) }
 }
 
-/** The headers before `Host` are read by the default server, or by that of the SNI. So the other servers need Lua too. */
+/**
+ * Adds a Lua hook that restores the default header handling to each named server. They need it because the headers that
+ * precede `Host` are parsed with the settings of the default server, or of the server selected by SNI.
+ */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
   const [underscores, longLines] = admittedOnShared(model)
   const restore = (node: ConfigNode): ConfigNode => {
@@ -68,7 +82,9 @@ export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree
   return underscores || longLines ? tree.map(restore) : tree
 }
 
-/** What a class sets, for backends and for auth subrequests, also in snippets. */
+/**
+ * Returns the request headers that a settings class sets or clears, including those in auth subrequests and snippets.
+ */
 const namesSetBy = oncePerObject(({ location, server }: SettingsClass) =>
   Array.from(
     printConfig([location, ...server]).matchAll(
@@ -78,7 +94,10 @@ const namesSetBy = oncePerObject(({ location, server }: SettingsClass) =>
   ),
 )
 
-/** The headers that a client must not send in another spelling, as JSON for `drop_aliases`. */
+/**
+ * Returns JSON for `drop_aliases` in Lua, listing the headers that a client must not send in another spelling, such as
+ * `X_Real_IP` for `X-Real-IP`.
+ */
 export function printReserved(
   settingsClass: SettingsClass,
   managed: readonly RequestHeader[],
@@ -93,6 +112,6 @@ export function printReserved(
     ...namesSetBy(settingsClass),
   ]
   const entries = names.map((name) => name.toLowerCase()).map((name) => [name.replaceAll('_', '-'), name])
-  // Nested, because Lua adds fields such as `version` to an entry of the table.
+  // The names are nested, because Lua adds fields such as `version` to the top level of a table entry.
   return JSON.stringify({ names: Object.fromEntries(entries.sort()) })
 }

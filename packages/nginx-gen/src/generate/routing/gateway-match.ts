@@ -1,4 +1,5 @@
-// The pure twin of lua/kubewire/gateway_match.lua: which listener and which match take a request.
+// Finds the Gateway listener and the route match for a request in a routing table. This is a TypeScript copy of
+// lua/kubewire/gateway_match.lua, used by the simulator and by the controller when it re-authorizes open sessions.
 
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
@@ -18,34 +19,34 @@ import type { RoutedRequest } from './match.ts'
 import { candidateRoutes } from './path-index.ts'
 import type { RouteTable } from './table.ts'
 
-/** What the router reads of a request. */
+/** The parts of a request that Gateway API matching uses. */
 export interface GatewayRequest extends Pick<RoutedRequest, 'host' | 'uri' | 'args'> {
   readonly method: string
-  /** By lower-case name. */
+  /** Keyed by lower-case header name. */
   readonly headers: ReadonlyMap<string, string>
 }
 
-/** What a socket has for a request. */
+/** The listener and the matches that one socket has for a request. */
 export interface GatewayMatch {
-  /** The hostname of the listener. */
+  /** The hostname of the most specific listener that covers the request's host. */
   readonly listener: string
   /** The route hostnames that cover the host, most specific first. */
   readonly hostnames: readonly string[]
-  /** Every match that fits; the first one wins. */
+  /** Every match that the request satisfies, in order of precedence. The first one wins. */
   readonly matches: readonly MatchEntry[]
-  /** Every match of these hostnames, whether it fits or not. */
+  /** Returns every match of these hostnames, including those that the request does not satisfy. */
   readonly all: () => readonly MatchEntry[]
-  /** Whether a regex of these hostnames cannot be evaluated here. */
+  /** Whether the result may differ from nginx's, because JavaScript cannot reliably evaluate one of the regexes. */
   readonly isUncertain: boolean
 }
 
-/** A routing table, as far as Gateways read it. */
+/** Access to the Gateway API entries of a routing table. */
 export interface GatewayEntries {
   hasEntry(key: string): boolean
   rulesEntry(key: string): RulesEntry | undefined
 }
 
-/** Reads a table, and parses each entry once. */
+/** Wraps a routing table, and parses each entry on first use. */
 export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((table: RouteTable): GatewayEntries => {
   const parsed = new Map<string, RulesEntry>()
   return {
@@ -57,12 +58,18 @@ export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((t
   }
 })
 
-/** `undefined` if no listener of the socket covers the host, or if the Gateway of the host is rejected. */
+/**
+ * Matches a request against the listeners and rules of a socket (`http`, `https` or a Gateway's local port). Returns
+ * `undefined` if no listener covers the host, or if the host's Gateway is rejected.
+ */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
   return matchEntries(entriesOf(table), socket, request, () => false)
 }
 
-/** The same for a request of which some headers are unknown. Every condition on those holds. */
+/**
+ * Like `matchGateway`, for a request whose headers are only partly known. A condition on an unknown header counts as
+ * satisfied.
+ */
 export function matchEntries(
   { hasEntry, rulesEntry }: GatewayEntries,
   socket: string,

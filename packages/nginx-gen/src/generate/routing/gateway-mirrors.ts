@@ -1,4 +1,6 @@
-// The directives of RequestMirror filters. A class has some slots, and Lua ends the subrequest of each one that a rule leaves empty.
+// Renders the directives for Gateway API RequestMirror filters, for gateway-class.ts. A shared location has a fixed
+// number of `mirror` directives ("slots"). Lua sets the target of each, and ends the subrequests of the slots that a
+// rule does not use.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, lua } from '../../language/syntax/node.ts'
@@ -6,7 +8,10 @@ import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { renderPool } from './gateway-upstream.ts'
 
-/** The `mirror` directives of a class with this `body`, and the location that they name. */
+/**
+ * Renders `slots` `mirror` directives, their internal location and its upstream. The request headers are copied from
+ * `body`, the directives of the mirrored location.
+ */
 export function renderMirrors(
   slots: number,
   body: readonly ConfigNode[],
@@ -28,7 +33,7 @@ export function renderMirrors(
     ...headers,
     directive('proxy_http_version', '1.1'),
     directive('proxy_next_upstream', 'off'),
-    // The next request of the client's connection waits for its mirrors.
+    // Short timeouts, because the next request on the client's connection waits until the mirrors have finished.
     ...['connect', 'send', 'read'].map((name) => directive(`proxy_${name}_timeout`, '2s')),
     directive('proxy_pass', `http://${pool.name}$gateway_mirror_target`),
   ]

@@ -1,4 +1,6 @@
-// What users must know about their Gateway API objects: conditions as problems, and hosts that an Ingress keeps.
+// Reports what keeps Gateway API objects from working in nginx. It converts status conditions into problems, and adds
+// conditions to routes whose hosts are taken by an Ingress or whose access rules conflict. Used by the controller's
+// pipeline and by offline translation.
 
 import { groupBy, type Problem, printRef } from '@kubewire/kube-model'
 import {
@@ -30,7 +32,10 @@ import { type Routing, routingOf } from './routing.ts'
 import { solverPaths } from './solver-paths.ts'
 import { conflictOf } from './target-features.ts'
 
-/** The faults of the resolution, and one for each Gateway that the controller's ConfigMap keeps from working. */
+/**
+ * Returns the failed conditions of the model's Gateway API objects. If the controller's ConfigMap or flags prevent
+ * Gateways from being served, each Gateway also gets `Programmed: False`.
+ */
 export function gatewayFaults(model: Model): readonly ObjectFault[] {
   if (model.gateway === undefined) return []
   const { resolution, denied } = model.gateway
@@ -43,7 +48,10 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
   return [...unserved, ...resolutionFaults(resolution)]
 }
 
-/** A condition as a problem. */
+/**
+ * Converts a failed condition of a Gateway API object into a `Problem` that states its effect. With
+ * `options.assumesCertificates`, a missing certificate is only a warning.
+ */
 export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Problem {
   const { object, path = '', message, reason, type } = fault
   if (options?.assumesCertificates && fault.isMissing && reason === 'InvalidCertificateRef')
@@ -57,7 +65,7 @@ export function gatewayProblem(fault: ObjectFault, options?: GatewayOptions): Pr
     }
   return {
     code: 'NGX_GATEWAY',
-    // The conditions of this project have a prefix, and report on objects that are accepted.
+    // Conditions with the `kubewire/` prefix describe objects that are still accepted.
     severity: type.startsWith('kubewire/') ? 'warning' : 'error',
     object,
     path,
@@ -86,23 +94,24 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
-/** A name that Ingresses keep from routes. */
+/** A host name that Ingresses serve, and that Gateway API routes on the same address therefore do not get. */
 export interface IngressHost {
   readonly name: string
-  /** As messages call it. */
+  /** The Ingress, formatted for messages. */
   readonly ingress: string
-  /** The namespaces whose routes may answer its ACME challenges. */
+  /** The namespaces whose routes may answer ACME challenges for this host. */
   readonly solverNamespaces: readonly string[]
 }
 
-/** All of those, by name. */
+/** Returns the host names that Ingresses serve, including exact aliases and www redirects. */
 export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
   let routing: Routing | undefined
   const keepsHost = (server: Server): boolean => {
     if (solverPaths(server) === undefined || whyNoGateways(model) !== undefined) return true
     routing ??= routingOf(model, defaultConfigPaths, undefined)
-    // A server block has all paths of its host.
+    // A host with only ACME challenge paths is left to routes, unless it needs a server block, which takes all paths of
+    // its host.
     return routing.lookAt(server).reason !== undefined
   }
   const named = new Map<string, IngressHost>()
@@ -110,7 +119,7 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
     const refs = locations.flatMap(({ route }) => route.ingress ?? [])
     const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
     const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
-    // A pattern among the aliases only gets the hosts that no route names.
+    // A wildcard or regex alias gets only the hosts that no route names, so it takes nothing from routes.
     const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
     for (const name of [host, ...exact]) named.set(name, { name, ingress, solverNamespaces })
   }
@@ -119,24 +128,24 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
   return named
 })
 
-/** Looks those up. */
+/** A lookup in the result of `ingressHosts`. */
 export type IngressHosts = Pick<ReadonlyMap<string, IngressHost>, 'get'>
 
-/** The Ingress that names a host or has a wildcard for it. */
+/** Returns the Ingress host that matches `host`, either exactly or by a wildcard. */
 export function ownerOf(hosts: IngressHosts, host: string): IngressHost | undefined {
   return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
-/** Whether an Ingress names this host or has a wildcard for it. */
+/** Reports whether an Ingress serves this host, either by its exact name or by a wildcard. */
 export function hasIngressHost(model: Model, host: string): boolean {
   return ownerOf(ingressHosts(model), host) !== undefined
 }
 
 /**
- * Adds a condition to a route that names a host of an Ingress.
+ * Adds a `HostnameConflict` condition to a route if an Ingress serves one of its hostnames on the same address.
  *
- * @param listeners - those of the route on the shared address
- * @param isCaught - the default server also keeps the requests of routes without a hostname
+ * @param listeners - the route's listeners on the address shared with Ingresses
+ * @param isCaught - whether an Ingress on the default server also takes the requests of routes without a hostname
  */
 export function withShadowedHost(
   route: RestrictedRoute,
@@ -168,7 +177,7 @@ export function withShadowedHost(
   return { ...route, parents }
 }
 
-/** The same for every route. */
+/** Applies `withShadowedHost` to every route of a resolution. */
 export function withShadowedHosts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
@@ -194,7 +203,10 @@ export function withShadowedHosts(
   return { ...resolution, routes }
 }
 
-/** Sets `ResolvedRefs` to false for each parent on which a rule of the route denies because its protections do not combine. */
+/**
+ * Sets `ResolvedRefs` to False on each parent where one of the route's rules denies requests because its access rules
+ * cannot be combined.
+ */
 export function withConflicts(
   route: ResolvedRoute,
   listeners: readonly (Pick<ResolvedListener, 'ref'> & Pick<GatewayPort, 'policy'>)[],
@@ -219,7 +231,7 @@ export function withConflicts(
   return parents.every((parent, at) => parent === route.parents[at]) ? route : { ...route, parents }
 }
 
-/** The same for every route. */
+/** Applies `withConflicts` to every route of a resolution. */
 export function withAllConflicts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],

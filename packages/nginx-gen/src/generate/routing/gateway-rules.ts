@@ -1,4 +1,6 @@
-// The rules of one route as stored matches, with the actions and settings classes that they name.
+// Renders the rules of one HTTPRoute or GRPCRoute for the routing table: its matches, the targets and actions (filters
+// as data) that they refer to, and the settings classes (shared named locations) that serve them. Called by
+// gateway-table.ts and by the controller's pipeline.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
@@ -33,21 +35,21 @@ import type { RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type ServedTarget, serveTarget, withoutGlobalAuth } from './target-features.ts'
 
-/** A rendered route. It depends on the Gateway's port, but not on the hostname. */
+/** A rendered route. It depends on the Gateway's port but not on the hostname, so all hostnames share it. */
 export interface RenderedRoute {
   readonly matches: readonly RenderedMatch[]
-  /** Its actions and targets by `sharedKey`. */
+  /** The table entries that the matches refer to, such as actions and targets, by key. */
   readonly shared: ReadonlyMap<string, string>
   readonly classes: ReadonlySet<SettingsClass>
 }
 
-/** One of its matches. */
+/** One match of a rendered route. */
 export interface RenderedMatch extends StoredMatch, Contender {
-  /** For a GRPCRoute: the same match for gRPC calls alone. */
+  /** For a GRPCRoute, a copy of the match that accepts only gRPC calls. See grpc-ties.ts. */
   readonly forCalls?: RenderedMatch | undefined
 }
 
-/** What a route is rendered with. */
+/** The Gateway, port and ConfigMap settings that a route is rendered with. */
 export interface RulesContext {
   readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
   readonly clientPairFile: string | undefined
@@ -59,7 +61,7 @@ export interface RulesContext {
   readonly split: SplitTarget
 }
 
-/** The classes that nginx always has. */
+/** Returns the settings classes that are always in nginx.conf, so that adding a typical route needs no reload. */
 export function commonClasses(
   gateway: RulesContext['gateway'],
   split: SplitTarget,
@@ -72,7 +74,7 @@ export function commonClasses(
     .map((transport) => split(anyRoute, transport.auth ? withoutGlobalAuth(plain) : plain, transport).settingsClass)
 }
 
-/** Renders the rules of a route. */
+/** Renders every match of a route, and collects the shared entries and settings classes that the matches need. */
 export function renderRoute(route: RestrictedRoute, context: RulesContext): RenderedRoute {
   const { ref, rules, foreignHosts = [], hasClientValidation } = route
   const shared = new Map(foreignHosts.map((name) => [foreignKey(ref.namespace ?? '', name), '{}']))
@@ -84,7 +86,8 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
     shared.set(key, text)
     return key
   }
-  // A class may reserve thousands of headers, and a route has up to 2,048 pairs of a match and a target.
+  // Cached, because a class may reserve thousands of headers, and a route has up to 2,048 pairs of a match and a
+  // target.
   const reserved = new Map<string, string>()
   const reservedOf = (settingsClass: SettingsClass, { action, key }: StoredAction): string => {
     const id = `${settingsClass.name} ${key}`
@@ -128,7 +131,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
       const part = pattern === undefined ? partOf(match.path) : 0
       const rendered = (fields: object, forCalls?: RenderedMatch): RenderedMatch => {
         const text = JSON.stringify(fields)
-        // Without a spread, all matches share one hidden class.
+        // Without an object spread, V8 gives all matches the same hidden class.
         return { match, route: ref, hasAccessRules: isGuarded, text, exact, prefix, pattern, part, forCalls }
       }
       if (ref.kind !== 'GRPCRoute') return rendered(entry)
@@ -144,7 +147,7 @@ interface StoredAction {
   readonly text: string
 }
 
-/** The action of each target. Targets without filters of their own share one. */
+/** Returns the action of each target. Targets that have no filters of their own share one action. */
 function actionsOf(
   ref: ObjectRef,
   rule: ResolvedRule,
@@ -223,7 +226,9 @@ function splitTarget(
   })
 }
 
-/** A match as the annotation families see it. `rewrite-target` reads the path as a regex. */
+/**
+ * Converts a match into the `Route` that the annotation code expects. With `rewrite-target`, the path becomes a regex.
+ */
 function routeOf(
   source: ObjectRef,
   { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
@@ -232,7 +237,7 @@ function routeOf(
 ): Route {
   const rewriteTarget = featureOf(features, rewrite).target
   const isRegex = pathType === 'RegularExpression'
-  // As on an Ingress, a target that equals the path rewrites nothing.
+  // As on an Ingress, a `rewrite-target` that equals the path has no effect.
   const isRewritten = rewriteTarget !== undefined && rewriteTarget !== (path || '/')
   return {
     match: isRegex || isRewritten ? 'regex' : 'prefix',

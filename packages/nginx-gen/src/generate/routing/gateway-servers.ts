@@ -1,5 +1,8 @@
-// The server blocks of Gateways. Those with a Service get one for all ports, and one more for each way to validate clients.
-// Those on the shared address need their own only while every Ingress host has a server block.
+// Renders the `server` blocks of Gateways, for frame.ts.
+//
+// Gateways with their own Service listen on their own local ports. Ports with the same client validation and proxy
+// settings share one server. Gateways on the address shared with Ingresses normally use the Ingresses' router, and need
+// their own servers only if every Ingress host has a server block.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -24,7 +27,10 @@ import { sharedListeners } from './listed-names.ts'
 import { listingName, routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-/** What Gateway API adds to `http`. */
+/**
+ * Renders the variables that Gateway API needs in the `http` block, and the servers of Gateways that have their own
+ * Service.
+ */
 export function renderGatewayHttp(
   { ports }: GatewayModel,
   classes: readonly SettingsClass[],
@@ -53,7 +59,7 @@ export function renderGatewayHttp(
       ...group.flatMap((port) => renderListen(port, render.model)),
       ...shared,
       ...renderAdmitted(admittedHeaders(render.model)),
-      // What is inherited is left out, because a server-snippet may set it.
+      // Directives inherited from `http` are not repeated, because a server-snippet may set them too.
       ...(isInherited(source, render.model) ? [] : renderFirstTry(source)),
       lua(
         'ssl_certificate_by_lua_block',
@@ -67,7 +73,7 @@ export function renderGatewayHttp(
   const variables = [...state, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map((name) =>
     block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
-  // Lua can set only variables that some directive reads.
+  // Lua can set only variables that some directive reads, so this unused map reads them.
   const written = [...state.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
   const reader = block('map', [interpolated(written.join('')), '$gateway_state'], [])
   const addresses = render.headers
@@ -76,13 +82,16 @@ export function renderGatewayHttp(
   return [...variables, ...addresses, reader, ...renderSharedOrigin(render.model), ...servers]
 }
 
-/** Whether an Ingress without a host uses the default server. */
+/** Reports whether an Ingress without a host uses the default server. */
 export function hasCatchAllIngress({ servers }: Model): boolean {
   const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
   return (snippet ?? clientAuth) !== undefined || locations.some(({ route }) => route.ingress !== undefined)
 }
 
-/** The servers of the shared address. Their names are regexes, so that after the servers of Ingresses they take no host of those. */
+/**
+ * Renders the HTTP and HTTPS servers for Gateways on the shared address. Their names are regexes and they follow the
+ * servers of Ingresses, so they never take an Ingress's host.
+ */
 export function renderSharedServers(
   { ports }: GatewayModel,
   classes: readonly SettingsClass[],
@@ -108,7 +117,7 @@ export function renderSharedServers(
   })
 }
 
-/** The server for the names of routes that an alias could take. */
+/** Renders a server for the route hostnames that a wildcard or regex `server-alias` would otherwise match. */
 export function renderListingServer(
   names: readonly ConfigNode[],
   classes: readonly SettingsClass[],
@@ -118,7 +127,10 @@ export function renderListingServer(
   return gatewayServer([...routerParts(render, listingName).head, ...names, ...head], classes, [router], render)
 }
 
-/** Every name, so that a new hostname needs no reload, unless the default server must keep the unknown ones. */
+/**
+ * Returns the `server_name` regexes of a shared server. Normally one regex matches every name, so that a new hostname
+ * needs no reload. The hostnames are listed only if unknown names must reach the default server.
+ */
 function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
   const served = sharedListeners(model.gateway)
     .filter(({ socket }) => socket === ports[0]?.scheme)
@@ -137,9 +149,10 @@ function gatewayServer(
   router: readonly ConfigNode[],
   { model: { settings, options } }: RenderModel,
 ): ConfigNode {
-  // The snippet runs before the router, and reads this variable in place of $server_name.
+  // The snippet runs before the router, and reads this variable in place of `$server_name`.
   const name = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
-  // ModSecurity inspects the request once, in its class.
+  // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
+  // location.
   return routerServer(
     { head: [...name, ...head], own: [] },
     classes,
@@ -181,7 +194,7 @@ function renderValidation(
   { filePath, model }: RenderModel,
 ): readonly ConfigNode[] {
   if (validation === undefined) return []
-  // The named location skips the rewrite phase of the server, so it repeats those checks.
+  // A named location skips the server's rewrite phase, so the fallback repeats the server's snippets and `if` checks.
   const fallback = [
     ...head.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
     ...router,
@@ -190,10 +203,11 @@ function renderValidation(
     directive('ssl_client_certificate', literal(filePath(validation.caFile))),
     directive('ssl_verify_client', validation.isOptional ? 'optional_no_ca' : 'on'),
     directive('ssl_verify_depth', 5),
-    // nginx would resume a session of another Gateway whose CA has the same name.
+    // With session resumption, nginx would accept a session from another Gateway whose CA has the same name.
     directive('ssl_session_cache', 'off'),
     directive('ssl_session_tickets', 'off'),
-    // nginx would answer 400, even with optional_no_ca if the certificate has expired or has a wrong signature.
+    // Replaces nginx's 400 response. Even with `optional_no_ca`, nginx sends it for a certificate that has expired or
+    // has a wrong signature.
     directive('error_page', 495, 496, '=', '@unverified'),
     ...globalErrorDirectives(model.settings),
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),

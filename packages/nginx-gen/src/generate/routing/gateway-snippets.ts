@@ -1,4 +1,6 @@
-// How the snippets of the controller's ConfigMap combine with the settings classes of Gateway API routes.
+// Inspects the snippets in the controller's ConfigMap to decide how they combine with Gateway API routes. Routes are
+// served from shared named locations (settings classes), which inherit or include these snippets. Used when Gateways
+// are rendered and when their status is written.
 
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
@@ -8,22 +10,34 @@ import type { Model } from '../../read/model/model.ts'
 const snippetKeys = ['http-snippet', 'server-snippet', 'location-snippet'] as const
 type SnippetKey = (typeof snippetKeys)[number]
 
-/** The filters of a route would replace these hooks, and an included file may have them. */
+/**
+ * Matches the Lua hooks that a route's filters would replace, and `include`, because an included file may contain such
+ * hooks.
+ */
 const replacedHooks = /^(?:(?:header|body)_filter_by_lua\w*|include)$/
 
-/** What would open a Gateway to other addresses, or cannot stand in a named location. */
+/**
+ * Matches the directives that would expose a Gateway on other addresses or names, or that are not allowed in a named
+ * location.
+ */
 const misplaced: { readonly [key in SnippetKey]?: RegExp } = {
   'server-snippet': /^(?:listen|server_name)$/,
   'location-snippet': /^(?:location|alias|\w+_pass)$/,
 }
 
-/** The directives of a snippet that apply to routes: not those of its own servers and locations. */
+/**
+ * Returns the names of a snippet's directives that apply to routes. Directives inside the snippet's own servers and
+ * locations do not.
+ */
 function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] {
   const nodes = snippetDirectives(settings[key])
   return (key === 'location-snippet' ? nestedDirectives(nodes) : nodes).map(({ name }) => name)
 }
 
-/** Why no Gateway can be served; `undefined` when they can. A snippet may be a protection, so it is never skipped. */
+/**
+ * Returns the reason why no Gateway can be served, or `undefined` if Gateways can be served. An incompatible snippet
+ * disables Gateways instead of being skipped, because it may be an access rule.
+ */
 export function whyNoGateways({ options, settings }: Model): string | undefined {
   if (!hasLua(options)) return 'routes need the Lua module, which --dynamic=false turns off'
   for (const key of snippetKeys) {
@@ -33,34 +47,42 @@ export function whyNoGateways({ options, settings }: Model): string | undefined 
   return undefined
 }
 
-/** Whether a snippet controls the access phase, so that a class must add nothing to it. */
+/**
+ * Reports whether a snippet controls the access phase, in which case a route's location must not add an access handler.
+ */
 export function snippetControlsAccess(settings: Settings): boolean {
   return snippetsHave(settings, /^(?:satisfy$|access_by_lua)/)
 }
 
-/** Whether a snippet leaves no room for an ExternalAuth filter. */
+/** Reports whether a snippet conflicts with the `auth_request` of an ExternalAuth filter. */
 export function snippetExcludesAuth(settings: Settings): boolean {
   return snippetControlsAccess(settings) || snippetsHave(settings, /^auth_request$/)
 }
 
-/** Whether routes inherit such a directive from a snippet. */
+/** Reports whether routes inherit a directive that matches `pattern` from any snippet. */
 function snippetsHave(settings: Settings, pattern: RegExp): boolean {
   return snippetKeys.some((key) => inheritedNames(settings, key).some((name) => pattern.test(name)))
 }
 
-/** The gRPC and compression settings of the `location-snippet`. nginx would reject a class that repeats one. */
+/**
+ * Returns the gRPC and compression directives that the `location-snippet` sets. nginx would reject a location that
+ * repeats one of them.
+ */
 export function snippetSettings(settings: Settings): readonly string[] {
   return inheritedNames(settings, 'location-snippet').filter((name) =>
     /^(?:grpc_(?:\w+_timeout|next_upstream_tries)|(?:gzip|brotli)\w*)$/.test(name),
   )
 }
 
-/** Whether a snippet sets one of the buffer sizes that nginx checks against each other. */
+/** Reports whether a snippet sets one of the buffer sizes that nginx validates against each other. */
 export function setsBuffers(snippet: string): boolean {
   return /(?:proxy|grpc)_(?:bu(?!ffering)|temp_file|max_temp)/.test(snippet)
 }
 
-/** If these snippets end their access rules with `deny all`: the ranges that they deny by name. */
+/**
+ * If the snippets deny all addresses (as with `deny all`), returns the ranges that they also deny explicitly. Otherwise
+ * returns `undefined`.
+ */
 export function deniedBesidesAll(snippets: readonly string[]): readonly string[] | undefined {
   const denied = snippets.flatMap(snippetDirectives).flatMap(({ name, args }) => (name === 'deny' ? args : []))
   const named = denied.filter((range) => !['all', '0.0.0.0/0', '::/0'].includes(range))

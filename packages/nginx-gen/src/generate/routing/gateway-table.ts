@@ -1,4 +1,6 @@
-// The listeners and rules of Gateways as entries of the routing table, with the settings classes that they enter.
+// Builds the routing table's entries for Gateway listeners and their routes, and collects the settings classes (shared
+// named locations) that the routes use. routing.ts renders the whole table at once, and the controller's pipeline uses
+// the helpers to update single entries. gateway-entry.ts defines the format.
 
 import {
   anyHostname,
@@ -28,13 +30,13 @@ import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.
 import { withCallsFirst } from './grpc-ties.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-/** The Gateway API part of a table. */
+/** The Gateway API entries of a routing table, with the settings classes that they use. */
 export interface GatewayTable {
   readonly entries: ReadonlyMap<string, string>
   readonly classes: readonly SettingsClass[]
 }
 
-/** Renders the listeners and the routes that they have. */
+/** Renders the entries of all listeners and their attached routes. */
 export function renderGatewayTable(
   gateway: GatewayModel,
   { headers, model: { settings } }: RenderModel,
@@ -68,7 +70,7 @@ export function renderGatewayTable(
         JSON.stringify({ name, port, isPassthrough: true }),
       )
   for (const { listener, socket } of idleListeners(gateway)) {
-    // It has no rules, so it only keeps its requests from broader listeners.
+    // An idle listener has no rules. Its entry only stops a less specific listener from getting its requests.
     const key = listenerKey(socket, listener.hostname)
     const text = JSON.stringify({ name: listener.hostname, port: listener.object.port })
     if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, text)
@@ -81,7 +83,10 @@ export function renderGatewayTable(
 
 type Listening = Pick<GatewayModel, 'resolution' | 'ports'>
 
-/** The listeners that hold a hostname on a port of HTTP or HTTPS and serve no requests there: broken ones, and those of TLS. */
+/**
+ * Returns the listeners that occupy a hostname on an HTTP or HTTPS port but serve no HTTP requests there: invalid
+ * listeners and TLS listeners.
+ */
 function idleListeners({ resolution, ports }: Listening): readonly { listener: ResolvedListener; socket: string }[] {
   const names = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
   return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
@@ -91,7 +96,9 @@ function idleListeners({ resolution, ports }: Listening): readonly { listener: R
   })
 }
 
-/** The broken listeners on the shared address, each with the socket that its clients reach. */
+/**
+ * Returns the invalid listeners on the address shared with Ingresses, each with the socket that its clients connect to.
+ */
 export function closedListeners({ resolution }: Listening): readonly ResolvedListener[] {
   return resolution.gateways
     .flatMap(({ listeners }) => listeners)
@@ -101,7 +108,10 @@ export function closedListeners({ resolution }: Listening): readonly ResolvedLis
     })
 }
 
-/** The hosts of a route on such a listener answer 503, so that no rule without a hostname gets their requests. */
+/**
+ * Returns the entries that mark the hosts of a route on an invalid listener. Those hosts answer 503, so that a rule
+ * without a hostname cannot get their requests.
+ */
 export function closedEntries(
   { hostnames }: ResolvedRoute,
   { socket, hostname }: Pick<ResolvedListener, 'socket' | 'hostname'>,
@@ -111,7 +121,10 @@ export function closedEntries(
     .map((name) => [closedKey(socket, name), '{}'])
 }
 
-/** The entries that have the route as a solver on a listener. They have no other routes, so none can take a token away. */
+/**
+ * Returns the keys of the entries in which the route acts as an ACME solver on a listener. These entries contain only
+ * solver routes, so no other route can intercept a challenge.
+ */
 export function challengeKeys(
   { challenges = [] }: RestrictedRoute,
   socket: string,
@@ -122,22 +135,25 @@ export function challengeKeys(
   return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
 }
 
-/** What entries need of a route. */
+/** The parts of a rendered route that are needed to build its entries. */
 export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
 
-/** What one entry of the table is printed from. */
+/** The input from which one table entry is serialized. */
 export interface EntrySource<R extends RouteMatches> {
   readonly key: string
   readonly routes: readonly R[]
-  /** Those of all parts, so that all wait for the same reload. */
+  /** The settings classes of all parts of the entry, so that all parts wait for the same reload. */
   readonly classes: readonly string[]
-  /** Absent if the hostname has one entry. */
+  /** Absent if the hostname's entry is not split into parts. */
   readonly part?: number
 }
 
 const mostRoutesInEntry = 128
 
-/** The entries for the routes of one listener and hostname. Many routes get parts, so that a change rewrites few. */
+/**
+ * Returns the entries for the routes of one listener and hostname. More than `mostRoutesInEntry` routes are split into
+ * parts by path, so that a change rewrites only a few small entries.
+ */
 export function splitEntry<R extends RouteMatches>(key: string, routes: readonly R[]): readonly EntrySource<R>[] {
   const used = new Set<string>()
   for (const route of routes) for (const { name } of route.classes) used.add(name)
@@ -149,7 +165,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
   return parts.map((some, part) => ({ key: partKey(key, part), routes: some, classes, part }))
 }
 
-/** The text of an entry. Its routes must be in order of precedence. */
+/** Serializes one entry. Its routes must be in order of precedence. */
 export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
   const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
   matches.sort((a, b) => compareMatches(a.match, b.match))
@@ -157,7 +173,8 @@ export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches
   return printRulesEntry(hostname, withCallsFirst(matches), classes, part === 0 ? partCount : undefined)
 }
 
-// Precedence goes by the hostname as the route writes it, not by its intersection with the listener's.
+// Groups a listener's routes by entry key. Precedence depends on the hostname as written in the route, not on its
+// intersection with the listener's hostname.
 function routesByKey(
   { hostname, routes }: ResolvedListener,
   socket: string,

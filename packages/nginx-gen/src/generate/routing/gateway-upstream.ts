@@ -1,4 +1,5 @@
-// How the classes of routes connect to a Service: the pool of connections, and TLS.
+// Renders the connection pool and the TLS directives with which Gateway API routes connect to a Service. Used for
+// backends, mirrors and auth services.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
@@ -13,12 +14,18 @@ import { luaUpstream } from '../../read/annotations/lua-directives.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { renderKeepalive } from '../nginx-conf/upstreams.ts'
 
-/** What a BackendTLSPolicy asks for, or TLS that accepts any certificate and presents none. */
+/**
+ * The settings of a BackendTLSPolicy, or `'unverified'` for TLS that accepts any server certificate and presents no
+ * client certificate.
+ */
 export type UpstreamTls =
   | { readonly hostname: string; readonly caFile: string | undefined; readonly pairFile: string | undefined }
   | 'unverified'
 
-/** nginx reuses a connection by its address alone, so each protocol and TLS identity gets an upstream of its own. */
+/**
+ * Renders the `upstream` for one protocol and one set of TLS settings. Each combination needs its own, because nginx
+ * reuses an idle connection by address alone.
+ */
 export function renderPool(
   module: string,
   tls: UpstreamTls | undefined,
@@ -29,7 +36,7 @@ export function renderPool(
   return { name, node: block('upstream', [name], [...luaUpstream(), ...keepalive]) }
 }
 
-/** The TLS directives of the `proxy` or `grpc` module. */
+/** Renders the `proxy_ssl_*` or `grpc_ssl_*` directives, depending on `module`. */
 export function renderBackendTls(module: string, tls: UpstreamTls, { filePath }: RenderModel): readonly Directive[] {
   const ssl = (name: string, ...args: readonly ArgumentLike[]): Directive => directive(`${module}_ssl_${name}`, ...args)
   if (tls === 'unverified') return [ssl('verify', 'off'), ssl('protocols', 'TLSv1.2', 'TLSv1.3')]

@@ -1,5 +1,8 @@
-// A GRPCRoute and an HTTPRoute whose matches have the same precedence. The HTTPRoute comes first, and yields the gRPC calls
-// only where that neither takes requests from another namespace nor bypasses an access rule.
+// Resolves ties between a GRPCRoute and an HTTPRoute whose matches have the same precedence. Used to order the routing
+// table and to set route conditions.
+//
+// The HTTPRoute wins by default. The GRPCRoute gets the gRPC calls only if the HTTPRoute is in the same namespace and
+// has no access rules that the calls would bypass.
 
 import { groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -18,18 +21,21 @@ import { extensionKey, type GatewayModel, type GatewayPort, isGiven } from '../.
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { accessAnnotations } from '../../read/translate/gateway-extensions.ts'
 
-/** A match, with what decides a tie. */
+/** A match, with the properties of its route that decide a tie. */
 export interface Contender {
   readonly match: ResolvedMatch
   readonly route: ObjectRef
-  /** Whether some rule of the route has authentication or source ranges. */
+  /** Whether any rule of the route has authentication or source ranges. */
   readonly hasAccessRules: boolean
 }
 
-/** The condition under which a GRPCRoute comes first. gRPC-Web is `application/grpc-web`, and does not meet it. */
+/** The header condition that identifies a gRPC call. gRPC-Web (`application/grpc-web`) does not satisfy it. */
 export const grpcContentType = { name: 'content-type', pattern: '(?i)^application/grpc(?:[+; ].*)?$' } as const
 
-/** A filter that does not resolve may be an access rule, so it counts as one. */
+/**
+ * Reports whether any rule of a route has authentication or source ranges. A filter that does not resolve may be an
+ * access rule, so it counts as one.
+ */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
   const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {
     const written = object.spec?.rules?.[index] ?? {}
@@ -43,7 +49,10 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
   )
 }
 
-/** The matches of one hostname in order of precedence, with `forCalls` of each gRPC match before the HTTP matches that yield to it. */
+/**
+ * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts its
+ * gRPC-only copy (`forCalls`) before the tied HTTPRoute matches.
+ */
 export function withCallsFirst<T extends Contender & { readonly forCalls?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
@@ -56,19 +65,21 @@ export function withCallsFirst<T extends Contender & { readonly forCalls?: T | u
   return sorted.flatMap((one) => [...(moved.get(one) ?? []).flatMap(({ forCalls }) => forCalls ?? []), one])
 }
 
-/** The matches of a route. */
+/** Returns every match of a route as a `Contender`. */
 export function contendersOf(route: ResolvedRoute, features: GatewayModel['features']): readonly Contender[] {
   const common = { route: route.ref, hasAccessRules: hasAccessRules(route, features) }
   return route.rules.flatMap(({ matches }) => matches.map((match) => ({ match, ...common })))
 }
 
-/** A listener of a GRPCRoute. */
+/** A listener that a GRPCRoute is attached to. */
 export interface ContestedListener extends Pick<ResolvedListener, 'ref' | 'hostname'> {
-  /** The matches of its HTTPRoutes that list a hostname, in the order of the routes. */
+  /** Returns the matches of the listener's routes that list this hostname, in the order of the routes. */
   readonly contenders: (hostname: string) => readonly Contender[]
 }
 
-/** Adds a condition for each parent on which an HTTPRoute keeps calls of this GRPCRoute. */
+/**
+ * Adds a `MatchConflict` condition to each parent on which an HTTPRoute gets calls that this GRPCRoute also matches.
+ */
 export function withLostTies(route: ResolvedRoute, listeners: readonly ContestedListener[]): ResolvedRoute {
   const parents = route.parents.map((parent) => {
     const [lost] = listeners
@@ -79,7 +90,7 @@ export function withLostTies(route: ResolvedRoute, listeners: readonly Contested
   return parents.every((parent, at) => parent === route.parents[at]) ? route : { ...route, parents }
 }
 
-/** The same for every GRPCRoute. */
+/** Applies `withLostTies` to every GRPCRoute of a resolution. */
 export function withAllLostTies(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
@@ -133,7 +144,10 @@ function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<
   return groupBy(ofHttp, ({ match }) => match.path)
 }
 
-/** The HTTP matches of the same precedence that a call can meet. Of equal ones, only the first gets requests. */
+/**
+ * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
+ * identical matches only the first is returned, because the others get no requests.
+ */
 function rivalsOf<T extends Contender>(grpc: ResolvedMatch, byPath: ReadonlyMap<string, readonly T[]>): readonly T[] {
   const tied = (byPath.get(grpc.path) ?? []).filter(
     ({ match }) => compareMatches(match, grpc) === 0 && (match.method ?? 'POST') === 'POST' && !excludes(match, grpc),
@@ -142,7 +156,7 @@ function rivalsOf<T extends Contender>(grpc: ResolvedMatch, byPath: ReadonlyMap<
   return [...byHeaders.values()].flatMap(([first]) => first ?? [])
 }
 
-/** Whether the two need different values of one header. */
+/** Reports whether two matches require different values for the same header. */
 function excludes(a: ResolvedMatch, b: ResolvedMatch): boolean {
   const exactOf = ({ headers }: ResolvedMatch): ResolvedMatch['headers'] =>
     headers.filter(({ type }) => type !== 'RegularExpression')

@@ -1,35 +1,46 @@
-// The variables that hold the request headers of a rule with filters.
+// Names the nginx variables that carry the request headers of a Gateway API rule with filters. The directives in
+// nginx.conf read these variables and Lua writes them, so both sides take the names from here. A "managed" header is
+// one that nginx sets itself, such as `Host`.
 
 import { headerVariable, type RequestHeader } from '../nginx-conf/request-headers.ts'
 
-/** The variable through which a filter changes a header that nginx sets itself. */
+/** Returns the variable through which a filter changes a managed header: `Host` gives `gateway_host_header`. */
 export function managedVariable(header: string): string {
   return `gateway_${header.toLowerCase().replaceAll(/\W/g, '_')}_header`
 }
 
-/** The variables of these headers are maps: `set` would read the address before nginx has replaced it. */
+/**
+ * Reports whether a header contains the client's address. Its variable must be a `map`, because `set` would read the
+ * address before the realip module has replaced it.
+ */
 export function hasClientAddress({ name }: RequestHeader): boolean {
   return /^x-(?:real-ip|forwarded-for)$/i.test(name)
 }
 
-/** The variable with a header's value. One that nginx sets for backends, such as X-Forwarded-For, has nginx's value and not the client's. */
+/**
+ * Returns the variable that contains a header's value. For a managed header, such as X-Forwarded-For, that is the value
+ * that nginx sends and not the client's.
+ */
 export function valueVariable(header: string, managed: readonly RequestHeader[]): string {
   const own = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
   return own === undefined ? headerVariable(header).slice(1) : managedVariable(own.name)
 }
 
-/** nginx needs the names of a subrequest's headers in advance. Every ExternalAuth subrequest has these, and omits the empty ones. */
+/**
+ * The headers that every ExternalAuth subrequest declares. nginx needs header names in its configuration, so declaring
+ * common ones avoids a reload for most filters. Headers with an empty value are not sent.
+ */
 export const usualAuthHeaders: readonly string[] = [
   ...['accept', 'cookie', 'origin', 'proxy-authorization', 'referer', 'user-agent', 'x-api-key', 'x-requested-with'],
   ...['x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip', 'x-request-id'],
 ]
 
-/** Whether a name in `allowedHeaders` is one of those. */
+/** Reports whether a name from `allowedHeaders` is in `usualAuthHeaders`. */
 export function isUsualAuthHeader(header: string): boolean {
   return usualAuthHeaders.includes(header.toLowerCase())
 }
 
-/** The variable that Lua fills if the filter lists that header. */
+/** Returns the variable for one of the `usualAuthHeaders`. Lua fills it only if the filter lists that header. */
 export function sentVariable(header: string): string {
   return `gateway_sent_${header.toLowerCase().replaceAll('-', '_')}`
 }

@@ -1,4 +1,5 @@
-// A server of the model as the data of its host.
+// Converts a server of the model into its entry in the routing table, which the Lua router reads instead of a `server`
+// block. Called by routing.ts.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import type { HostRedirect } from '../../read/model/annotation.ts'
@@ -11,7 +12,7 @@ import { solverPaths } from './solver-paths.ts'
 import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 import { parseTemplate } from './template.ts'
 
-/** A host as data, with the classes that its routes enter. */
+/** A host's entry in the routing table, with the settings classes (shared named locations) that its routes use. */
 export interface RoutedHost {
   readonly entry: HostRoutes
   readonly classes: readonly SettingsClass[]
@@ -19,9 +20,9 @@ export interface RoutedHost {
 }
 
 /**
- * The routes of a server.
+ * Builds the routing table entry of a server.
  *
- * @param settings - of its locations, in their order
+ * @param settings - the rendered settings of each of its locations, in the same order
  */
 export function hostRoutes(
   server: Server,
@@ -53,7 +54,10 @@ export function hostRoutes(
   }
 }
 
-/** A host that only redirects. The port is always written, a slash at the end never. */
+/**
+ * Builds the entry of a host that only redirects to its name with or without `www.`. The target URL always has a port,
+ * and never a trailing slash.
+ */
 export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
   return {
     kind: 'moved',
@@ -62,7 +66,10 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
   }
 }
 
-/** A host with paths that nginx itself answers: prefixes, whether they end in a slash or not. */
+/**
+ * Adds the paths that nginx answers itself, such as the health check, to an entry. They match as plain string prefixes,
+ * with or without a trailing slash. A path that the entry already has as a prefix is skipped.
+ */
 export function withOddPaths(
   entry: HostRoutes,
   odd: readonly { readonly path: string; readonly route: RouteEntry }[],
@@ -77,7 +84,7 @@ export function withOddPaths(
   }
 }
 
-// Of several answers to one path the first holds, as in the file.
+// If several locations redirect the same path, the first one wins, as it would in a server block.
 function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects'] {
   const byPath = new Map<string, HostRedirect>()
   for (const { settings } of locations) {
@@ -86,7 +93,8 @@ function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects
   return [...byPath.values()].map(({ path, status, target }) => ({ path, status, target: parseTemplate(target.text) }))
 }
 
-// A Prefix rule is two locations with one route, all but the answer to a missing slash.
+// Removes duplicate routes, and returns each location's index into the remaining ones. A Prefix rule produces two
+// locations whose routes are equal, except for the redirect that adds a missing slash.
 function withoutTwins(locations: readonly SplitLocation[]): {
   readonly routes: readonly RouteEntry[]
   readonly numbers: readonly number[]

@@ -1,30 +1,34 @@
-// Settings classes that stay in the configuration although the new routes do not use them. Routes are pushed after a reload,
-// so the new workers first serve the old routes and need their classes. Whatever a class defines around itself, such as a zone
-// or an upstream, must therefore be named by its content.
+// Decides which settings classes (named locations that routes with equal settings share) stay in nginx.conf although
+// the new routes no longer use them. Used by render-routed.ts and by the controller.
+//
+// Routes are pushed after a reload, so the new workers first serve the old routes and need their classes. Old and new
+// classes therefore coexist, and anything that a class defines outside its location, such as a zone or an upstream,
+// must be named after its content.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { renderVariables } from '../nginx-conf/variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-/** The classes of a running nginx, by name. */
+/** The names of the settings classes in the running nginx. */
 export interface HeldClasses {
   readonly all: readonly string[]
-  /** Those that its routes use. */
+  /** The classes that the running routes use. */
   readonly entered: readonly string[]
 }
 
-/** Remembers the classes in use, and returns those to keep in addition. */
+/** Remembers the classes in `used`, and returns the classes of the running nginx that should be kept in addition. */
 export type ClassKeeper = (
   used: ReadonlyMap<string, SettingsClass>,
   held: HeldClasses,
   render: RenderModel,
 ) => readonly SettingsClass[]
 
-// A class costs nginx some kilobytes; one that comes back costs a reload.
+// The maximum number of unused classes to keep. Keeping one costs nginx a few kilobytes, whereas adding it again later
+// costs a reload.
 const mostUnused = 64
 
-/** Creates a keeper that knows no class yet. */
+/** Creates a `ClassKeeper` with an empty cache. */
 export function createClassKeeper(): ClassKeeper {
   const known = new Map<string, { readonly one: SettingsClass; readonly maps: readonly ConfigNode[] }>()
   return (used, held, { model, paths }) => {
@@ -40,10 +44,10 @@ export function createClassKeeper(): ClassKeeper {
       const old = known.get(name)
       if (old === undefined || used.has(name)) return []
       const text = JSON.stringify(old.one)
-      // A ConfigMap change may have removed a map that the class reads, such as that of $hsts.
+      // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
       const lost = old.maps.filter((map) => !defined.has(variableOf(map)) && text.includes(variableOf(map)))
       if (entered.has(name)) return [{ ...old.one, http: [...old.one.http, ...lost] }]
-      // Files are removed after the reload that ends their use.
+      // An unused class that refers to a file is dropped, because unused files are deleted after the reload.
       return lost.length === 0 && !text.includes(paths.filesDir) && room-- > 0 ? [old.one] : []
     })
   }

@@ -1,5 +1,9 @@
-// nginx chooses the server block before the router runs. So the names of the routing table that a block could take, by a
-// pattern or as the default server, are listed in a server of the router.
+// Determines which host names from the routing table must also appear in a `server_name` directive. Used by frame.ts
+// and by the controller's pipeline.
+//
+// nginx selects a server block before the Lua router runs. A block with a wildcard or regex name, or an Ingress's
+// default server, could therefore take requests for a host in the table. Such names are listed in an additional server
+// that runs the router.
 
 import { compareText } from '@kubewire/kube-model'
 import { coversHostname, type ResolvedListener, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -15,7 +19,7 @@ import type { Model, TableName } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import { closedListeners } from './gateway-table.ts'
 
-/** The names of hosts and of their redirects. */
+/** Returns the hosts and aliases of the servers, and the source names of the www redirects. */
 export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRedirects']): readonly NamePattern[] {
   return [
     ...servers.flatMap(({ host, aliases }) => [hostPattern(host), ...aliases.flatMap(aliasPatterns)]),
@@ -23,19 +27,24 @@ export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRe
   ]
 }
 
-/** The names that a route serves on a listener. */
+/**
+ * Returns the names that a Gateway API route with these hostnames serves on a listener with the hostname `listener`.
+ */
 export function namesOfRoute(hostnames: readonly string[], listener: string): readonly TableName[] {
   return servedHostnames(hostnames, listener).map((name) => ({ ...hostnamePattern(name), isRoute: true }))
 }
 
-/** The listeners on the shared address whose routes keep their hosts: those that serve, and those that are broken. */
+/**
+ * Returns the listeners on the address shared with Ingresses. Invalid listeners are included, because their routes
+ * still reserve their hosts.
+ */
 export function sharedListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
   if (gateway === undefined) return []
   const serving = gateway.ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
   return [...serving, ...closedListeners(gateway)]
 }
 
-/** The names of the routes on the shared address, and the model's `tableNames`. */
+/** Returns the names of the Gateway API routes on the shared address, together with the model's `tableNames`. */
 export function otherNames({ gateway, tableNames = [] }: Model): readonly TableName[] {
   const shared = sharedListeners(gateway)
   return [
@@ -44,18 +53,21 @@ export function otherNames({ gateway, tableNames = [] }: Model): readonly TableN
   ]
 }
 
-/** The names of server blocks that stand for more than one host. */
+/** Returns the server names that match more than one host: wildcards, regexes and the catch-all. */
 export function blockPatterns(blocks: readonly Server[]): readonly NamePattern[] {
   return namesOfHosts(blocks, []).filter(({ match }) => match !== 'exact')
 }
 
-/** Creates a test of whether a server block with one of these patterns could take requests of a name. */
+/** Returns a function that reports whether a server block with one of these patterns could take requests for a name. */
 export function createNeedsListing(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
   const overlaps = patterns.some(({ match }) => match === 'unclaimed') ? () => true : createOverlapTest(patterns)
   return (name) => name.match !== 'unclaimed' && overlaps(name)
 }
 
-/** Those of `names` to list, each once and in order. The host of an Ingress keeps its requests from a route. */
+/**
+ * Returns the `names` that must be listed, sorted and without duplicates. A route's hostname is omitted if an Ingress's
+ * server block has that host, because the Ingress takes precedence.
+ */
 export function listedNames(
   names: readonly TableName[],
   blocks: readonly Server[],
@@ -70,7 +82,10 @@ export function listedNames(
   return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, one]) => one)
 }
 
-/** The claimed names that would otherwise get the certificate of a wildcard alias; the alias itself if a route covers it. */
+/**
+ * Returns the served names that would wrongly get the certificate of a wildcard alias. If a route's wildcard covers the
+ * whole alias, the alias itself is returned.
+ */
 export function namesUnderAliases(model: Model): readonly string[] {
   const wildcards = Object.keys(model.tls.hosts).filter((name) => name.startsWith('*.'))
   const hosts = new Set(wildcards.length === 0 ? [] : model.servers.map(({ host }) => host))

@@ -1,5 +1,8 @@
-// The pure twin of the Lua router (lua/kubewire/route.lua): which route takes a request, by the rules of nginx's server
-// names and locations (reference: paths; simulate/match-location.ts says the same of a tree).
+// Finds the Ingress route for a request in a routing table. This is a TypeScript copy of the Lua router
+// (lua/kubewire/route.lua), used by the simulator.
+//
+// It follows nginx's rules for server names and locations (reference: paths). simulate/match-location.ts implements the
+// same rules for a configuration tree.
 
 import { compilePattern } from '../../language/values/pattern.ts'
 import { catchAllHost } from '../../read/model/server.ts'
@@ -7,32 +10,38 @@ import { type Candidate, candidateRoutes } from './path-index.ts'
 import type { HostEntry, HostRoutes, RouteEntry } from './route.ts'
 import { fillTemplate, type TemplatePart } from './template.ts'
 
-/** Looks a host up; `undefined` where the table has none of that name. */
+/** Returns the routing table's entry for a host name, or `undefined` if there is none. */
 export type RouteLookup = (host: string) => HostEntry | undefined
 
-/** What the router does with a request. */
+/**
+ * The router's decision for a request: redirect it, pass it to a settings class (a named location shared by routes with
+ * equal settings), or no match.
+ */
 export type RouteMatch =
   | { readonly kind: 'redirect'; readonly status: number; readonly location: string }
   | {
       readonly kind: 'class'
       readonly class: string
-      /** Variables by name. */
+      /** The nginx variables that the router sets, by name. */
       readonly set: { readonly [name: string]: string }
     }
   | { readonly kind: 'none' }
 
-/** What the router reads of a request. */
+/** The parts of a request that the router reads. */
 export interface RoutedRequest {
-  /** Lower case, without port. */
+  /** The host in lower case, without a port. */
   readonly host: string
-  /** Path as nginx holds it: decoded and normalised. */
+  /** The path, decoded and normalized as in nginx's `$uri`. */
   readonly uri: string
   readonly args: string
   readonly bodyBytes?: number
   readonly variable: (name: string) => string
 }
 
-/** The route of a request. */
+/**
+ * Returns the router's decision for a request. The host is looked up by its exact name, then as a wildcard, then as the
+ * catch-all host.
+ */
 export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMatch {
   const entry = hostOf(lookup, request.host)
   if (entry === undefined) return { kind: 'none' }
@@ -55,7 +64,7 @@ function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: '
   return undefined
 }
 
-/** The variables that the router sets for a route. */
+/** Returns the nginx variables that the router sets for a matched route. */
 export function variablesOf(
   entry: Pick<HostRoutes, 'name'>,
   { route, lacksSlash }: Candidate<RouteEntry>,

@@ -1,12 +1,15 @@
-// The largest request body that directives admit. nginx looks at it when it has found the location, which is the
-// router's: there is none for the class, so the router compares. Source: ngx_http_core_module, client_max_body_size.
+// Extracts the request body limit from a location's directives, for settings-class.ts.
+//
+// nginx checks Content-Length when it selects a location, which with dynamic routing is the router's location. It does
+// not check again on entering the route's named location, so the Lua router enforces this limit instead. Source:
+// ngx_http_core_module, client_max_body_size.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'
 
 const nginxDefaultBytes = 1024 * 1024
 
-/** Bytes that the last `client_max_body_size` among these nodes admits; 0 for any size. */
+/** Returns the last `client_max_body_size` among the nodes in bytes, or nginx's default of 1 MiB. 0 means no limit. */
 export function maxBodyBytes(nodes: readonly ConfigNode[]): number {
   const sizes = nodes.filter(mayHoldSize).flatMap((node) => plainTree([node]).filter(isSize))
   const text = sizes.at(-1)?.args[0]

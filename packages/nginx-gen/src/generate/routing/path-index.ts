@@ -1,35 +1,35 @@
-// The routes of one host, indexed by path, for Ingress and Gateway API alike. `candidateRoutes` is the pure twin of
-// lua/kubewire/match.lua.
+// Indexes the routes of one host by path, for the routing table. Ingresses and Gateway API routes use the same index.
+// `candidateRoutes` is a TypeScript copy of the lookup in lua/kubewire/match.lua.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import type { Route } from '../../read/model/location.ts'
 import type { HostRoutes, PathPattern } from './route.ts'
 
-/** What the index reads of a route. */
+/** The fields of a route that the lookup reads. */
 export interface IndexedRoute {
   readonly slash?: string
-  /** The number of the route to try when the conditions of this one do not hold. */
+  /** The index of the next route to try if this route's conditions are not met. */
   readonly next?: number | undefined
 }
 
 type Paths = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
 
-/** Routes and the paths that lead to them. */
+/** A list of routes, with lookup tables from paths to positions in that list. */
 export interface PathIndex<R extends IndexedRoute> extends Paths {
   readonly routes: readonly R[]
-  /** The prefix `/a/` also covers `/a`. */
+  /** Whether prefixes match by path segment, so that the prefix `/a/` also matches `/a`. */
   readonly isBySegment?: boolean
-  /** Applies to regexes; other paths always are. */
+  /** Whether regexes are case-sensitive. Exact and prefix paths always are. */
   readonly isCaseSensitive?: boolean
 }
 
-/** A path, and the number of its first route. */
+/** A path, with the index of its first route. */
 export type IndexedPath =
   | { readonly match: Exclude<Route['match'], 'regex'>; readonly path: string; readonly route: number }
   | PathPattern
 
-/** Indexes distinct paths. Regexes keep their order. */
+/** Builds the lookup tables for a list of distinct paths. Regexes keep their order. */
 export function indexPaths(paths: readonly IndexedPath[]): Paths {
   const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
   const patterns: PathPattern[] = []
@@ -50,14 +50,17 @@ export function indexPaths(paths: readonly IndexedPath[]): Paths {
   }
 }
 
-/** A route whose path matches. */
+/** A route whose path matches the request. */
 export interface Candidate<R> {
   readonly route: R
-  /** The URI lacks the closing slash of the route's path. */
+  /** Whether the URI matches only after a trailing slash is added, in which case nginx redirects. */
   readonly lacksSlash: boolean
 }
 
-/** The routes whose path matches a URI, by precedence: exact, then regexes, then prefixes from the longest. */
+/**
+ * Yields the routes whose path matches a URI, in order of precedence: exact paths, then regexes, then prefixes from
+ * longest to shortest.
+ */
 export function* candidateRoutes<R extends IndexedRoute>(index: PathIndex<R>, uri: string): Generator<Candidate<R>> {
   const { routes, exact, prefix } = index
   function* from(first: number | undefined): Generator<Candidate<R>> {

@@ -1,5 +1,8 @@
-// Which hosts are data and which keep a server block of their own, and why: what nginx reads before it has the request,
-// or can only hold per server, cannot be routed.
+// Decides whether a host can be "routed" (served by the Lua router from the routing table) or needs its own `server`
+// block, and gives the reason. Used by frame.ts and by the controller's pipeline.
+//
+// A host needs a block if it has settings that nginx reads before the request arrives, or that nginx supports only per
+// server.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
@@ -13,12 +16,17 @@ import type { Server } from '../../read/model/server.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
 import { readsCaptures, whyRealLocation, whyServerBlocks } from './snippet-safety.ts'
 
-/** What becomes of one host. */
+/**
+ * How one host is served: from the routing table (`routed`), or by its own server block (`static`), with the reason.
+ */
 export type HostPlan =
   | { readonly host: string; readonly kind: 'routed' }
   | { readonly host: string; readonly kind: 'static'; readonly reason: string }
 
-/** Why the whole configuration cannot be routed; `undefined` when it can. */
+/**
+ * Returns the reason why no host of this model can be served from the routing table, or `undefined` if the router can
+ * be used.
+ */
 export function whyNoRouter(model: Model): string | undefined {
   const { options, settings } = model
   if (!hasLua(options)) return 'there is no Lua module'
@@ -29,7 +37,7 @@ export function whyNoRouter(model: Model): string | undefined {
   return whyServerBlocks(model)
 }
 
-/** Why a server must keep its block; `undefined` when it can be data. */
+/** Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table. */
 export function whyStatic(server: Server, model: Model, rendered: readonly RenderedSettings[]): string | undefined {
   if (server.clientAuth !== undefined) return 'client certificates are requested per server block'
   if (server.ciphers !== undefined || server.prefersServerCiphers !== undefined) return 'ciphers are set per server'
@@ -53,12 +61,16 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
   return undefined
 }
 
-/** Whether www redirects are server blocks: a redirect has no server-snippet, and the router's server has that of the ConfigMap. */
+/**
+ * Reports whether www redirects need their own server blocks. They do if the ConfigMap has a `server-snippet`, because
+ * the router's server includes that snippet and redirects must not run it.
+ */
 export function areRedirectsServers({ settings }: Model): boolean {
   return settings['server-snippet'] !== ''
 }
 
-// `rewrite` and the texts that travel with the route have a pattern of their own.
+// Reports whether the settings read capture groups of the location's regex, which a named location does not have.
+// `rewrite` directives and values stored with the route do not count, because they have their own pattern.
 const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
   const reads = (node: ConfigNode): boolean => {
     if (node.kind === 'raw') return readsCaptures(node.text)

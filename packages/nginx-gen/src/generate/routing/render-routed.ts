@@ -1,6 +1,9 @@
-// Model → configuration in which hosts are data: the second enclosure of the same settings. The tree holds what nginx
-// alone can do: the global part, one server for all routed hosts, a named location for each class of settings, and the
-// servers of hosts that cannot be routed. Everything else is the table.
+// Renders a whole model with dynamic routing, as nginx.conf plus a routing table. `renderConfig` renders the same
+// settings as one server block per host. Used by the simulator and by library users; ingress-ts renders the same form
+// incrementally in its pipeline.
+//
+// nginx.conf contains only what Lua cannot do: the global settings, one server for all hosts in the table, a named
+// location for each distinct set of settings (a "settings class"), and the servers of hosts that need their own block.
 
 import { definedOptions } from '@kubewire/kube-model/internal'
 import type { ConfigTree } from '../../language/syntax/node.ts'
@@ -12,24 +15,29 @@ import type { HostPlan } from './plan-hosts.ts'
 import { type Routing, routingOf } from './routing.ts'
 import type { RouteTable } from './table.ts'
 
-/** A configuration with its table. */
+/** An nginx.conf with dynamic routing, and the routing table that its Lua router reads. */
 export interface RoutedConfig {
   readonly tree: ConfigTree
-  /** Hash of the configuration without its classes: another one needs a reload. */
+  /** The hash of the configuration without its settings classes. If it changes, nginx must be reloaded. */
   readonly frame: string
-  /** Names of the classes that routes enter, sorted. */
+  /** The sorted names of the settings classes that the routes use. */
   readonly classes: readonly string[]
-  /** Names of all classes in the tree: those, and some that are kept for routes to come. */
+  /**
+   * The names of all settings classes in the tree: those in use, and some that are kept from earlier configurations.
+   */
   readonly rendered: readonly string[]
   readonly table: RouteTable
   readonly hosts: readonly HostPlan[]
 }
 
-/** Renders one model after the other. */
+/** Renders successive models with dynamic routing, and reuses the unchanged parts of the previous result. */
 export interface RoutedRenderer {
   /**
-   * @param keep - classes that nginx has; those that no route enters any more stay, up to some number
-   * @param entered - those of them that its routes use; they always stay
+   * Renders a model as nginx.conf and a routing table.
+   *
+   * @param keep - the settings classes of the running nginx; a limited number of them are kept even if no route uses
+   * them
+   * @param entered - the classes among `keep` that the running routes use; these are always kept
    */
   render(
     model: Model,
@@ -39,7 +47,7 @@ export interface RoutedRenderer {
   ): RoutedConfig
 }
 
-/** Creates a renderer that keeps what it rendered for servers that are the same objects as in the model before. */
+/** Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again. */
 export function createRoutedRenderer(): RoutedRenderer {
   let routing: Routing | undefined
   const keeper = createClassKeeper()
@@ -56,12 +64,18 @@ export function createRoutedRenderer(): RoutedRenderer {
   }
 }
 
-/** Renders a model by itself. */
+/**
+ * Renders one model with dynamic routing, without a cache. The result needs the Lua code of ingress-ts; for files that
+ * stock nginx can serve, use `generateNginx`.
+ */
 export function renderRouted(model: Model, paths: Partial<ConfigPaths> = {}): RoutedConfig {
   return createRoutedRenderer().render(model, paths)
 }
 
-/** The frame and the classes of a text that this renderer made; `undefined` for another text. */
+/**
+ * Reads the frame hash and the names of the settings classes from the text of an nginx.conf. Returns `undefined` if the
+ * text was not rendered with dynamic routing.
+ */
 export function readFrame(text: string): { readonly frame: string; readonly classes: readonly string[] } | undefined {
   const frame = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
   if (frame === undefined) return undefined

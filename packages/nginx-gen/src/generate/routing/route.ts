@@ -1,73 +1,74 @@
-// The routes of one host as data: what the Lua router reads (lua/kubewire/route.lua), as JSON, and its twin in match.ts.
-// Numbers name an entry of `routes`, counted from 0.
+// The types of the routing table's entries for Ingress hosts. They are stored as JSON, and read by the Lua router
+// (lua/kubewire/route.lua) and by its TypeScript copy in match.ts. A number that refers to a route is a zero-based
+// index into `routes`.
 
 import type { TemplatePart } from './template.ts'
 
-/** What the table holds under one host name. */
+/** The routing table's entry for one host name. */
 export type HostEntry = HostRoutes | HostAlias | HostMoved
 
-/** A host with its paths. */
+/** The entry of a host with paths: its routes, and lookup tables from paths to routes. */
 export interface HostRoutes {
   readonly kind: 'host'
-  /** Name as the rules write it: `_`, a host, or `*.` and a host. */
+  /** The host name as written in the Ingress rules, which may start with `*.`, or `_` for the catch-all host. */
   readonly name: string
-  /** Answers of the whole host to one path. */
+  /** Redirects that are checked before any route, such as that of `app-root`. */
   readonly redirects: readonly PathRedirect[]
   readonly exact: { readonly [path: string]: number }
-  /** Prefixes that end in a slash. */
+  /** The prefixes that end in a slash. */
   readonly prefix: { readonly [path: string]: number }
-  /** Length of the longest of them, in bytes. */
+  /** The length of the longest key of `prefix`, in bytes. */
   readonly longest: number
-  /** Prefixes that end elsewhere, longest first. */
+  /** The prefixes that do not end in a slash, longest first. */
   readonly odd: readonly (readonly [path: string, route: number])[]
-  /** Expressions in order of the file; the first that matches has it. */
+  /** The regex paths, in the order that they would have in nginx.conf. The first match wins. */
   readonly patterns: readonly PathPattern[]
   readonly routes: readonly RouteEntry[]
-  /** Set if the host has only ACME challenges: their paths. */
+  /** The paths of the host's ACME challenges. Set only if the host has no other paths. */
   readonly challenges?: readonly string[]
 }
 
-/** Another name of a host. */
+/** The entry of a `server-alias`. `of` is the host whose entry applies. */
 export interface HostAlias {
   readonly kind: 'alias'
   readonly of: string
 }
 
-/** A host that only redirects to its form with or without `www.`. */
+/** The entry of a host that only redirects to its name with or without `www.`. */
 export interface HostMoved {
   readonly kind: 'moved'
   readonly status: number
   readonly target: readonly TemplatePart[]
 }
 
-/** An answer of the whole host to one path. */
+/** A redirect for one exact path of a host. */
 export interface PathRedirect {
   readonly path: string
   readonly status: number
   readonly target: readonly TemplatePart[]
 }
 
-/** An expression, letter case ignored. */
+/** A regex path, which is matched case-insensitively for Ingresses. */
 export interface PathPattern {
-  /** Lower-case start that every match has, to pass over most patterns cheaply. */
+  /** A lower-case literal prefix of every match. It lets the router skip most regexes without running them. */
   readonly start: string
   readonly pattern: string
   readonly route: number
 }
 
-/** Where a request goes. */
+/** One route: the named location that serves it, and the variables that the router sets first. */
 export interface RouteEntry {
-  /** Name of the settings class. */
+  /** The name of the settings class, the named location that all routes with these settings share. */
   readonly class: string
-  /** Variables to set: name, value, name, value … */
+  /** The variables to set, as a flat list of alternating names and values. */
   readonly set: readonly string[]
-  /** Variables whose texts name others, or groups of `pattern`. */
+  /** The variables whose values are templates that refer to other variables or to capture groups of `pattern`. */
   readonly fill?: readonly { readonly variable: string; readonly parts: readonly TemplatePart[] }[]
   readonly pattern?: string
-  /** The key of the entry that has its source ranges, CORS origins and timeouts. */
+  /** The key of the table entry with the route's source ranges, CORS origins and timeouts. */
   readonly data?: string
-  /** Largest body; absent for any. */
+  /** The maximum request body size in bytes. Absent if there is no limit. */
   readonly maxBody?: number
-  /** Path to which nginx sends a URI that lacks only the closing slash, as it stands in the answer. */
+  /** The redirect target for a URI that lacks only the trailing slash, as it appears in the Location header. */
   readonly slash?: string
 }

@@ -1,5 +1,6 @@
-// The server of all hosts that are data: the router, and the classes as named locations. Only the ConfigMap and flags
-// decide what stands outside those.
+// Renders the `server` block for all hosts in the routing table. Its `location /` runs the Lua router, which passes
+// each request to a settings class (a named location shared by routes with equal settings). Everything outside the
+// classes depends only on the ConfigMap and the flags. Used by frame.ts and gateway-servers.ts.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal, regex } from '../../language/syntax/node.ts'
@@ -9,18 +10,21 @@ import { renderServer, unique } from '../nginx-conf/server.ts'
 import type { RouteEntry } from './route.ts'
 import { earlyAnswers, type SettingsClass } from './settings-class.ts'
 
-/** The catch-all server without locations, taken apart. */
+/** The parts of a catch-all server that has no Ingress locations. */
 export interface RouterParts {
-  /** What stands before the locations, and error pages of all hosts. */
+  /** The directives that precede the locations, and the error page locations that all hosts share. */
   readonly head: readonly ConfigNode[]
-  /** Paths that nginx answers for hosts no rule names, each with a class of its own. */
+  /**
+   * The paths that nginx answers itself on the catch-all host, such as the health check. Each has its own settings
+   * class.
+   */
   readonly own: readonly { readonly path: string; readonly route: RouteEntry; readonly settingsClass: SettingsClass }[]
 }
 
-/** The first name of the server that lists names of the routing table. */
+/** The first `server_name` of the server that lists names from the routing table (see listed-names.ts). */
 export const listingName = 'router.invalid'
 
-/** The parts of the default server, or of one that has a name. */
+/** Renders an empty server and splits it into `RouterParts`. Without `name`, it is the default server. */
 export function routerParts(render: RenderModel, name: string = catchAllHost): RouterParts {
   const { server } = renderServer({ ...defaultServer, host: name }, render)
   const children = server.kind === 'block' ? server.children : []
@@ -32,10 +36,11 @@ export function routerParts(render: RenderModel, name: string = catchAllHost): R
 }
 
 /**
- * The server with these classes.
+ * Renders the router's server with the given settings classes.
  *
- * @param matchesEverySni - nginx answers 421 for a host with client certificates only if the connection's SNI matched a
- * `server_name`. The router then matches every name, and must be the last server.
+ * @param matchesEverySni - whether to add a `server_name` that matches every name; this must then be the last server.
+ * It is needed because nginx answers 421 for a host with client certificates only if the connection's SNI matched a
+ * `server_name`.
  */
 export function routerServer(
   { head }: RouterParts,
@@ -56,7 +61,7 @@ export function routerServer(
   return { server: block('server', [], unique(children)), http: sorted.flatMap(({ http }) => http) }
 }
 
-/** Nobody enters it: here so that nginx knows the variables that the router sets. */
+/** Renders a location that no request enters. It only declares the variables that the router sets. */
 function renderDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
@@ -69,7 +74,8 @@ function renderDeclarations(): ConfigNode {
   )
 }
 
-// A location that is neither named nor of a feature: nginx's own answers, which the catch-all server alone gives.
+// Returns the path of a built-in location of the catch-all server, such as the health check. Returns `undefined` for
+// other nodes, including named locations and those with a modifier.
 function ownPath(node: ConfigNode): string | undefined {
   if (node.kind !== 'block' || node.name !== 'location') return undefined
   const [first, second] = node.args
