@@ -1,4 +1,4 @@
-// A reply as a readonly value; plugins that edit one make a new value.
+// The `Reply` that plugins return, and helpers for it. A reply is immutable, so a plugin that changes one makes a copy.
 
 import type { Name } from './name.ts'
 import type { EdnsOption } from './query.ts'
@@ -12,25 +12,34 @@ export interface Reply {
   readonly truncated: boolean
   readonly recursionAvailable: boolean
   readonly authenticData: boolean
-  /** Overrides RD of the query; the `header` plugin sets it. */
+  /** Overrides the RD flag that is normally copied from the query. The `header` plugin sets it. */
   readonly recursionDesired?: boolean
-  /** False for replies without a question, which some upstreams send. */
+  /** False for a reply without a question section, which some upstreams send. */
   readonly hasQuestion?: boolean
   readonly answer: readonly DnsRecord[]
   readonly authority: readonly DnsRecord[]
-  /** Without the OPT record. */
+  /** The additional section, excluding the OPT record. */
   readonly additional: readonly DnsRecord[]
-  /** Options of the reply's own OPT record, from a plugin or an upstream; clients without EDNS get them too. */
+  /**
+   * EDNS options from a plugin or an upstream. If set, the reply has its own OPT record, which is sent even to clients
+   * without EDNS.
+   */
   readonly ednsOptions?: readonly EdnsOption[]
-  /** Whether the reply's own OPT record says DO, whatever the client sent. COMPAT: those of plugins do. */
+  /**
+   * Whether the reply's own OPT record has the DO bit, regardless of the query. COMPAT: the OPT records that plugins
+   * create have it.
+   */
   readonly saysDnssecOk?: boolean
-  /** What the reply's own OPT record advertises to clients without EDNS. */
+  /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
   readonly ednsSize?: number
-  /** Options of the query that are echoed when the reply has no OPT record of its own; `rewrite` sets them. */
+  /** The query's options to echo if the reply has no OPT record of its own. The `rewrite` plugin sets them. */
   readonly repeatedOptions?: readonly EdnsOption[]
-  /** A lower size to advertise and to keep than the query's; the `bufsize` plugin sets it. */
+  /** A UDP size below the query's, which the reply advertises and must fit. The `bufsize` plugin sets it. */
   readonly udpSize?: number
-  /** Replaces the three sections, which are then empty. Only plugins and callers that set `acceptsEncoded` get it. */
+  /**
+   * The records in wire format. If set, the three sections are empty. Only plugins and callers that set
+   * `acceptsEncoded` receive such replies.
+   */
   readonly encoded?: EncodedRecords
 }
 
@@ -45,7 +54,7 @@ export interface EncodedRecords {
   readonly end: number
   /** The CNAME targets. */
   readonly aliases: readonly Name[]
-  /** 0 in a negative response. */
+  /** The number of address records, which is 0 in a negative response. */
   readonly addressCount: number
   readonly leastTtlSeconds: number
   /** Replaces the TTL of every record. */
@@ -66,7 +75,7 @@ export const emptyReply: Reply = {
   additional: [],
 }
 
-/** The empty reply that the server sends where no plugin made one. */
+/** Returns the empty reply that the server sends for a `fail` outcome. */
 export function failureReply(
   failure: { readonly rcode: number } & Pick<Reply, 'recursionDesired' | 'udpSize' | 'repeatedOptions'>,
 ): Reply {
@@ -80,7 +89,7 @@ export function failureReply(
   }
 }
 
-/** An authoritative NOERROR reply with these records. */
+/** Returns an authoritative NOERROR reply with the given records. */
 export function authoritativeReply(
   answer: readonly DnsRecord[],
   additional: readonly DnsRecord[] = [],
@@ -89,12 +98,12 @@ export function authoritativeReply(
   return { ...emptyReply, authoritative: true, answer, authority, additional }
 }
 
-/** Whether the answer section has records, decoded or not. */
+/** Reports whether the answer section has records, decoded or in wire format. */
 export function hasAnswers({ answer, encoded }: Reply): boolean {
   return (encoded === undefined ? answer.length : encoded.aliases.length + encoded.addressCount) > 0
 }
 
-/** A copy of the reply with every record passed through `edit`. */
+/** Returns a copy of the reply with `edit` applied to every record. */
 export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord): Reply {
   return {
     ...reply,
@@ -104,7 +113,7 @@ export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord)
   }
 }
 
-/** Extended DNS error (RFC 8914) in an OPT record of the reply's own. */
+/** Returns the reply fields that attach an Extended DNS Error (RFC 8914). */
 export function extendedError(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
   const data = new Uint8Array(2 + text.length)
   data[0] = infoCode >> 8

@@ -1,5 +1,6 @@
-// A record of dns-packet → one of ours, by way of the wire format, so that every type works. Its encoder checks nothing,
-// so a record that does not decode to what was given is rejected.
+// Converts the dns-packet records that custom plugins return to `DnsRecord`s. It goes through the wire format, so that
+// every record type works. dns-packet's encoder validates nothing, so a record is rejected unless it survives a round
+// trip.
 
 import { type Answer, decode, encode } from 'dns-packet'
 import { recordFamily } from '../kube/go-ip.ts'
@@ -8,9 +9,9 @@ import type { DnsRecord } from '../message/record.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 
 /**
- * Converts a record of dns-packet, which has its type as text. Any other value is returned as it is.
+ * Converts a dns-packet record, which is recognized by its string `type`. Any other value is returned unchanged.
  *
- * @throws Error when the record is invalid
+ * @throws Error if the record is invalid
  */
 export function toOwnRecord(record: Answer | DnsRecord): DnsRecord {
   if (!isPacketRecord(record)) return record
@@ -33,16 +34,19 @@ function isEncodable(record: Answer): boolean {
 function convert(record: Answer): DnsRecord | undefined {
   try {
     const bytes = encode({ type: 'response', answers: [record] })
-    // An IPv6 address has many spellings.
+    // Skip comparing an IPv6 address, because it has many valid notations.
     const given = record.type === 'AAAA' ? { ...record, data: undefined } : record
     return survives(given, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
   } catch {
-    // dns-packet throws plain errors for what it cannot write or read.
+    // dns-packet throws plain errors for data that it cannot encode or decode.
     return undefined
   }
 }
 
-/** Decoding adds defaults, drops the final dot of a name, sorts lists of types, and gives TXT data as a list of Buffers. */
+/**
+ * Reports whether `decoded` preserves `given`. It allows for what decoding does: adding defaults, dropping the final
+ * dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
+ */
 function survives(given: unknown, decoded: unknown): boolean {
   if (given === undefined) return true
   if (Array.isArray(decoded)) return [given].flat().every((item) => decoded.some((other) => survives(item, other)))

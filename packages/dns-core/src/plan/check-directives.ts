@@ -1,5 +1,5 @@
-// Directives against the schemas of their plugins: unknown words, numbers of arguments, use more than once. The
-// messages are the original's, with the nearest known word added where there is one.
+// Validates directives against their plugin's definition, for `serverPlans`: unknown properties, argument counts and
+// repeated use. The messages are those of CoreDNS, plus a suggestion for a likely typo.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
 import type { AnyPluginDefinition, Arity } from '../chain/plugin.ts'
@@ -41,14 +41,15 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
   return problems
 }
 
-/** `, did you mean 'kubernetes'?`, or nothing. */
+/** Formats a suggestion such as `, did you mean 'kubernetes'?`. Returns an empty string if there is none. */
 export function hintText(hint: string | undefined): string {
   return hint === undefined ? '' : `, did you mean '${hint}'?`
 }
 
+/** Returns the token to name in the error if the argument count is wrong. */
 function wrongCount(args: readonly DirectiveToken[], arity: Arity, name: DirectiveToken): DirectiveToken | undefined {
   if (args.length < arity.min) return args[args.length - 1] ?? name
-  // COMPAT: the original reads a whole line before it counts, so the last word is named.
+  // COMPAT: CoreDNS reads the whole line before counting, so its error names the last argument.
   return args.length > arity.max ? args[args.length - 1] : undefined
 }
 

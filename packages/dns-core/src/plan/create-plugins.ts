@@ -1,14 +1,15 @@
-// From an extension file's default export to its plugins.
+// Turns the default export of an extension file (a JavaScript module with custom plugins) into plugin definitions. The
+// daemon and the CLI call it after importing the file.
 
 import type { PluginDefinition } from '../chain/plugin.ts'
 import { pluginKit } from '../extension/plugin-kit.ts'
 import { orderPlugins } from './order-plugins.ts'
 
 /**
- * The plugins of an extension file, given its default export: a function that takes the kit and returns a plugin or a
- * list of plugins.
+ * Returns the plugins of an extension file. `extension` is the file's default export: a function that takes `pluginKit`
+ * and returns a plugin or a list of plugins.
  *
- * @throws Error that says what is wrong with the export
+ * @throws Error if the export or its plugins are invalid
  */
 export function createPlugins(extension: unknown): readonly PluginDefinition<unknown>[] {
   const example = 'export default ({ definePlugin }) => definePlugin({ name, create })'

@@ -1,4 +1,4 @@
-// Entry of `@kubewire/dns-core/corefile`: reading Corefiles without the plugins' code being run.
+// The entry point `@kubewire/dns-core/corefile`, which parses and validates Corefiles without starting their plugins.
 
 export { corefileProblem, pluginProblem, printCorefileProblem } from '../corefile/corefile-problem.ts'
 export type {

@@ -1,11 +1,14 @@
-// The built-in plugins with those from outside, in running order.
+// Merges custom plugins into the built-in plugin order, for `serverPlans` and `createPlugins`.
 
 import type { AnyPluginDefinition } from '../chain/plugin.ts'
 import { pluginRegistry } from '../plugins/registry.ts'
 
-/** Throws when a name is taken or a place is unknown. Plugins with the same place keep their order. */
+/**
+ * Returns all plugins in chain order. Custom plugins with the same `before` keep their relative order. Throws if a name
+ * is already used or `before` names an unknown plugin.
+ */
 export function orderPlugins(extra: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
-  // An extension may be older than the built-in k8s_gateway, and then replaces it.
+  // A custom plugin may replace the built-in k8s_gateway, because extensions with that name may predate it.
   const ordered = pluginRegistry.filter(({ name }) => name !== 'k8s_gateway' || !extra.some((own) => own.name === name))
   for (const plugin of extra) {
     const { name, before = 'cache' } = plugin

@@ -1,4 +1,5 @@
-// Parsed Corefile → plans of server blocks: keys normalised, directives checked and read, plugins in running order.
+// Turns a Corefile into one *plan* for each server block: its normalized keys, and its plugins in chain order with
+// their parsed configuration. `createDnsServer` starts the plans. The CLI also uses them to validate a Corefile.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
 import type { AnyPluginDefinition } from '../chain/plugin.ts'
@@ -19,11 +20,11 @@ export interface PlannedPlugin {
 /** A checked server block, ready for `createDnsServer`. */
 export interface ServerPlan {
   readonly facts: BlockFacts
-  /** In running order. */
+  /** The block's plugins in chain order. */
   readonly plugins: readonly PlannedPlugin[]
-  /** Addresses of the bind plugin; empty means all. */
+  /** The addresses of the `bind` directive. An empty list means all addresses. */
   readonly bind: readonly string[]
-  /** Keys and words of the block without layout, to notice that a file says something else. */
+  /** The block's keys and tokens without whitespace and comments, to detect whether the configuration has changed. */
   readonly source: readonly unknown[]
 }
 
@@ -36,9 +37,9 @@ export interface ServerPlans {
 /** The settings for reading a Corefile with `serverPlans`. */
 export interface PlanOptions {
   readonly fileName: string
-  /** Directory that relative paths start in. */
+  /** The base directory of relative paths. */
   readonly root: string
-  /** Port of keys without one (`-dns.port`), default 53. */
+  /** The port of block keys that specify none (`-dns.port`), normally 53. */
   readonly defaultPort: number
   /** Environment variables and imported files; `noSurroundings` has none. */
   readonly surroundings: CorefileSurroundings
@@ -47,10 +48,11 @@ export interface PlanOptions {
 }
 
 /**
- * Reads a Corefile into plans. Problems carry the codes `DNS_COREFILE_SYNTAX`, `DNS_UNKNOWN_DIRECTIVE`,
- * `DNS_BLOCK_KEY` and `DNS_PLUGIN_CONFIG`; blocks without problems are planned all the same.
+ * Parses and validates a Corefile, and returns a plan for each server block. Problems have the codes
+ * `DNS_COREFILE_SYNTAX`, `DNS_UNKNOWN_DIRECTIVE`, `DNS_BLOCK_KEY` and `DNS_PLUGIN_CONFIG`. A syntax error yields no
+ * plans. After other problems, the remaining blocks are still planned.
  *
- * @throws Error when one of `options.plugins` has a name that is taken, or runs before an unknown plugin
+ * @throws Error if one of `options.plugins` has a name that is already used, or runs before an unknown plugin
  * @see CoreDNS core/dnsserver/register.go for keys, each plugin's setup.go for messages
  */
 export function serverPlans(text: string, options: PlanOptions): ServerPlans {
@@ -142,7 +144,7 @@ function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {
   return (config as { readonly addresses?: readonly string[] } | undefined)?.addresses ?? []
 }
 
-/** The same zone, port and transport twice on overlapping addresses. */
+/** Reports each zone that is defined twice with the same port and transport on overlapping addresses. */
 function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
   const seen = new Map<string, readonly string[][]>()
   const problems: Problem[] = []
@@ -162,7 +164,7 @@ function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
         problems.push({ code: 'DNS_BLOCK_KEY', severity: 'error', object, path: '', message, fallback })
       }
       own.add(key)
-      // Blocks with a view share their zones with each other and with one block without.
+      // Blocks with a view may share a zone with each other, and with one block without a view.
       if (!hasView) seen.set(key, [...others, [...plan.bind]])
     }
   }

@@ -1,4 +1,5 @@
-// Allows, blocks, filters or drops questions by type and client address.
+// The `acl` plugin: allows, blocks, filters or drops queries by type and client address. The first matching policy
+// decides, and a query that matches none is allowed.
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import {
@@ -21,9 +22,9 @@ type Action = 'allow' | 'block' | 'filter' | 'drop'
 
 interface Policy {
   readonly action: Action
-  /** Empty means every type. */
+  /** The query types to match. An empty list matches every type. */
   readonly types: readonly number[]
-  /** Empty means every client. */
+  /** The client networks to match. An empty list matches every client. */
   readonly nets: readonly Cidr[]
 }
 

@@ -1,4 +1,4 @@
-// Answers ANY with a hint instead of everything (RFC 8482).
+// The `any` plugin: answers ANY queries with a single HINFO record instead of all records (RFC 8482).
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { next, replied } from '../message/outcome.ts'

@@ -1,4 +1,5 @@
-// Walks the search path of a pod on its behalf, so that it gets its answer to the first question.
+// The `autopath` plugin: walks a client's DNS search path on the server, so that the client's first query gets the
+// final answer, through a CNAME.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import {
@@ -20,7 +21,7 @@ import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 interface AutopathConfig {
   readonly zones: readonly Name[]
-  /** `@kubernetes` names the plugin that knows the path; otherwise a resolv.conf. */
+  /** The plugin that supplies the search path, as in `@kubernetes`. If absent, `path` names a resolv.conf. */
   readonly plugin?: string
   readonly path?: string
 }
@@ -67,7 +68,7 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
       const path = pathOf(query)
       const [first] = path
       if (first === undefined || !isUnder(first, name)) return next
-      // COMPAT: the search entry itself leaves nothing to look up (CoreDNS dnsutil.TrimZone).
+      // COMPAT: a query for the search domain itself leaves no name to look up, and fails (CoreDNS dnsutil.TrimZone).
       if (first === name) return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${first}`)
       const walked = walk(query, context, baseOf(query.name, first), path)
       return whenReady(walked, ({ outcome, isHit, absentCount }) => {
@@ -85,15 +86,18 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
 interface Walked {
   readonly outcome: Outcome
   readonly isHit: boolean
-  /** For a hit on the first name that was looked up: how many names before it were known to be absent. */
+  /**
+   * Set if the first actual lookup succeeded: the number of earlier candidates that were skipped as known not to exist.
+   */
   readonly absentCount?: number | undefined
 }
 
+/** Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN. */
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<Walked> {
   let lookups = 0
   const step = (index: number, first: Outcome | undefined): Eventually<Walked> => {
     const entry = path[index]
-    // After the last entry, the client gets the answer for the name that it asked.
+    // If no candidate exists, the client gets the response for its original name.
     if (entry === undefined) return whenReady(first ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
     const candidate = candidateOf(base, entry)
     if (!context.isObserved && isKnownAbsent(candidate, query.type, context.server)) return step(index + 1, first)
@@ -109,12 +113,15 @@ function walk(query: Query, context: Context, base: string, path: readonly Name[
   return step(0, undefined)
 }
 
-/** Whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or Service. */
+/**
+ * Reports whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or
+ * Service.
+ */
 function isKnownAbsent(name: Name, type: number, { searched }: ServerFacts): boolean {
   return searched !== undefined && coveringAncestorOf(foldName(name), type, searched) !== undefined
 }
 
-/** The name that the client looks for, before it appended the first entry of its search list. */
+/** Returns the name that the client is resolving, by removing the first search domain from the query name. */
 function baseOf(name: Name, first: Name): string {
   return name.slice(0, name.length - first.length).replace(/\.$/, '')
 }
@@ -123,11 +130,11 @@ function candidateOf(base: string, entry: Name): Name {
   return joinName(base, entry === '' ? '.' : entry)
 }
 
-/** What the walks of one listener and zone share. */
+/** The state that all `SameWalk` conditions of one listener and zone share. */
 interface Search {
   readonly server: ServerFacts
   readonly successes: { value: number }
-  /** Grows whenever a name may have appeared or gone. */
+  /** Incremented whenever a name may have been added or removed. */
   changes: number
   pathOf(query: Query): readonly Name[]
 }
@@ -140,12 +147,15 @@ function followSearch(server: ServerFacts, pathOf: Search['pathOf'], { metrics }
   return search
 }
 
-/** Holds while a client's walk would go straight to the same cache entry. */
+/**
+ * The condition for resending a pre-encoded `autopath` response: the client's search path must still lead directly to
+ * the same cache entry.
+ */
 class SameWalk implements RepeatCondition {
   private readonly search: Search
   private readonly name: Name
   private readonly type: number
-  /** The first entry of a search list, which has the client's namespace, determines the others. */
+  /** The first search domain. It contains the client's namespace, and determines the other domains. */
   private readonly first: Name
   private readonly absentCount: number
   private checkedAt = -1
@@ -175,13 +185,14 @@ class SameWalk implements RepeatCondition {
   }
 }
 
-/** Puts a CNAME from the asked name to the owner of the first record that has another owner in front. */
+/** Prepends a CNAME from the query name to the first owner name in the answer that differs from it. */
 function withAlias(reply: Reply, name: Name): Reply {
   const other = reply.answer.find((record) => foldName(record.name) !== foldName(name))
   if (other === undefined) return reply
   return { ...reply, answer: [nameRecord(name, rrType.CNAME, other.ttlSeconds, other.name), ...reply.answer] }
 }
 
+/** Returns the domains of the last `search` line of a resolv.conf, followed by `''` for the bare name. */
 function searchOf(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
   const last = lines.filter(([word]) => word === 'search').pop() ?? []

@@ -1,4 +1,4 @@
-// Lowers the size of UDP replies that clients advertise (RFC 6891), against fragmentation.
+// The `bufsize` plugin: caps the UDP size that clients advertise (RFC 6891), to avoid IP fragmentation.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { editReply, whenReady } from '../message/outcome.ts'

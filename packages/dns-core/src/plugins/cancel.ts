@@ -1,4 +1,4 @@
-// A deadline for every query.
+// The `cancel` plugin: answers SERVFAIL if the later plugins do not finish within a timeout.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'

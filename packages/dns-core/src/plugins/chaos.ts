@@ -1,4 +1,4 @@
-// Class CH names about the server: version, authors, host name (RFC 4892).
+// The `chaos` plugin: answers CH-class TXT queries for the server's version, authors and host name (RFC 4892).
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { foldName } from '../message/name.ts'

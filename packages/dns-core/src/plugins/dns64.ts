@@ -1,4 +1,5 @@
-// Makes AAAA records from A records for clients without IPv4 (RFC 6147, addresses by RFC 6052).
+// The `dns64` plugin: synthesizes AAAA records from A records for IPv6-only clients (RFC 6147, with the address format
+// of RFC 6052).
 
 import { type Cidr, contains, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
@@ -37,7 +38,7 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   configure(input) {
     const [directive] = input.directives
     const [inline] = directive?.args ?? []
-    // COMPAT: with a prefix on the line itself the block is ignored.
+    // COMPAT: the block is ignored if the prefix is given as an argument.
     const lines = inline === undefined ? (directive?.block ?? []) : []
     const has = (name: string): boolean => lines.some((line) => line.name.text === name)
     const token = inline ?? lines.find((line) => line.name.text === 'prefix')?.args[0]
@@ -84,6 +85,10 @@ function isTranslated(config: Dns64Config, reply: Reply): boolean {
   return config.translatesAll || !reply.answer.some((record) => record.type === rrType.AAAA)
 }
 
+/**
+ * Builds the synthesized reply from `first`, the reply to the AAAA query, and `inner`, the reply to the internal A
+ * query.
+ */
 function translate(config: Dns64Config, { edns }: Query, first: Reply, inner: Reply): Reply {
   const soa = [...first.authority].reverse().find((record) => record.type === rrType.SOA)
   const maxTtl = soa?.ttlSeconds ?? 600
@@ -94,14 +99,14 @@ function translate(config: Dns64Config, { edns }: Query, first: Reply, inner: Re
     answer: inner.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
     authority: inner.authority,
     additional: inner.additional,
-    // COMPAT: the inner reply had its OPT record already, so it counts as the reply's own.
+    // COMPAT: in CoreDNS the A reply already has an OPT record, so the synthesized reply gets one of its own.
     ...(edns === undefined
       ? {}
       : {
           ednsOptions: inner.ednsOptions ?? inner.repeatedOptions ?? [],
           saysDnssecOk: edns.dnssecOk || inner.saysDnssecOk === true,
         }),
-    // What a plugin behind this one did to RD of the question shows in both replies (CoreDNS shares the message).
+    // Keep a later plugin's change to RD, because CoreDNS shares one query message between both lookups.
     ...(first.recursionDesired === undefined ? {} : { recursionDesired: first.recursionDesired }),
   }
 }
@@ -117,7 +122,7 @@ function translateRecord(prefix: Cidr, record: DnsRecord, maxTtl: number): DnsRe
   }
 }
 
-/** RFC 6052 §2.2: bits 64 to 71 stay zero. */
+/** Embeds an IPv4 address in the prefix. Bits 64 to 71 stay zero (RFC 6052 §2.2). */
 function embed(prefix: Cidr, address: string): string {
   const ip = parseIp(address)
   if (ip === undefined || contains(prefix, ip)) return address

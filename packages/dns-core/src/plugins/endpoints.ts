@@ -1,5 +1,5 @@
-// Plugins that open something beside the DNS port: health, ready, prometheus, reload and others. Here they only read
-// their directive; the shell finds their settings in the plan of the server and opens what they ask for.
+// The `health`, `ready`, `prometheus` and `reload` plugins. They handle no queries, and only parse their directives
+// here. The daemon reads their settings from the server plan, and opens the HTTP endpoints or polls the Corefile.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -24,7 +24,7 @@ export interface PrometheusConfig {
   readonly tlsConfig?: string
 }
 
-/** Settings of the reload plugin; milliseconds. */
+/** Settings of the reload plugin, in milliseconds. */
 export interface ReloadConfig {
   readonly intervalMs: number
   readonly jitterMs: number
@@ -115,7 +115,7 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   create: () => ({ isTransparent: true }),
 })
 
-/** `HOST:PORT` of the first argument. */
+/** Returns the directive's `HOST:PORT` argument, or `otherwise` if it has none. */
 function addressOf(input: ConfigureInput, otherwise: string): string {
   const text = input.directives[0]?.args[0]?.text
   if (text === undefined) return otherwise

@@ -1,4 +1,5 @@
-// A bad server for tests of clients: drops, delays and truncates (CoreDNS plugin/erratic).
+// The `erratic` plugin: simulates an unreliable server for testing clients, by dropping, delaying and truncating
+// replies (CoreDNS plugin/erratic).
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -17,7 +18,7 @@ interface ErraticConfig {
   readonly isLarge: boolean
 }
 
-/** Copies of the address in a large answer. */
+/** The number of copies of the A record with `large`. */
 const largeCount = 30
 
 export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
@@ -37,7 +38,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     const [delayEvery, truncateEvery] = [amountOf(input, last('delay')), amountOf(input, last('truncate'))]
     const dropped = last('drop')
     const isDropSaid = dropped !== undefined && dropped.args.length > 0
-    // Who asks for delays or truncation and says no number for drops gets none.
+    // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
     const dropEvery = isDropSaid ? amountOf(input, dropped) : delayEvery > 0 || truncateEvery > 0 ? 0 : 2
     const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
     return { dropEvery, delayEvery, delayMs, truncateEvery, isLarge: last('large') !== undefined }
@@ -53,7 +54,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
         const wait: Eventually<void> = isTurn(number, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined
-        // COMPAT: the bits of the number decide here, not its remainder (CoreDNS plugin/erratic).
+        // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic).
         const truncated = config.truncateEvery > 0 && (number & config.truncateEvery) === 0
         return whenReady(wait, () => answerTo(query, truncated, config.isLarge))
       },
@@ -72,7 +73,7 @@ function answerTo(query: Query, truncated: boolean, isLarge: boolean): Outcome {
       return replied({ ...authoritativeReply([addressRecord(query.name, 0, '2001:db8::53')]), truncated })
     case rrType.AXFR: {
       const zone = smallZone(query.name)
-      // A truncated transfer lacks its end.
+      // A truncated transfer omits the closing SOA.
       return replied(authoritativeReply(truncated ? zone : [...zone, ...zone.slice(0, 1)]))
     }
     default:
@@ -80,7 +81,7 @@ function answerTo(query: Query, truncated: boolean, isLarge: boolean): Outcome {
   }
 }
 
-/** The zone that is transferred, the same for every name (CoreDNS plugin/erratic/xfr.go). */
+/** Returns the fixed records that are transferred for any zone name (CoreDNS plugin/erratic/xfr.go). */
 function smallZone(zone: string): readonly DnsRecord[] {
   const below = (label: string): string => (zone === '.' ? `${label}.` : `${label}.${zone}`)
   const soa = {
@@ -102,7 +103,7 @@ function smallZone(zone: string): readonly DnsRecord[] {
   ]
 }
 
-/** The amount of a line: 0 without the line, 2 without a number. */
+/** Returns the AMOUNT of a property: 0 if the property is absent, and 2 if it has no number. */
 function amountOf(input: ConfigureInput, line: Directive | undefined): number {
   if (line === undefined) return 0
   const value = plainInteger(input, line.args[0], 'ParseInt') ?? 2

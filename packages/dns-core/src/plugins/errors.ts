@@ -1,4 +1,5 @@
-// Logs failures of later plugins, one line each, or one line for many.
+// The `errors` plugin: logs the errors of later plugins. Errors that match a `consolidate` pattern are counted, and
+// logged as one summary for each period.
 
 import { printGoDuration as goDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
@@ -13,7 +14,7 @@ import { durationArgument } from './shared/zone-arguments.ts'
 interface Consolidation {
   readonly periodMs: number
   readonly pattern: GoRegexp
-  /** The pattern as it stands in the Corefile. */
+  /** The pattern as written in the Corefile. */
   readonly text: string
   readonly level: 'warning' | 'error' | 'info' | 'debug'
   readonly showsFirst: boolean
@@ -50,7 +51,7 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
         if (line.name.text === 'consolidate') consolidations.push(consolidationOf(input, line))
         const unknown = line.name.text === 'stacktrace' ? line.args[0] : line.name
         if (line.name.text === 'consolidate' || unknown === undefined) continue
-        // COMPAT: the words of this message stand in the places of a syntax error (CoreDNS plugin/errors/setup.go).
+        // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
         input.fail(
           `Syntax error: Unexpected token '${unknown.text}', expecting 'Unknown field ${unknown.text}'`,
           unknown,
@@ -102,7 +103,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
       `plugin/errors: ${count} errors like '${rule.text}' occurred in last ${goDuration(rule.periodMs)}`,
     )
   }
-  /** The level to log an error at; nothing when it is only counted. */
+  /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */
   const levelOf = (error: string): Consolidation['level'] | undefined => {
     const index = consolidations.findIndex(({ pattern }) => pattern.test(error))
     const rule = consolidations[index]
@@ -121,7 +122,8 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
         const error = outcome.kind === 'fail' ? outcome.error : context.answeredBy.error
         if (error === undefined) return outcome
         const level = levelOf(error)
-        // COMPAT: the question as rules of rewrite left it; a failure that they made a reply of has the code of success.
+        // COMPAT: log the rewritten question. A failure that `rewrite` turned into a reply is logged with code 0
+        // (NOERROR).
         const { name, type } = context.answeredBy.rewritten ?? query
         const what = `${outcome.kind === 'fail' ? outcome.rcode : rcode.NOERROR} ${foldName(name)} ${typeName(type)}`
         if (level !== undefined) ports.log(level, `plugin/errors: ${what}: ${error}`)

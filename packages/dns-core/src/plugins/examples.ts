@@ -1,15 +1,18 @@
-// An example for each plugin, for docs/reference/dns-plugins.md. They are not part of the plugins' definitions, so that no
-// bundle holds them. examples.test.ts starts each one.
+// An example of each plugin, from which docs/reference/dns-plugins.md is generated. They are separate from the plugin
+// definitions to keep them out of the bundles. examples.test.ts runs each one.
 
-/** What the reference shows of a plugin, besides its definition. */
+/** The documentation of a plugin that its definition does not provide. */
 export interface PluginExample {
-  /** The syntax of what the definition's arguments and properties do not cover. */
+  /** A syntax description, for a plugin whose arguments and properties do not describe it fully. */
   readonly syntax?: string
-  /** The key of the server block; default `.:53`. */
+  /** The key of the server block. The default is `.:53`. */
   readonly server?: string
   /** The lines of the server block. */
   readonly lines: string
-  /** `NAME TYPE [CLASS]` from 192.0.2.1, and the data of the first record of its reply, or else the response code. */
+  /**
+   * A query (`NAME TYPE [CLASS]`, from 192.0.2.1) and its expected result: the data of the first record, or else the
+   * response code.
+   */
   readonly answers?: readonly [query: string, result: string]
 }
 
@@ -20,7 +23,7 @@ const tea = 'tea.shop.svc.cluster.local'
 const teaAddress = [`${tea} A`, '10.96.4.4'] as const
 const wwwAddress = ['www.example.org A', '192.0.2.80'] as const
 
-/** By the name of the plugin. */
+/** The examples by plugin name. */
 export const pluginExamples: Readonly<Record<string, PluginExample>> = {
   root: { lines: 'root /etc/zones\nfile db.example.org example.org', answers: wwwAddress },
   metadata: { lines: `metadata\nlog . "{/kubernetes/client-namespace} asks for {name}"\n${verifiedPods}` },
@@ -114,7 +117,7 @@ rewrite edns0 local|nsid|subnet set|append|replace|unset [ARGUMENTS...]`,
   },
 }
 
-/** The whole Corefile of an example. */
+/** Returns the complete Corefile of an example. */
 export function printExample({ server = '.:53', lines }: PluginExample): string {
   return `${server} {\n${lines.replaceAll(/^/gm, '    ')}\n}`
 }

@@ -1,4 +1,4 @@
-// Sets and clears flags of questions and replies.
+// The `header` plugin: sets or clears the AA, RA and RD flags of queries and replies.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -24,7 +24,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
     response: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the reply.' },
   },
   checksItself: true,
-  // COMPAT: the first directive with rules is the only one that counts (CoreDNS plugin/header/setup.go).
+  // COMPAT: only the first directive that has rules is used (CoreDNS plugin/header/setup.go).
   configure(input) {
     for (const { block = [] } of input.directives) {
       if (block.length > 0) return block.flatMap((line) => rulesOfLine(input, line))
@@ -39,7 +39,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
       const queryRules = rules.filter((rule) => rule.on === 'query')
       const responseRules = rules.filter((rule) => rule.on === 'response')
       const asked = queryRules.reduce(applyToQuery, query)
-      // A reply copies RD of the question as the plugins behind this one saw it.
+      // The reply copies RD from the modified query, which is the one that later plugins saw.
       const rd = asked.recursionDesired === query.recursionDesired ? {} : { recursionDesired: asked.recursionDesired }
       return whenReady(context.next(asked), (outcome) => {
         if (outcome.kind === 'fail') return { ...outcome, ...rd }

@@ -1,4 +1,5 @@
-// How many connections an https:// listener takes (CoreDNS plugin/https).
+// The `https` plugin: parses the connection and stream limits of an https:// listener, which the daemon enforces
+// (CoreDNS plugin/https).
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { integerProblem } from './shared/zone-arguments.ts'

@@ -1,4 +1,4 @@
-// Reads the cache directive (CoreDNS plugin/cache/setup.go).
+// Parses the `cache` directive for cache.ts (CoreDNS plugin/cache/setup.go).
 
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
@@ -11,16 +11,16 @@ import {
   zonesOrBlock,
 } from '../shared/zone-arguments.ts'
 
-/** Capacity and limits of the TTL in seconds of one class of replies. */
+/** The capacity and the TTL limits, in seconds, of the success or the denial cache. */
 export interface CacheClass {
   readonly capacity: number
   readonly maxTtl: number
   readonly minTtl: number
-  /** Zones whose replies are not stored. */
+  /** The zones whose replies are not stored (`disable`). */
   readonly except: readonly Name[]
 }
 
-/** How stale entries are served. */
+/** The settings of `serve_stale`. */
 export interface ServeStale {
   readonly upToMs: number
   readonly mode: 'immediate' | 'verify'
@@ -29,7 +29,7 @@ export interface ServeStale {
   readonly recheckMs: number
 }
 
-/** What the cache directive says. */
+/** The settings of the `cache` directive. */
 export interface CacheConfig {
   readonly zones: readonly Name[]
   readonly success: CacheClass
@@ -80,7 +80,6 @@ export const cacheProperties: { readonly [name: string]: PropertySpec } = {
   keepttl: { min: 0, max: 0, syntax: '', summary: 'TTLs do not count down.' },
 }
 
-/** Reads the directive. */
 export function configureCache(input: ConfigureInput): CacheConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
@@ -133,7 +132,7 @@ function cacheClass(
   const minTtl = integerArgument(input, min) ?? 5
   if (min !== undefined && minTtl < 0) input.fail(`cache min TTL can not be negative: ${minTtl}`, min)
   return {
-    // COMPAT: 256 shards of at least four entries each (CoreDNS plugin/pkg/cache).
+    // COMPAT: the minimum is 1024, because CoreDNS has 256 shards of at least four entries each (plugin/pkg/cache).
     capacity: Math.max(1024, integerArgument(input, capacity) ?? defaultCapacity),
     maxTtl: positiveTtl(input, max) ?? ttl,
     minTtl,
@@ -176,7 +175,7 @@ function percentOf(input: ConfigureInput, token: DirectiveToken): number {
   return typeof read === 'string' ? Number.NaN : read
 }
 
-/** A duration of `serve_stale` that must not be negative. */
+/** Parses a non-negative duration of `serve_stale`. `what` and `negative` complete the error messages. */
 function staleDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,

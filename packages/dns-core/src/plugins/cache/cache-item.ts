@@ -1,5 +1,5 @@
-// What a cache may keep of a reply, for how long, and what it gives back (CoreDNS plugin/cache/item.go,
-// plugin/pkg/response).
+// The entries of the cache plugin, and its rules for replies: how they are classified, which may be stored and for how
+// long, and how they are adjusted when served (CoreDNS plugin/cache/item.go and plugin/pkg/response).
 
 import type { Repeat } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
@@ -9,16 +9,16 @@ import { opcode, rcode, rrType } from '../../message/record-types.ts'
 import { hasAnswers, mapRecords, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
 
-/** Sorts of replies; `other` is never stored. */
+/** The class of a reply. `other` is never stored. */
 export type ReplySort = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
 
-/** One stored reply; `storedMs` and `ttlSeconds` give its end. */
+/** A cached reply. It expires `ttlSeconds` after `storedMs`. */
 export interface CacheItem {
   readonly key: string
-  /** See `packReply`. */
+  /** The reply in wire format (see `packReply`). */
   readonly packed: string
   readonly rcode: number
-  /** Neighbours in the order of eviction. */
+  /** The links of the eviction list in `ItemQueue`. */
   older: CacheItem | undefined
   newer: CacheItem | undefined
   readonly sort: ReplySort
@@ -28,15 +28,15 @@ export interface CacheItem {
   lastHitMs: number
   isRefreshing: boolean
   retryAfterMs: number
-  /** Another item of the same key came after it, or it made room. */
+  /** Set once the item is evicted, or a newer item is stored under its key. */
   isSuperseded: boolean
-  /** What of a cluster it was made from. */
+  /** The invalidation keys of the cluster data that the reply depends on (see `subjectOf`). */
   subjects: readonly string[]
-  /** Leave to repeat it, made when it was first served. */
+  /** The permission to resend the reply without running the plugin chain. It is created on the first hit. */
   repeat: (Repeat & { end(): void }) | undefined
 }
 
-/** Sorts a reply. */
+/** Classifies a reply for caching. */
 export function sortReply(query: Query, reply: Reply): ReplySort {
   if (query.opcode !== opcode.QUERY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'other'
   const soa = hasSoa(reply)
@@ -50,14 +50,17 @@ export function sortReply(query: Query, reply: Reply): ReplySort {
   return reply.authority.some((record) => record.type === rrType.NS) ? 'delegation' : 'success'
 }
 
-/** Seconds that a reply of this sort lives, whether it is stored or only passes. */
+/**
+ * Returns the TTL that the cache gives a reply, within the configured limits. It also applies to replies that are not
+ * stored.
+ */
 export function lifetimeSeconds(config: CacheConfig, sort: ReplySort, reply: Reply): number {
   if (sort === 'failure') return config.failSeconds
   const { minTtl, maxTtl } = sort === 'nodata' || sort === 'nxdomain' ? config.denial : config.success
   return Math.min(maxTtl, Math.max(minTtl, smallestTtl(sort, reply)))
 }
 
-/** Whether a reply of this sort may be stored at all. */
+/** Reports whether a reply may be cached. */
 export function isStorable(query: Query, sort: ReplySort, reply: Reply): boolean {
   if (reply.truncated || reply.hasQuestion === false || sort === 'other') return false
   if (sort === 'nxdomain') return hasSoa(reply)
@@ -65,8 +68,8 @@ export function isStorable(query: Query, sort: ReplySort, reply: Reply): boolean
 }
 
 /**
- * Whether a reply may take the place of a stale one: one that says something about the name (RFC 8767 §4), or with
- * `serve_stale_policy prefer_positive` one that has what was asked for.
+ * Reports whether a reply may replace a stale entry. It must be NOERROR or NXDOMAIN (RFC 8767 §4). With
+ * `serve_stale_policy prefer_positive`, it must contain the queried type.
  */
 export function replacesStale(query: Query, reply: Reply, prefersPositive: boolean): boolean {
   if (reply.truncated || reply.hasQuestion === false) return false
@@ -75,7 +78,7 @@ export function replacesStale(query: Query, reply: Reply, prefersPositive: boole
   return isAnswer && sortReply(query, reply) !== 'other'
 }
 
-/** The reply with one TTL on every record, AD cleared for clients that did not ask about it. */
+/** Sets one TTL on all records, and clears AD unless the query had DO or AD set. */
 export function withUniformTtl(query: Query, reply: Reply, ttlSeconds: number): Reply {
   const wantsAd = query.edns?.dnssecOk || query.authenticData
   const edited =
@@ -85,19 +88,19 @@ export function withUniformTtl(query: Query, reply: Reply, ttlSeconds: number): 
   return wantsAd || !reply.authenticData ? edited : { ...edited, authenticData: false }
 }
 
-/** The reply without an OPT record of its own: EDNS options belong to one hop (RFC 6891 §6.1.1). */
+/** Removes the reply's own OPT record, because EDNS options apply to a single hop (RFC 6891 §6.1.1). */
 export function withoutOpt(reply: Reply): Reply {
   if (reply.ednsOptions === undefined) return reply
   const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = reply
   return rest
 }
 
-/** Seconds an item has left; negative when it is stale. */
+/** Returns an item's remaining TTL. It is zero or negative if the item is stale. */
 export function remainingSeconds(item: CacheItem, nowMs: number): number {
   return item.ttlSeconds - Math.floor((nowMs - item.storedMs) / 1000)
 }
 
-/** Starts as with zero hits. */
+/** Creates an item with no hits, stored at `nowMs`. */
 export function createItem(
   key: string,
   packed: string,
@@ -123,7 +126,7 @@ export function createItem(
   }
 }
 
-/** A reply with its sort and lifetime. */
+/** A reply with its class and its TTL in the cache. */
 export interface SortedReply {
   readonly reply: Reply
   readonly sort: ReplySort
@@ -132,7 +135,7 @@ export interface SortedReply {
 
 const noSubjects: readonly string[] = []
 
-/** Ends the repetition of an item, which frees its pre-encoded responses. */
+/** Marks an item as replaced, which evicts the pre-encoded responses that were made from it. */
 export function supersede(item: CacheItem): void {
   item.isSuperseded = true
   item.repeat?.end()
@@ -154,7 +157,7 @@ function hasSoa(reply: Reply): boolean {
   return reply.authority.some((record) => record.type === rrType.SOA)
 }
 
-/** Whether the answer section reaches the asked type, along its CNAME chain. */
+/** Reports whether the answer section has a record of the queried type, directly or at the end of a CNAME chain. */
 function answersType(query: Query, reply: Reply): boolean {
   if (query.type === rrType.ANY) return true
   if (reply.encoded !== undefined) return reply.encoded.addressCount > 0

@@ -1,4 +1,6 @@
-// The two maps of a cache, and which entries a change of a cluster object touches.
+// The storage of the cache plugin. It has two *sides*, one for successes and one for denials. It also indexes entries
+// by *subject* (the Service or address that a reply depends on), so that a cluster change evicts only the affected
+// ones.
 
 import { externalSubjectOf, subjectOf, subjectsOf } from '../../kube/subjects.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
@@ -13,12 +15,12 @@ import { RecentChanges } from './recent-changes.ts'
 
 type Side = 'success' | 'denial'
 
-/** The half of the cache that holds replies of a sort. */
+/** Returns the side of the cache that stores a class of replies. */
 export function sideOf(sort: CacheItem['sort']): Side {
   return sort === 'success' || sort === 'delegation' ? 'success' : 'denial'
 }
 
-/** Stored replies by key; positive and negative apart, as the original keeps them. */
+/** The cached replies by key. As in CoreDNS, successes and denials are stored separately. */
 export class CacheStore {
   private readonly sides: { readonly [side in Side]: ItemQueue } = {
     success: new ItemQueue(),
@@ -40,17 +42,19 @@ export class CacheStore {
     return this.sides[side].size
   }
 
-  /** Whether replies of this sort are stored for a name; `disable` lists the zones where they are not. */
+  /** Reports whether replies of this class may be stored for a name, which `disable` can forbid. */
   accepts(sort: CacheItem['sort'], name: Name): boolean {
     return longestZone(this.config[sideOf(sort)].except, foldName(name)) === undefined
   }
 
-  /** Whatever is stored under a key, fresh or not; denials first. */
+  /** Returns the item of a key even if it has expired, preferring a denial. */
   peek(key: string): CacheItem | undefined {
     return this.sides.denial.get(key) ?? this.sides.success.get(key)
   }
 
-  /** The item to serve: fresh, or stale by at most `staleMs`. A stored failure never hides a positive item. */
+  /**
+   * Returns the item to serve, which is fresh or stale by less than `staleMs`. A cached SERVFAIL never hides a success.
+   */
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const usable = (item: CacheItem | undefined): CacheItem | undefined => {
       if (item === undefined) return undefined
@@ -63,7 +67,7 @@ export class CacheStore {
     return denial.rcode === rcode.SERVFAIL && positive !== undefined ? positive : denial
   }
 
-  /** What the answers for these names depend on in the cluster. */
+  /** Returns the subjects that the answers for these names depend on. */
   subjectsOfNames(names: readonly (Name | undefined)[]): string[] {
     if (this.followed === undefined) return []
     const { options, externalZones } = this.followed
@@ -73,15 +77,16 @@ export class CacheStore {
   }
 
   /**
-   * Stores an item that depends on `subjects`; a positive one that `ousts` removes the denial of its key. Returns how many
-   * of the oldest items were evicted to stay within the capacity and the bytes.
+   * Stores an item that depends on `subjects`. If `ousts` is set, a success also removes the denial with the same key.
+   * Returns the number of old items that were evicted to stay within the capacity and the memory limit.
    */
   set(item: CacheItem, subjects: readonly string[], ousts: boolean): number {
     const { key } = item
     const side = sideOf(item.sort)
     const queue = this.sides[side]
     this.remove(side, key)
-    // Which of both sides is served is for `get` to say; the other one's item is repeated no more.
+    // `get` now decides which side is served, so the item on the other side must no longer be resent as a pre-encoded
+    // response.
     const beside = this.peek(key)
     if (beside !== undefined) supersede(beside)
     if (side === 'success' && ousts) this.remove('denial', key)
@@ -95,7 +100,10 @@ export class CacheStore {
     return evicted
   }
 
-  /** Drops entries of a cluster's zones as its objects change. */
+  /**
+   * Subscribes to the kubernetes plugin's index, and evicts the entries that each change affects. `report` receives
+   * their number.
+   */
   follow(plugin: KubernetesPlugin, externalZones: readonly Name[], report: (dropped: number) => void): void {
     this.followed = { options: plugin.config.options, externalZones }
     plugin.index.onChange((changed) => {
@@ -125,7 +133,7 @@ export class CacheStore {
   }
 
   private dropChanged(changed: ChangedNames): number {
-    // While nothing is stored, as during the first lists, it does not pay to work out the subjects.
+    // If no entry depends on the cluster, as during the initial lists, skip computing the subjects.
     if (!changed.isEverything && this.subjects.size > 0) return this.drop(subjectsOf(changed))
     this.changes.addAll()
     return this.drop([...this.subjects.keys()])

@@ -1,5 +1,6 @@
-// Keeps replies of later plugins. Beyond the original, entries of a cluster's zones leave the moment an object changes
-// that they were made from.
+// The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike CoreDNS, it evicts an
+// entry as soon as a cluster object that it depends on changes. It also lets the server resend a hit as a pre-encoded
+// response, without running the plugin chain (`ItemRepeat`).
 
 import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
 import {
@@ -43,7 +44,7 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
   properties: cacheProperties,
   isOnce: true,
   hasPlainProblems: true,
-  // COMPAT: the original knows no other words for it.
+  // COMPAT: CoreDNS reports an unknown cache property with this message.
   unknownProperty: "Wrong argument count or unexpected line ending after '%'",
   configure: configureCache,
   create: (config, ports) => createCache(config, ports),
@@ -59,7 +60,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const labels = metricLabels(cached, context)
       ports.metrics.add('coredns_cache_requests_total', labels)
       const key = cacheKey(query, name)
-      // Search lists make endless names below a few absent ones. They would only push useful denials out.
+      // Search lists produce unlimited names below a few nonexistent ones. Caching them would only evict useful
+      // denials.
       const source = context.server.hot ?? context.server.searched
       const isSearchMiss = source !== undefined && coveringAncestorOf(name, query.type, source) !== undefined
       const staleMs = config.stale?.upToMs ?? 0
@@ -73,7 +75,8 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       ports.metrics.add('coredns_cache_hits_total', sideLabels(cached, context, sideOf(item.sort)))
       return serveItem(cached, item, reply, query, context)
     },
-    // What is not stored only gets its TTL here, the same each time; the rest is marked `isCacheable`.
+    // For a reply that is not stored, the cache only sets the TTL, to the same value each time. Stored replies are
+    // marked `isCacheable`.
     isTransparent: true,
     acceptsEncoded: true,
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
@@ -124,7 +127,8 @@ function serveItem(
   return verifyFirst(caching, item, query, key, context, stored)
 }
 
-// One verification at a time when a timeout or a recheck time is set (CoreDNS 1.15).
+// Implements `serve_stale verify`: queries the later plugins first, and serves the stale entry if that fails. With a
+// timeout or recheck interval, only one verification runs at a time (CoreDNS 1.15).
 function verifyFirst(
   caching: Caching,
   item: CacheItem,
@@ -151,6 +155,7 @@ function verifyFirst(
   })
 }
 
+/** Refreshes an item in the background, unless a refresh is running or must wait for the recheck interval. */
 function refreshBehind(
   caching: Caching,
   item: CacheItem,
@@ -163,7 +168,7 @@ function refreshBehind(
   const recheckMs = mode === 'stale' ? (config.stale?.recheckMs ?? 0) : 0
   if (item.isRefreshing || (recheckMs > 0 && ports.nowMs() < item.retryAfterMs)) return
   item.isRefreshing = true
-  // COMPAT: whoever asks for nobody asks over TCP, where nothing is cut short (CoreDNS newPrefetchResponseWriter).
+  // COMPAT: a background refresh uses TCP, so that its reply is not truncated (CoreDNS newPrefetchResponseWriter).
   const asked: Query = { ...query, transport: 'tcp' }
   ports.metrics.add('coredns_cache_prefetch_total', metricLabels(caching, context))
   ports.schedule(0, () => {
@@ -178,18 +183,25 @@ function refreshBehind(
 }
 
 /**
- * Why later plugins are asked: nothing will be stored, nothing is stored yet, something stale is verified first, or it is
- * renewed behind an answer.
+ * The reason for querying the later plugins:
+ * - `pass`: the reply will not be stored.
+ * - `first`: a cache miss.
+ * - `verify`: a stale entry is verified before it is served.
+ * - `prefetch`, `stale`: an entry is refreshed in the background.
  */
 type RefreshMode = 'pass' | 'first' | 'verify' | 'prefetch' | 'stale'
 
-/** Failures take the place of nothing that is stored; `prefer_positive` keeps them beside it. */
+/**
+ * Reports whether a new reply may be stored. A failure never replaces a stale entry, but with `prefer_positive` it is
+ * stored alongside it.
+ */
 function takesPlace({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
   if (mode === 'pass') return false
   if (mode === 'first' || mode === 'prefetch' || prefersPositive) return true
   return replacesStale(query, reply, false)
 }
 
+/** Queries the later plugins, stores the reply if allowed, and returns it with the cache's TTL. */
 function refresh(
   caching: Caching,
   query: Query,
@@ -198,7 +210,8 @@ function refresh(
   mode: RefreshMode,
 ): Eventually<Outcome> {
   const askedAt = caching.store.changes.count
-  // COMPAT: the refresh asks with AD set, so that the stored entry knows about it (CoreDNS authenticatedRefreshState).
+  // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
+  // authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = caching
     if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
@@ -212,7 +225,7 @@ function refresh(
       return { kind: 'stream', replies: outcome.replies.map((reply) => limited(caching, query, reply).reply) }
     }
     if (outcome.kind === 'fail') {
-      // The server replies to the question as it was before the cache: changes of later plugins do not show.
+      // An error response uses the RD flag that the query had before the cache, so discard any change by later plugins.
       if (outcome.recursionDesired === undefined) return outcome
       const { recursionDesired: _rd, ...failure } = outcome
       return failure
@@ -227,6 +240,7 @@ function refresh(
   })
 }
 
+/** Stores a reply, unless cluster data that it depends on has changed since the change counter was `askedAt`. */
 function keep(
   caching: Caching,
   key: string,
@@ -247,7 +261,7 @@ function keep(
   if (subjects.some((subject) => store.changes.hasChanged(subject, askedAt))) return
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   const isBehind = mode !== 'first' && (mode !== 'verify' || (config.stale?.verifyTimeoutMs ?? 0) > 0)
-  // A positive answer beside a denial takes its place where nobody waited for it, or where positive ones are preferred.
+  // A success replaces a stored denial if it may come from a background refresh, or with `prefer_positive`.
   const ousts = config.prefersPositive ? replacesStale(query, reply, true) : isBehind
   const evicted = store.set(createItem(key, packed, sorted, ports.nowMs()), subjects, ousts)
   if (evicted > 0)
@@ -256,7 +270,9 @@ function keep(
   ports.metrics.set('coredns_cache_entries', sideLabels(caching, context, 'denial'), store.size('denial'))
 }
 
-/** A reply as it leaves the cache for the first time: every record has the TTL it is stored with. */
+/**
+ * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
+ */
 function limited(caching: Caching, query: Query, reply: Reply): SortedReply {
   const sort = sortReply(query, reply)
   const seconds = lifetimeSeconds(caching.config, sort, reply)
@@ -312,7 +328,7 @@ function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): vo
   item.lastHitMs = nowMs
 }
 
-/** Whether an item is so near its end that it is refreshed behind the answer if it is popular. */
+/** Reports whether an item's remaining TTL is within the prefetch percentage. */
 function isNearEnd({ prefetch }: CacheConfig, item: CacheItem, left: number): boolean {
   if (prefetch === undefined || prefetch.hits <= 0) return false
   return left <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)

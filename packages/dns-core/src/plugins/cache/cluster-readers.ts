@@ -1,18 +1,22 @@
-// Which cached responses depend on a plugin that reads the cluster, so that they can be dropped when its objects change.
+// Tracks which cached replies depend on a plugin that watches its own cluster objects, such as k8s_gateway or a custom
+// plugin. cache.ts evicts those replies when the objects change.
 
 import type { NamedPlugin } from '../../chain/chain.ts'
 import type { Name } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 
-/** One such plugin in the cache's server block. */
+/** A plugin in the cache's server block that watches cluster objects. */
 export interface ClusterReader {
-  /** What the cache files its entries under. */
+  /** The invalidation key of the cache entries that depend on this plugin. */
   readonly subject: string
-  /** Whether it may have seen the query, or one of the lookups that were made for it. */
+  /** Reports whether the plugin may have handled the query, or the lookup of one of its CNAME targets. */
   mayAffect(query: Query, aliases: readonly Name[]): boolean
 }
 
-/** Calls `drop` with a plugin's subject whenever its answers may have changed. */
+/**
+ * Returns the block's plugins that watch objects, and calls `drop` with a plugin's subject whenever its answers may
+ * have changed.
+ */
 export function followReaders(
   plugins: readonly NamedPlugin[],
   drop: (subject: string) => void,

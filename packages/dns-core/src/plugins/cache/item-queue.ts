@@ -1,9 +1,10 @@
-// Cache items by key and by age, with their size. They are linked because finding the first key of a Map takes time in
-// proportion to the keys deleted before it.
+// One side (successes or denials) of a `CacheStore`: its items by key and in insertion order, with their total size.
+// The order is a linked list, because finding the first key of a Map takes time proportional to the keys deleted before
+// it.
 
 import type { CacheItem } from './cache-item.ts'
 
-/** Estimated memory of an item apart from its strings, and of each entry in the index of subjects. */
+/** The estimated memory of an item excluding its strings, and of each of its entries in the subject index. */
 const itemBytes = 256
 const subjectBytes = 512
 
@@ -22,7 +23,7 @@ export class ItemQueue {
     return this.items.get(key)
   }
 
-  /** Adds an item whose key is not present. */
+  /** Adds an item. Its key must not be in the queue. */
   add(item: CacheItem): void {
     this.items.set(item.key, item)
     this.bytes += bytesOf(item)
@@ -32,7 +33,7 @@ export class ItemQueue {
     this.newest = item
   }
 
-  /** Removes an item that is present. */
+  /** Removes an item, which must be in the queue. */
   delete(item: CacheItem): void {
     this.items.delete(item.key)
     this.bytes -= bytesOf(item)

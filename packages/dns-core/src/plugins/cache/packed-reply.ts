@@ -1,5 +1,5 @@
-// A cached reply in wire format. It is held as a string of one byte a character, which takes a fraction of the memory of
-// record objects and, unlike a typed array, needs no allocation outside the heap.
+// The compact form in which the cache plugin stores a reply: wire format, in a string with one character per byte. It
+// takes a fraction of the memory of record objects and, unlike a typed array, needs no allocation outside the heap.
 
 import { type Query, queryOf } from '../../message/query.ts'
 import type { Reply } from '../../message/reply.ts'
@@ -8,12 +8,12 @@ import { upstreamReply } from '../../wire/upstream-reply.ts'
 import { borrowEncodedReply } from '../../wire/writer.ts'
 
 const chunkBytes = 4096
-/** Replies that fit are unpacked here; decoding copies what it keeps. */
+/** A reusable buffer for unpacking small replies. Reuse is safe, because the decoder copies what it keeps. */
 const scratch = new Uint8Array(chunkBytes)
 
-/** Packs a reply; `received` is the message it was decoded from, if there is one. */
+/** Packs a reply. If the upstream's message is passed as `received`, it is stored without re-encoding. */
 export function packReply(query: Query, reply: Reply, received: Uint8Array | undefined): string {
-  // Compressing a few records costs more time than it saves memory.
+  // Compressing one or two records is not worth the time.
   const form = reply.answer.length + reply.additional.length > 2 ? 'compressed' : 'original'
   const bytes = received ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
   let packed = ''
@@ -23,7 +23,10 @@ export function packReply(query: Query, reply: Reply, received: Uint8Array | und
   return packed
 }
 
-/** The reply without its OPT record and RD bit, which belong to the first client; `undefined` for malformed records. */
+/**
+ * Unpacks a reply, without the OPT record and RD bit that were specific to the first client. Returns `undefined` if its
+ * records are malformed.
+ */
 export function unpackReply(packed: string): Reply | undefined {
   const bytes = packed.length <= scratch.length ? scratch.subarray(0, packed.length) : new Uint8Array(packed.length)
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i)

@@ -1,10 +1,11 @@
-// What changed lately, to recognize a response that became outdated while it was awaited.
+// Records recent cluster changes, so that the cache does not store a reply that became outdated while it was in flight.
+// A *subject* is an invalidation key, such as `NAMESPACE/SERVICE`.
 
 const maxSubjects = 4096
 
-/** Remembers the last change of a bounded number of subjects. Beyond that, everything counts as changed. */
+/** Remembers the last change of a bounded number of subjects. On overflow, all subjects count as changed. */
 export class RecentChanges {
-  /** Rises with every change. */
+  /** A logical clock that is incremented on every change. */
   count = 0
   private readonly changedAt = new Map<string, number>()
   private allChangedAt = 0
@@ -19,7 +20,7 @@ export class RecentChanges {
     this.allChangedAt = ++this.count
   }
 
-  /** Whether a subject may have changed since `count` had this value. */
+  /** Reports whether a subject may have changed since `count` was `since`. */
   hasChanged(subject: string, since: number): boolean {
     return (this.changedAt.get(subject) ?? this.allChangedAt) > since
   }

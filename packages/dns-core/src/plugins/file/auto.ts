@@ -1,4 +1,5 @@
-// Zone files found in a directory: every file whose name fits a pattern is a zone (CoreDNS plugin/auto).
+// The `auto` plugin: serves each file in a directory whose name matches a pattern as a zone, and rescans the directory
+// periodically (CoreDNS plugin/auto).
 
 import {
   type ConfigureInput,
@@ -27,7 +28,7 @@ interface AutoConfig {
   readonly zones: readonly Name[]
   readonly directory: string
   readonly pattern: GoRegexp
-  /** Name of the zone, `{1}` for the first group of the pattern. */
+  /** The template of the zone name, in which `{1}` is the pattern's first group. */
   readonly template: string
   readonly reloadMs: number
 }
@@ -49,7 +50,7 @@ export const auto: PluginDefinition<AutoConfig> = definePlugin({
 })
 
 function configureAuto(input: ConfigureInput): AutoConfig {
-  // COMPAT: of several directives the last one counts, its properties on top of those before it.
+  // COMPAT: with several directives, the zones come from the last one, and later properties override earlier ones.
   const directive = input.directives[input.directives.length - 1]
   const lines = input.directives.flatMap(({ block = [] }) => block)
   const line = lines.filter(({ name }) => name.text === 'directory').pop()
@@ -100,7 +101,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
       const zone = known?.source.path === path ? known : servedZone({ path, reloadMs, reloadsByTime: false })
       const error = loadZone(name, zone, ports)
       if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
-      // A file that never was a zone is no zone; one that was stays as it was.
+      // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
       if (zone.data === undefined || known === zone) continue
       zones.set(name, zone)
       ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
@@ -110,13 +111,16 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   return { ...serveZones(zones, { fallthrough: [], within: config.zones }), close: pollEvery(ports, reloadMs, scan) }
 }
 
-/** A file is also missing from the listing while its directory cannot be read. */
+/** Reports whether a file is really gone. A file is also missing from the listing while its directory is unreadable. */
 function isAbsent(path: string, ports: Ports): boolean {
   if (ports.fileError === undefined) return true
   return ports.readFile(path) === undefined && ports.fileError(path)?.isAbsent === true
 }
 
-/** The zone of a file; `undefined` when its name does not fit or the zone is not one of ours. */
+/**
+ * Returns the zone name for a file, or `undefined` if the file name does not match or the zone is outside the plugin's
+ * zones.
+ */
 function zoneNameOf(path: string, { pattern, template, zones }: AutoConfig): Name | undefined {
   const match = pattern.exec(path.slice(path.lastIndexOf('/') + 1))
   if (match === undefined) return undefined

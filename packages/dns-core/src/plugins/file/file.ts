@@ -1,4 +1,4 @@
-// Answers from zone files that the Corefile names.
+// The `file` plugin: answers from the zone files that the Corefile names, and reloads them when they change.
 
 import {
   type ConfigureInput,
@@ -23,7 +23,7 @@ import {
   zoneFileProperties,
 } from './served-zones.ts'
 
-/** All file directives of a block. */
+/** The combined settings of all `file` directives in a server block. */
 export interface FileConfig {
   readonly sources: readonly (ZoneSource & { readonly zones: readonly Name[] })[]
   readonly fallthrough: readonly Name[]
@@ -54,7 +54,8 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
 })
 
 function configureFile(input: ConfigureInput): FileConfig {
-  // COMPAT: interval and fallthrough of a directive hold for later ones, fallthrough for earlier ones, too.
+  // COMPAT: a directive's reload settings carry over to later directives, and the last `fallthrough` applies to all of
+  // them.
   let reloadMs = defaultReloadMs
   let reloadsByTime = false
   let fallthrough: readonly Name[] = []
@@ -85,7 +86,7 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
     ...served,
     handle(query, context) {
       const outcome = served.handle?.(query, context)
-      // Notifications are for secondary zones, which we do not have; the original sends no reply either.
+      // NOTIFY is for secondary zones, which are not supported. CoreDNS's file plugin sends no reply either.
       const isNotify = query.opcode === opcode.NOTIFY && outcome !== undefined && 'kind' in outcome
       if (isNotify && outcome.kind === 'reply') return drop
       return outcome ?? drop

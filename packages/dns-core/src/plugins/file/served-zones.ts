@@ -1,4 +1,5 @@
-// Zones read from files, and the answers from them: what the plugins file and auto have in common.
+// The code that the `file` and `auto` plugins share: loading and reloading zone files, and answering queries and
+// transfers from them.
 
 import type { ConfigureInput, Plugin, Ports, PropertySpec } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
@@ -27,28 +28,28 @@ export const zoneFileProperties: { readonly [name: string]: PropertySpec } = {
   upstream: { min: 0, max: 99, syntax: '', summary: 'Accepted and ignored.' },
 }
 
-/** Where a zone comes from. */
+/** The file of a zone, and its reload settings. */
 export interface ZoneSource {
   readonly path: string
-  /** How often its file is looked at, in milliseconds; 0 is never. */
+  /** The interval at which the file is checked for changes. 0 disables reloading. */
   readonly reloadMs: number
-  /** Whether a changed file counts also with an unchanged serial. */
+  /** Whether a modified file is reloaded even if its SOA serial is unchanged. */
   readonly reloadsByTime: boolean
 }
 
-/** A zone with what was read of it last. */
+/** A zone and the data that was last loaded for it. */
 export interface ServedZone {
   readonly source: ZoneSource
   data: ZoneData | undefined
   readonly file: FollowedFile
 }
 
-/** A zone of which nothing was read yet. */
+/** Creates a zone that has not been loaded yet. */
 export function servedZone(source: ZoneSource): ServedZone {
   return { source, data: undefined, file: new FollowedFile() }
 }
 
-/** The interval of the last `reload` line; without one it is `otherwise`. */
+/** Returns the interval of the last `reload` line, or `otherwise` if there is none. */
 export function reloadInterval(input: ConfigureInput, lines: readonly Directive[], otherwise: number): number {
   const line = lines.filter(({ name }) => name.text === 'reload').pop()
   if (line === undefined) return otherwise
@@ -59,14 +60,14 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
   }
   const read = durationProblem(token.text)
   if (typeof read === 'number' && read >= 0) return read
-  // COMPAT: the name of the plugin stands twice, in auto the second is that of file.
+  // COMPAT: the message has a second plugin prefix, which is `plugin/file` even in `auto`.
   input.failPlain(`plugin/file: ${typeof read === 'number' ? 'invalid duration' : read}`)
   return otherwise
 }
 
 /**
- * Reads a file that changed; the zone before it stays when it does not parse, and what is wrong is returned. It stays,
- * too, when its serial is still the same.
+ * Loads a zone's file if it has changed, and returns an error message on failure. The previous data is kept if the file
+ * does not parse, or if its serial is unchanged and `reloadsByTime` is off.
  */
 export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByTime } = zone.source
@@ -75,7 +76,7 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
   const read = (name: string): string | undefined => file.read(ports, name, decodeZoneText)
   const text = read(path)
   if (text === undefined) {
-    // COMPAT: a file that is not there fails the start only where nobody looks for it again (CoreDNS plugin/file).
+    // COMPAT: an unreadable file prevents startup only if reloading is disabled (CoreDNS plugin/file).
     if (reloadMs === 0) return `plugin/file: ${file.error}`
     ports.log('warning', `plugin/file: Failed to open "${file.error}": trying again in ${reloadMs / 1000}s`)
     return undefined
@@ -95,15 +96,17 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
   return undefined
 }
 
-/** How zones are served. */
+/** Options of `serveZones`. */
 export interface ServeOptions {
-  /** Names that do not exist below these go to the next plugin. */
+  /** The zones in which a query for a nonexistent name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
-  /** Names outside of these are not ours; every zone of the map when absent. */
+  /** If set, queries outside these zones go to the next plugin. */
   readonly within?: readonly Name[]
 }
 
-/** Answers and transfers of zones, which may come and go. */
+/**
+ * Returns a plugin that answers queries and transfers from `zones`. The caller may add and remove zones at any time.
+ */
 export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, within }: ServeOptions): Plugin {
   return {
     handle(query, context) {
@@ -111,7 +114,8 @@ export function serveZones(zones: ReadonlyMap<Name, ServedZone>, { fallthrough, 
       if (within !== undefined && longestZone(within, name) === undefined) return next
       const zoneName = longestZone([...zones.keys()], name)
       const zone = zoneName === undefined ? undefined : zones.get(zoneName)
-      // COMPAT: with nobody behind it the plugin refuses foreign names (CoreDNS plugin/file and plugin/auto).
+      // COMPAT: the last plugin of a chain answers REFUSED for names outside its zones (CoreDNS plugin/file and
+      // plugin/auto).
       if (zone === undefined) return context.hasNext ? next : failed(rcode.REFUSED)
       if (zone.data === undefined) return failed(rcode.SERVFAIL)
       if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)

@@ -1,4 +1,5 @@
-// One query against the upstreams of a forward directive: their order, retries and failover.
+// Sends one query to the upstreams of a `forward` directive, applying its policy, retries and failover.
+// shared-exchanges.ts calls it.
 
 import type { ExchangeResult, Ports } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
@@ -6,7 +7,7 @@ import type { Query } from '../../message/query.ts'
 import type { ForwardConfig } from './forward-config.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
-/** The upstreams of one directive. */
+/** The upstreams of one directive. `turn` is the round-robin counter. */
 export interface UpstreamGroup {
   readonly config: ForwardConfig
   readonly ports: Ports
@@ -15,24 +16,24 @@ export interface UpstreamGroup {
 }
 
 /**
- * The last attempt. `mismatch` is a response to another question (RFC 5452 §9.1); `full` means that no upstream had
- * memory left for the query.
+ * The result of an attempt, and the upstream that it went to. `mismatch` is a response to a different question (RFC
+ * 5452 §9.1). `full` means that the memory budget had no room for the query at any upstream.
  */
 export interface Attempt {
   readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'full' }
   readonly upstream: UpstreamHealth | undefined
 }
 
-/** No attempt starts later than this; one that has started gets its whole `read_timeout`. */
+/** The deadline for starting another attempt. An attempt that has started still gets its full `read_timeout`. */
 export const overallMs = 5000
-/** Reused connections that the peer had closed do not count as attempts, up to this number. */
+/** The number of retries after a reused connection turns out to be closed. These do not count as attempts. */
 const maxStaleConnections = 3
 
 /** Estimated memory of a query that waits for an upstream, its socket included, and of each of its EDNS options. */
 const pendingQueryBytes = 8192
 const optionBytes = 256
 
-/** The query had no memory to wait in. */
+/** The result for a query that did not fit in the memory budget. */
 export const noRoom: Attempt = { result: { kind: 'full' }, upstream: undefined }
 
 const noAttempt: Attempt = {
@@ -40,7 +41,10 @@ const noAttempt: Attempt = {
   upstream: undefined,
 }
 
-/** Tries upstreams until one replies, or attempts or time run out. `progress` names the one that is being waited for. */
+/**
+ * Tries the upstreams until one replies, or the attempts or the time run out. `progress.upstream` is set to the
+ * upstream that is currently being queried.
+ */
 export async function askUpstreams(
   group: UpstreamGroup,
   query: Query,
@@ -101,6 +105,7 @@ function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'c
   return question.name === query.name || foldName(question.name) === foldName(query.name)
 }
 
+/** Returns the upstreams in the order in which the directive's `policy` tries them. */
 function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   const { upstreams, config, ports } = group
   if (upstreams.length < 2 || config.policy === 'sequential') return upstreams

@@ -1,4 +1,4 @@
-// Reads the forward directive (CoreDNS plugin/forward/setup.go).
+// Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput, ExchangeOptions, PropertySpec, Upstream } from '../../chain/plugin.ts'
@@ -17,13 +17,13 @@ export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
 export interface ForwardConfig {
   readonly from: Name
   readonly except: readonly Name[]
-  /** Addresses as written, files and host names not yet resolved. */
+  /** The TO arguments as written. Files and host names are not resolved yet. */
   readonly to: readonly string[]
   readonly root: string
   readonly forceTcp: boolean
   readonly preferUdp: boolean
   readonly expireMs: number
-  /** The age at which a connection is used no more; 0 is never. */
+  /** The maximum age at which a connection is reused. 0 means no limit. */
   readonly maxAgeMs: number
   readonly maxFails: number
   readonly maxConnectAttempts?: number
@@ -38,7 +38,7 @@ export interface ForwardConfig {
   readonly nextOnNodata: boolean
   readonly failsFast: boolean
   readonly failoverRcodes: readonly number[]
-  /** Servers that resolve the host names of `to`; empty is the system's. */
+  /** The name servers that resolve the host names in `to`. If empty, the system's are used. */
   readonly resolvers: readonly string[]
   readonly sourceAddress?: string
   readonly method: 'GET' | 'POST'
@@ -120,12 +120,13 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
   doh_method: { min: 1, max: 1, syntax: 'GET|POST', summary: 'HTTP method for https:// upstreams.' },
 }
 
-/** The most upstreams one directive may name. */
+/** The maximum number of upstreams in one directive. */
 const maxUpstreams = 15
 
-/** Reads one directive. */
+/** Parses one `forward` directive. */
 export function configureForward(placed: ConfigureInput, directive: Directive): ForwardConfig {
-  // COMPAT: most problems of this plugin are told without their place.
+  // COMPAT: most errors of this plugin have no file position. `placed` reports with a position, and `input` without
+  // one.
   const input: ConfigureInput = { ...placed, fail: (text) => placed.failPlain(text) }
   const [from, ...to] = directive.args
   const zones = parseZones(from?.text ?? '')
@@ -178,9 +179,13 @@ export function configureForward(placed: ConfigureInput, directive: Directive): 
   }
 }
 
-/** The upstreams of one TO: an address with optional port and scheme; `undefined` when it is something else. */
+/**
+ * Parses a TO argument that is an IP address with an optional scheme and port. Returns `undefined` for anything else,
+ * such as a file or a host name.
+ */
 export function parseUpstream(text: string): Upstream | undefined {
-  // The server name comes before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
+  // A TLS server name is written before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
+  // Move it to the end.
   const ordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
   const match = /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(ordered)
   const scheme = match?.[1] ?? 'dns'
@@ -197,13 +202,16 @@ export function parseUpstream(text: string): Upstream | undefined {
   return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
 }
 
-/** The host name in a TO that is no address; `undefined` for addresses and for what cannot be a name. */
+/** Returns the host name in a TO argument, or `undefined` if the argument is an IP address or not a valid name. */
 export function upstreamHost(to: string): string | undefined {
   const host = /^(?:[a-z0-9]+:\/\/)?([A-Za-z0-9_.-]+)(?::[0-9]+)?(?:%[^%]+)?$/.exec(to)?.[1]
   return host === undefined || parseUpstream(to) !== undefined ? undefined : host
 }
 
-/** A TO with an address in the place of its host name; `serverName` is what a certificate must hold. */
+/**
+ * Returns the upstream for a TO argument whose `host` resolved to `address`. For TLS and HTTPS, `serverName` is the
+ * default name to verify in the certificate.
+ */
 export function upstreamAt(to: string, host: string, address: string, serverName: string): Upstream | undefined {
   const literal = address.includes(':') ? `[${address}]` : address
   const upstream = parseUpstream(to.replace(host, literal))
@@ -211,13 +219,14 @@ export function upstreamAt(to: string, host: string, address: string, serverName
 }
 
 /**
- * The upstream host names that must be resolved before a `forward` directive starts, each with the resolvers to use.
+ * Returns the upstream host names that must be resolved before a `forward` directive starts, each with the resolvers to
+ * use.
  */
 export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; resolvers: readonly string[] }[] {
   return to.flatMap(upstreamHost).flatMap((host) => (host === undefined ? [] : [{ host, resolvers }]))
 }
 
-/** Addresses of the `nameserver` lines of a resolv.conf. */
+/** Returns the addresses in the `nameserver` lines of a resolv.conf. */
 export function nameserversOf(resolvConf: string): string[] {
   const words = resolvConf.split('\n').map((line) =>
     line

@@ -1,4 +1,5 @@
-// Sends questions to other servers: choice of the upstream, health, limits. Sockets are the shell's (`ports.exchange`).
+// The `forward` plugin: sends queries to upstream resolvers. This file resolves the upstreams, picks the directive that
+// matches a query, and enforces `max_concurrent`. The daemon owns the sockets, behind `ports.exchange`.
 
 import {
   type Context,
@@ -54,7 +55,7 @@ interface Forwarder {
   readonly ports: Ports
   concurrent: number
   readonly exchanges: SharedExchanges
-  /** Why the server must not start with it. */
+  /** An error that prevents the server from starting. */
   readonly startError: string | undefined
   close(): void
 }
@@ -76,7 +77,7 @@ function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
   return { config, ports, exchanges, concurrent: 0, startError, close }
 }
 
-/** Upstreams of one TO: an address, the name servers of a file in resolv.conf format, or addresses of a host name. */
+/** Resolves a TO argument to upstreams. It may be an IP address, a file in resolv.conf format, or a host name. */
 function resolveTo(
   to: string,
   config: ForwardConfig,
@@ -136,7 +137,7 @@ function forwardThrough(
         return forwardThrough(forwarders, index + 1, query, context)
       }
       context.answeredBy.received = result
-      // Encoded names point into the upstream's question, so its letter case must be the client's.
+      // Compressed names point into the upstream's copy of the question, so its letter case must match the client's.
       const canRelay = context.acceptsEncoded && result.question?.name === query.name
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
@@ -147,11 +148,12 @@ function forwardThrough(
   )
 }
 
-/** Labels exist only where the metadata plugin collects them. */
+/** Reports whether the metadata plugin is collecting labels for this query. */
 function isCollecting(labels: Context['metadata']): boolean {
   return labels.size > 0
 }
 
+/** Reports whether `next` or `next_on_nodata` passes this reply's query to the next directive. */
 function isHandedOver(config: ForwardConfig, reply: Reply): boolean {
   const isEmpty = reply.rcode === rcode.NOERROR && !hasAnswers(reply)
   return config.nextRcodes.includes(reply.rcode) || (config.nextOnNodata && isEmpty)
@@ -162,7 +164,8 @@ function exchangeOptions(config: ForwardConfig): ExchangeOptions {
     useTcp: false,
     acceptsEncoded: false,
     timeoutMs: config.readTimeoutMs,
-    // CoreDNS plugin/forward/forward.go: half of the time of a query, unless there is no second attempt.
+    // The handshake gets half of a query's total time, or all of it if there is only one attempt (CoreDNS
+    // plugin/forward/forward.go).
     handshakeTimeoutMs: config.maxConnectAttempts === 1 ? overallMs : overallMs / 2,
     expireMs: config.expireMs,
     maxAgeMs: config.maxAgeMs,

@@ -1,20 +1,27 @@
-// Identical queries share an exchange with the upstreams, but only while it is young. If it is not answered by then, the
-// queries that joined it go out again, so a lost packet delays them by no more than that.
+// Merges identical concurrent queries of the `forward` plugin into one upstream exchange. A query can join an exchange
+// only during its first 100 ms. If there is no reply by then, one more exchange is started for the queries that joined,
+// so a lost packet delays them by at most that long.
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
 import { type Attempt, askUpstreams, noRoom, type UpstreamGroup } from './ask-upstreams.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
-/** Above the usual round trip to an upstream, and below the time after which resolvers retry. */
+/**
+ * How long an exchange can be joined. It is above the usual round trip to an upstream, and below the time after which
+ * resolvers retry.
+ */
 const youngMs = 100
-/** Estimated memory of a query that waits for the exchange of another. */
+/** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
 interface Exchange {
   readonly startMs: number
   upstream: UpstreamHealth | undefined
-  /** Both are cleared at the end: V8 keeps the outgrown tables of a Map until a full collection. */
+  /**
+   * Both promises are cleared when the exchange ends, because V8 keeps a Map's outgrown tables alive until a full
+   * garbage collection.
+   */
   attempt: Promise<Attempt> | undefined
   joined: Promise<Attempt> | undefined
 }
@@ -28,7 +35,7 @@ export class SharedExchanges {
     this.group = group
   }
 
-  /** Joins a young exchange for the same query, or starts one. */
+  /** Joins a recent exchange for an identical query, or starts a new one. */
   ask(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
     const { group, latest } = this
     const key = mergeKey(query)
@@ -80,8 +87,9 @@ export class SharedExchanges {
 }
 
 /**
- * Equal for queries that an upstream cannot tell apart; sharing their exchange also defeats birthday attacks (RFC 5452
- * §5). EDNS options belong to one client, and a probe of `loop` (HINFO) must be sent again each time it comes back.
+ * Returns a key that is equal for queries that an upstream cannot distinguish, or `undefined` if the query must not be
+ * merged. EDNS options are specific to a client, and the HINFO probe of `loop` must be forwarded each time it comes
+ * back. Merging also defeats birthday attacks (RFC 5452 §5).
  */
 function mergeKey(query: Query): string | undefined {
   const { edns, type } = query

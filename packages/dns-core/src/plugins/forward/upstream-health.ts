@@ -1,4 +1,4 @@
-// One upstream and what is known about its health (CoreDNS plugin/pkg/proxy).
+// Wraps one upstream of the `forward` plugin with health checks and memory accounting (CoreDNS plugin/pkg/proxy).
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/plugin.ts'
@@ -7,18 +7,20 @@ import { type Query, queryOf } from '../../message/query.ts'
 import { rcodeName, rrType } from '../../message/record-types.ts'
 import type { ForwardConfig } from './forward-config.ts'
 
-/** An upstream that counts failures and probes itself until it answers again. */
+/** An upstream and its health. After a failed exchange, it is probed until it answers again. */
 export interface UpstreamHealth {
-  /** `ADDRESS:PORT` */
+  /** The upstream as `ADDRESS:PORT`, for metrics and logs. */
   readonly label: string
-  /** Memory for the queries that wait for it; absent without a limit. */
+  /** The memory account of the queries that wait for this upstream. Absent if there is no memory limit. */
   readonly memory: FairHolder | undefined
-  /** Undefined if there was no memory for the waiting query's `bytes`, or another upstream has taken it. */
+  /**
+   * Sends a query, and reserves `bytes` while it waits. Resolves to `undefined` if the reservation fails or is evicted.
+   */
   exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean, bytes: number): Promise<ExchangeResult | undefined>
   /** Records how long a reply took. */
   observe(rcode: number, durationMs: number): void
   isDown(): boolean
-  /** Probes until the upstream answers; does nothing while probing. */
+  /** Starts health checks that run until the upstream answers. Does nothing if they are already running. */
   startProbing(): void
   close(): void
 }
@@ -26,7 +28,6 @@ export interface UpstreamHealth {
 /** Consecutive failed health checks that are logged as an outage. Fewer may be lost packets. */
 const loggedFailures = 3
 
-/** Wraps an upstream. */
 export function createUpstreamHealth(
   upstream: Upstream,
   config: ForwardConfig,
@@ -82,7 +83,7 @@ export function createUpstreamHealth(
         const succeed = (result: ExchangeResult): void => {
           claim.release()
           if (result.kind === 'reply') replies++
-          // A timeout of one name says nothing about an upstream that answered others meanwhile.
+          // A timeout does not mark the upstream as failing if it answered other queries in the meantime.
           if (result.kind === 'reply' || result.isTimeout) memory.isFailing = replies === repliesBefore
           resolve(result)
         }

@@ -1,26 +1,26 @@
-// Lines of a hosts file → names and addresses. Source: CoreDNS 1.15 plugin/hosts/hostsfile.go.
+// Parses hosts-file text into lookup tables for the `hosts` plugin (CoreDNS 1.15 plugin/hosts/hostsfile.go).
 
 import { reverseNameOf } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import { absoluteName, foldName, labelsOf, longestZone, type Name } from '../../message/name.ts'
 
-/** What one source says, a file or the lines of a Corefile. */
+/** The entries of one source: the hosts file, or the inline lines of the Corefile. */
 export interface HostsTable {
-  /** Addresses by folded name; `*.NAME` covers one label. */
+  /** The addresses by lower-case name. The wildcard in `*.NAME` matches one label. */
   readonly v4: ReadonlyMap<Name, readonly string[]>
   readonly v6: ReadonlyMap<Name, readonly string[]>
-  /** Names by folded reverse name; wildcards have none. */
+  /** The names by lower-case reverse name. Wildcards are excluded. */
   readonly names: ReadonlyMap<Name, readonly Name[]>
-  /** The last three labels of each name. */
+  /** The last three labels of each name, for `mayHaveNamesUnder`. */
   readonly endings: ReadonlySet<string>
   readonly hasWildcards: boolean
 }
 
-/** A field over this many bytes is dropped (CoreDNS 1.15). */
+/** Longer fields are ignored (CoreDNS 1.15). */
 const maxFieldBytes = 1024
 const none: readonly string[] = []
 
-/** Reads lines of `ADDRESS NAME...`; names outside `zones` are left out, bad addresses skip their line. */
+/** Parses lines of the form `ADDRESS NAME...`. Names outside `zones` and lines with an invalid address are skipped. */
 export function parseHosts(text: string, zones: readonly Name[], hasReverse: boolean): HostsTable {
   const v4 = new Map<Name, string[]>()
   const v6 = new Map<Name, string[]>()
@@ -45,8 +45,8 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
 }
 
 /**
- * Addresses of a folded name in one family. COMPAT: a wildcard steps in for each source and family by itself, whatever the
- * others know of the name.
+ * Returns the addresses of a lower-case name in one IP family. COMPAT: each source and family falls back to its
+ * wildcard independently, even if another has an exact entry.
  */
 export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
   if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return none
@@ -58,12 +58,12 @@ export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', 
   })
 }
 
-/** Addresses of names and names of addresses, the value of `coredns_hosts_entries`. */
+/** Counts the forward and reverse entries, for `coredns_hosts_entries`. */
 export function countEntries({ v4, v6, names }: HostsTable): number {
   return [v4, v6, names].reduce((sum, map) => sum + [...map.values()].reduce((all, { length }) => all + length, 0), 0)
 }
 
-/** False only if no name at or below a folded suffix has an address. */
+/** Reports whether a name at or below the lower-case `suffix` may have an address. False positives are possible. */
 export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
   if (endings.size === 0) return false
   const labels = labelsOf(suffix)

@@ -1,4 +1,5 @@
-// Names from a hosts file and from lines in the Corefile.
+// The `hosts` plugin: answers A, AAAA and PTR queries from a hosts file and from inline lines in the Corefile. The file
+// is polled for changes.
 
 import {
   type ConfigureInput,
@@ -98,7 +99,7 @@ function configureHosts(input: ConfigureInput): HostsConfig {
         continue
       }
     }
-    // COMPAT: other words are lines of the hosts file, whatever they are, until there is a fallthrough.
+    // COMPAT: any other line is a hosts entry, but is rejected if it comes after `fallthrough`.
     if (config.fallthrough.length > 0) input.fail(`unknown property '${line.name.text}'`, line.name)
     inline.push([line.name.text, ...line.args.map((arg) => arg.text)].join(' '))
   }
@@ -138,7 +139,10 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
 }
 
-/** What the file and the Corefile say, in the order of answers. */
+/**
+ * Parses the file and the inline lines, and updates the metrics. The file's table comes first, as its records do in
+ * answers.
+ */
 function parseTables(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
   const [inFile, inline] = [fileText, config.inline].map((text) =>
     parseHosts(text, config.zones, config.hasReverse),
@@ -154,7 +158,8 @@ function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Q
   const { ttlSeconds } = config
   if (query.type === rrType.PTR) {
     const targets = tables.flatMap(({ names }) => names.get(name) ?? [])
-    // COMPAT: reverse names are answered in every zone; unknown ones always go on (CoreDNS plugin/hosts).
+    // COMPAT: PTR queries are answered regardless of the plugin's zones, and unknown ones always fall through (CoreDNS
+    // plugin/hosts).
     if (targets.length === 0) return next
     return replied(authoritativeReply(targets.map((target) => nameRecord(name, rrType.PTR, ttlSeconds, target))))
   }
@@ -165,7 +170,7 @@ function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Q
   }
   const isAddressType = query.type === rrType.A || query.type === rrType.AAAA
   if (!isAddressType && config.fallsThroughUnsupported && fallsThrough(config.fallthrough, name)) return next
-  // COMPAT: another type of a known name is an empty NOERROR without SOA.
+  // COMPAT: a query for another type of a known name gets an empty NOERROR without a SOA.
   const wanted = query.type === rrType.A ? addresses.v4 : query.type === rrType.AAAA ? addresses.v6 : []
   return replied(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
 }
