@@ -1,5 +1,6 @@
-// Causes of 404 and 503 that only the running controller reports. They are not part of a translation, because they depend
-// on the state of the cluster, and neither the admission webhook nor the offline tools may fail on them.
+// Warnings that explain why an Ingress or route answers 404 or 503, such as an unknown IngressClass or a Service
+// without ready endpoints. Only the running controller's pipeline reports them. They are kept out of the translation
+// because they depend on the live state of the cluster, and must not fail the admission webhook or the offline tools.
 
 import {
   type Ingress,
@@ -24,7 +25,10 @@ import { classAnnotation, watchedNamespace } from '../../read/translate/select.t
 
 type Context = Pick<ReadContext, 'snapshot' | 'options'>
 
-/** Why an Ingress that is not selected is ignored; nothing if it clearly belongs to another controller. */
+/**
+ * Explains why this controller ignores an Ingress. Returns nothing if the Ingress clearly belongs to another
+ * controller.
+ */
 export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context): readonly Problem[] {
   if (!watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')) return []
   const ignored = (path: string, message: string, reason: string): readonly Problem[] => [
@@ -55,7 +59,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
   return name === options.ingressClass ? ignored(field, 'IngressClasses are not readable', 'ClassesForbidden') : []
 }
 
-/** The backends of an Ingress that name a port which their Service lacks. */
+/** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
 export function diagnosePorts({ mentions, namespace, ref }: ReadIngress, { snapshot }: Context): readonly Problem[] {
   return mentions.flatMap(({ backend, path }) => {
     const name = backend.service?.name ?? ''
@@ -68,9 +72,10 @@ export function diagnosePorts({ mentions, namespace, ref }: ReadIngress, { snaps
 }
 
 /**
- * Why a backend has no address, unless its Service or port does not exist.
+ * Explains why a backend has no address. Returns nothing if its Service or port does not exist, which is reported
+ * elsewhere.
  *
- * @param ingress - `namespace/name` of an Ingress that names the backend
+ * @param ingress - the `namespace/name` of an Ingress that uses the backend
  */
 export function diagnoseEndpoints(
   backend: Backend,
@@ -90,7 +95,7 @@ export function diagnoseEndpoints(
   if (!isExternal) return [noReadyEndpoint(ref, port, fallback)]
   if (context.options.disableExternalName)
     return unserved('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
-  // A forbidden address has a problem of its own.
+  // An address that the destination policy forbids counts as resolved, because it is reported separately.
   const hasAddress = externalTargets(backend, context).some(
     ({ address }) => parseIp(address) !== undefined || resolve(address).length > 0,
   )
@@ -98,13 +103,19 @@ export function diagnoseEndpoints(
   return hasAddress ? [] : unserved('spec.externalName', message, 'Unresolved')
 }
 
-/** A Service port without a ready endpoint. The text stays the same while its Pods come and go. */
+/**
+ * Creates the warning for a Service port without a ready endpoint. The text names no Pod, so it stays the same while
+ * Pods come and go.
+ */
 function noReadyEndpoint(service: ObjectRef, port: string | number, fallback: string): Problem {
   const message = port === '' ? 'it has no ready endpoint' : `port ${port} has no ready endpoint`
   return { ...warning('NGX_NO_ENDPOINTS', service, '', message, fallback), reason: 'NotReady' }
 }
 
-/** The ports of the TCP and UDP ConfigMaps that have no endpoint, and none of the `known` problems. */
+/**
+ * Returns a warning for each port of the TCP and UDP ConfigMaps that has no endpoint, unless `known` already has a
+ * problem for that port.
+ */
 export function diagnoseStreams(streams: readonly StreamService[], known: readonly Problem[]): readonly Problem[] {
   const explained = new Set(known.map(({ path }) => path))
   return streams
@@ -114,7 +125,7 @@ export function diagnoseStreams(streams: readonly StreamService[], known: readon
     )
 }
 
-/** The backends of the TLS, TCP or UDP routes on one port that have no endpoint. */
+/** Returns a warning for each backend without endpoints among the TLS, TCP or UDP routes of one port. */
 export function diagnoseStreamRoutes({ hosts }: Pick<GatewayStream, 'hosts'>): readonly Problem[] {
   return hosts.flatMap(({ route, targets }) =>
     targets.flatMap(({ backend }) =>
@@ -125,7 +136,7 @@ export function diagnoseStreamRoutes({ hosts }: Pick<GatewayStream, 'hosts'>): r
   )
 }
 
-/** The ConfigMaps that flags name and the controller cannot see. */
+/** Returns a warning for each ConfigMap that a flag names but the controller cannot see. */
 export function diagnoseConfigMaps({ snapshot, options }: Context): readonly Problem[] {
   const named = [
     ['--configmap', options.configMap, 'the default settings are used'],
@@ -145,7 +156,7 @@ export function diagnoseConfigMaps({ snapshot, options }: Context): readonly Pro
   })
 }
 
-/** An ExternalName Service need not list a port that is given by number. */
+/** Reports whether a Service has a port. An ExternalName Service need not list a port that is given by number. */
 function hasPort(service: Service, port: string): boolean {
   return findServicePort(service, port) !== undefined || (service.spec?.type === 'ExternalName' && Number(port) > 0)
 }

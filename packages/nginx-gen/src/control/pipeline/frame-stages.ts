@@ -1,4 +1,6 @@
-// The last stages: each backend with its endpoints, and nginx.conf without its settings classes.
+// The last stages of the pipeline (../graph/graph.ts explains stages and tables). They add endpoints to each backend,
+// and render the *base configuration*, or frame: nginx.conf without its settings classes. A settings class is a named
+// location that all paths with equal settings share. A change to the base configuration needs a reload.
 
 import { compareText, deepEqual, type Problem } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -29,29 +31,32 @@ import type { BackendClaim } from './outputs.ts'
 import type { StageParts } from './stage-parts.ts'
 import { addStreamStage, type WantedStreams } from './stream-stage.ts'
 
-/** The frame, and what it was rendered from. */
+/** The base configuration that nginx should run, and the model that it was rendered from. */
 export interface WantedFrame {
-  /** A hash, or the whole text where there is no router. */
+  /** Identifies the base configuration: its hash, or the whole text of nginx.conf if there is no routing table. */
   readonly id: string
+  /** Prints the complete nginx.conf, with these settings classes added. */
   readonly textWith: (classes: readonly SettingsClass[]) => string
-  /** It has only the hosts that nginx.conf depends on. */
+  /** The model, reduced to the hosts that nginx.conf depends on. */
   readonly model: Model
-  /** Those of its hosts that are in the routing table. */
+  /** The hosts of `model` that are served from the routing table rather than by a server block. */
   readonly routed: ReadonlySet<string>
+  /** The names of the settings classes that the hosts in `routed` use. */
   readonly classes: readonly string[]
 }
 
-/** What the pipeline uses. */
+/** The stages and tables that `Pipeline` uses. */
 export interface FrameStages {
+  /** The stages that have a single cell. */
   readonly singles: readonly Stage[]
   readonly frameStage: Stage
   readonly frames: Table<WantedFrame>
   readonly wantedStreams: Table<WantedStreams>
-  /** The model of the whole cluster. */
+  /** Assembles the model of the whole cluster. */
   model(): Model
 }
 
-/** Adds the stages to the graph. */
+/** Adds the stages `flag-services`, `backends`, `frame` and `stream-nginx` to the graph. */
 export function addFrameStages(
   parts: StageParts,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
@@ -65,6 +70,7 @@ export function addFrameStages(
   const frames = graph.table<WantedFrame>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
+  // Translates the Services that flags name: the default backend, and those in the TCP and UDP ConfigMaps.
   const flagStage = graph.stage('flag-services', () => {
     const { context, slicesOf } = settings()
     const problems: Problem[] = []
@@ -75,6 +81,8 @@ export function addFrameStages(
     outputs.putProblems(problems)
     outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
   })
+  // One cell for each backend. Several Ingresses and routes may define the same backend, and `wins` picks one
+  // definition.
   const backendStage = graph.stage('backends', (name) => {
     const claims = outputs.claims.peek(name)
     if (claims.length === 0) return
@@ -102,11 +110,12 @@ export function addFrameStages(
     stream: isIncluded ? (streams.get('') ?? []) : [],
     ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
   })
-  // An extension that changes the whole tree expects the streams in it.
+  // Streams go to the TCP/UDP nginx, unless an extension transforms the whole tree and so expects to find them there.
   const areStreamsApart = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
     gateways && gateway.complete(gateways, gateway.routes.values(), true)
+  // Adds the njs script to the files of the HTTP nginx, if TLS passthrough needs it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
     if (script === undefined || (headlessBackends(model).length === 0 && !notesPassthrough(model))) return {}
@@ -161,7 +170,11 @@ export function addFrameStages(
   }
 }
 
-/** The newest Ingress that has a backend as `spec.defaultBackend` decides its balancing; without one, the oldest. */
+/**
+ * Reports whether the first definition of a backend takes precedence over the second, and so decides its load
+ * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
+ * Ingress wins.
+ */
 function wins({ origin: one }: BackendClaim, { origin: other }: BackendClaim): boolean {
   if (one === undefined || other === undefined) return false
   if (one.isClaim !== other.isClaim) return one.isClaim

@@ -1,7 +1,9 @@
-// Splits Ingresses into groups that cannot affect each other, so that each group can be translated alone.
+// Splits Ingresses into groups that cannot affect each other, so that the pipeline (ingress-stages.ts) can translate
+// each group alone.
 //
-// Ingresses with a host name in common are in one group. A shared Service links them only if its name is ambiguous, or if
-// a group changes its backends: with a canary, cookie affinity or the default-backend annotation.
+// Ingresses that share a host name are in the same group. A shared backend links two Ingresses in only two cases: its
+// name is ambiguous (the Services `shop/eu-api` and `shop-eu/api` give the same name), or one group modifies its
+// backends, with a canary, cookie affinity or the `default-backend` annotation.
 
 import { keyOf } from '@kubewire/kube-model'
 import { errorHandling, substitutePrefix } from '../../read/annotations/default-backend.ts'
@@ -11,18 +13,20 @@ import { featureOf } from '../../read/model/annotation.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { ReadIngress } from '../../read/translate/drafts.ts'
 
-/** The groups, each named after one of its members. */
+/** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
   readonly #readings = new Map<string, ReadIngress>()
   readonly #groupOf = new Map<string, string>()
   readonly #members = new Map<string, readonly string[]>()
-  /** Host name → Ingresses. */
+  /** The Ingresses that use each host name. */
   readonly #hosts = new Map<string, string[]>()
-  /** Backend name → Service → Ingresses. */
+  /** For each backend name, the Services that map to it, each with the Ingresses that use it. */
   readonly #backends = new Map<string, Map<string, string[]>>()
-  /** Backend name → the group that changes it. */
+  /** For each backend name, the group that modifies that backend. */
   readonly #changedBy = new Map<string, string>()
-  /** The names that link an Ingress to others. A TLS entry alone has no effect. */
+  /**
+   * Returns the host names that link an Ingress to others. A name that appears only under `spec.tls` does not count.
+   */
   readonly hostsOf: (one: ReadIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
@@ -31,7 +35,7 @@ export class IngressGroups {
     )
   }
 
-  /** The other Ingresses with one of the hosts of this one. */
+  /** Returns the keys of the other Ingresses that share a host with this one. */
   neighboursOf(one: ReadIngress): readonly string[] {
     const keys = new Set([...new Set(this.hostsOf(one))].flatMap((host) => this.#hosts.get(host) ?? []))
     return [...keys].filter((key) => key !== keyOf(one.ingress))
@@ -45,12 +49,12 @@ export class IngressGroups {
     return this.#groupOf.get(ingress)
   }
 
-  /** One of the Ingresses that name a host. All of them are in one group. */
+  /** Returns the key of any one Ingress that uses a host. All such Ingresses are in the same group. */
   firstOnHost(host: string): string | undefined {
     return this.#hosts.get(host)?.[0]
   }
 
-  /** The Ingresses in the groups of these hosts. */
+  /** Returns the keys of all Ingresses in the groups that use these hosts. */
   onHosts(hosts: readonly string[]): readonly string[] {
     const groups = new Set(
       hosts.flatMap((host) => this.#hosts.get(host)?.slice(0, 1) ?? []).map((key) => this.#groupOf.get(key)),
@@ -58,7 +62,10 @@ export class IngressGroups {
     return [...groups].flatMap((group) => this.#members.get(group ?? '') ?? [])
   }
 
-  /** Replaces or removes Ingresses, and returns the groups that changed or are gone. */
+  /**
+   * Adds, replaces or (for `undefined`) removes Ingresses. Returns the names of the groups that changed or no longer
+   * exist.
+   */
   update(changes: ReadonlyMap<string, ReadIngress | undefined>): ReadonlySet<string> {
     const changed = new Set<string>()
     const loose = new Set(changes.keys())
@@ -85,6 +92,8 @@ export class IngressGroups {
     return changed
   }
 
+  // Builds the group of the Ingress `group` by following shared hosts and backends, and dissolves each group that it
+  // absorbs.
   #collect(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
     const hosts = new Set<string>()
@@ -142,6 +151,9 @@ function removeKey(lists: Map<string, string[]>, name: string, key: string): voi
   if (keys.length === 0) lists.delete(name)
 }
 
+/**
+ * Returns the backends that an Ingress uses, including that of its `default-backend` annotation, each with its Service.
+ */
 function backendsOf({
   mentions,
   namespace,

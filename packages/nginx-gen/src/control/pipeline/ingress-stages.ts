@@ -1,4 +1,8 @@
-// The stages of hosts: translate each group of Ingresses, and put the routes of those that need no server block.
+// The pipeline stages that turn Ingresses into hosts (../graph/graph.ts explains stages and tables).
+//
+// Each group of related Ingresses is translated alone. Most hosts then become entries of the *routing table*, which
+// nginx's Lua router reads from shared memory, so they can change without a reload. A group that needs a server block,
+// for example for a `server-snippet`, goes into the *base configuration* (nginx.conf) instead.
 
 import { compareText, deepEqual, objectKey, type Problem } from '@kubewire/kube-model'
 import { ingressHosts } from '../../generate/routing/gateway-problems.ts'
@@ -21,49 +25,61 @@ import { diagnosePorts } from './diagnostics.ts'
 import { IngressGroups } from './ingress-groups.ts'
 import type { StageParts } from './stage-parts.ts'
 
-/** What the server blocks mean for the hosts that need none. */
+/** The cluster-wide properties that decide whether a host can be served from the routing table. */
 export interface Layout {
-  /** Every host has a server block. */
+  /** Whether there is no routing table, so that every host gets a server block. */
   readonly isWhole: boolean
-  /** The names of server blocks that stand for more than one host. */
+  /** The wildcard and regex names of server blocks. They could capture requests for hosts in the routing table. */
   readonly patterns: readonly NamePattern[]
+  /** Whether a wildcard host uses SSL passthrough. Every group then goes into the base configuration. */
   readonly hasWildcardPassthrough: boolean
 }
 
-/** Whether the router must list a name under a layout. */
+/**
+ * Returns a test for whether a name must be listed in the router's `server_name`, so that no wildcard or regex server
+ * block captures it.
+ */
 export const listingOf: (layout: Layout) => (name: NamePattern) => boolean = oncePerObject(({ patterns }: Layout) =>
   createNeedsListing(patterns),
 )
 
 interface Group extends Hosts {
-  /** The servers that need a block for a reason of their own. */
+  /** The servers whose own settings require a server block. */
   readonly blocks: readonly Server[]
-  /** Absent if the group is part of the frame under every layout. */
+  /**
+   * The group's routing table entries and the named locations that they use; `undefined` if it belongs in the base
+   * configuration under any layout.
+   */
   readonly routes: ReturnType<typeof routesOf> | undefined
 }
 
-/** What later stages use. */
+/** The stages and tables that later stages and `Pipeline` use. */
 export interface IngressStages {
   readonly layoutStage: Stage
   readonly groups: IngressGroups
   readonly layout: Table<Layout>
-  /** Joins all groups, or those that are part of the frame. */
+  /** Merges the hosts of all groups, or of only those in the base configuration. */
   hosts(which: 'all' | 'frame'): Hosts
-  /** The group of an Ingress. */
+  /** Returns the hosts of the group that contains an Ingress (`namespace/name`). */
   hostsAround(ingress: string): Hosts | undefined
 }
 
-/** Groups do not depend on the real default backend, which has a cell of its own. */
+/**
+ * A placeholder for the default backend. The real one has its own cell, so that a change to it does not recompute every
+ * group.
+ */
 const fallback: Backend = {
   ...{ name: defaultBackendName, service: undefined, port: '', endpoints: [], alternatives: [] },
   ...{ balancing: { kind: 'round-robin' }, affinity: undefined, canary: undefined },
 }
 
-/** Adds the stages to the graph. */
+/** Adds the stages `regroup`, `groups`, `layout` and `placement` to the graph. */
 export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
   const changed = new Map<string, ReadIngress | undefined>()
+  // These tables are keyed by group: all groups, those that influence the layout, and (`inFrame`) those in the base
+  // configuration.
   const translated = graph.table<Group>({ onChange: (key) => place.dirty.add(key) })
   const shaping = graph.table<Group>()
   const layout = graph.table<Layout>({ isEqual: deepEqual })
@@ -143,7 +159,8 @@ function translateGroup(
   { outputs, settings }: StageParts,
 ): Group {
   const base = settings()
-  // Otherwise an endpoint change recomputes only the backend.
+  // Only the `default-backend` annotation and SSL passthrough need endpoints during translation. Other groups do not
+  // read them, so an endpoint change recomputes only the backend's cell.
   const hasEndpoints = members.some(
     ({ features }) =>
       featureOf(features, errorHandling).service !== undefined || featureOf(features, serverWishes).passthrough,

@@ -1,4 +1,6 @@
-// The tables that the pipeline's stages share. Those with a journal know what nginx, or a report, has not got yet.
+// The tables that the pipeline's stages share, and from which the synchronizer reads its results. A table with a
+// journal also tracks which changes have not yet been pushed to nginx or reported. ../graph/graph.ts explains tables
+// and journals.
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
@@ -20,71 +22,100 @@ import type { RouteAttachment } from '../access/route-changes.ts'
 import type { Graph, Table } from '../graph/graph.ts'
 import type { IngressVersion } from '../quarantine/quarantine.ts'
 
-/** A backend as one group of Ingresses or one route wants it. */
+/**
+ * The definition of a backend by one group of Ingresses or one route. The `backends` stage picks one for each backend
+ * name.
+ */
 export interface BackendClaim {
   readonly backend: Backend
-  /** The Ingress that decides its balancing. Thousands of claims may be compared, so they carry its age. */
+  /**
+   * The Ingress that sets the backend's load balancing, and whether it does so as `spec.defaultBackend`. Its age is
+   * precomputed, because thousands of definitions may be compared.
+   */
   readonly origin?: (IngressAge & { readonly isClaim: boolean }) | undefined
-  /** Otherwise the endpoints are still to be looked up. */
+  /** Whether `backend` already has its endpoints. If not, the `backends` stage looks them up. */
   readonly hasEndpoints: boolean
 }
 
-/** The use of a regex. Without an Ingress, it is that of a route. */
+/** Says where a path regex is used. `ingress` is absent if a Gateway API route uses it. */
 export interface PatternUse {
   readonly ingress?: { readonly key: string; readonly field: string }
 }
 
-/** An Ingress in the version that is served, and the one that the cluster has. */
+/**
+ * The version of an Ingress that is served (`ingress`), which may be an older one than that in the cluster (`wanted`).
+ */
 export interface ServedIngress {
   readonly ingress: Ingress
   readonly wanted: Ingress
 }
 
-/** The version of an Ingress that is translated. */
+/**
+ * An Ingress as it is in the cluster (`wanted`), the version that was chosen for translation, and that version in
+ * parsed form.
+ */
 export interface ChosenIngress {
   readonly wanted: Ingress
   readonly version: IngressVersion
   readonly reading: ReadIngress
 }
 
-/** The tables. */
+/** The shared tables. */
 export class Outputs {
+  /** The contents of nginx's shared dictionaries, as text by key. */
   readonly data: { readonly [K in keyof DynamicData]: Table<string> }
-  /** The room that each kind of data takes in its dictionary. */
+  /** The bytes that each kind of data takes in its shared dictionary. */
   readonly bytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
+  /** The settings classes in use, by name. Each is a named location that all paths with equal settings share. */
   readonly classes: Table<SettingsClass>
   readonly files: Table<NamedFile>
   readonly certificates: Table<Certificate>
+  /** The definitions of each backend, by backend name. */
   readonly claims: Table<BackendClaim>
-  /** The backends whose claims have changed. */
+  /** Called when the definitions of a backend have changed. */
   onClaim: (name: string) => void = () => {}
   readonly backends: Table<Backend>
+  /** The DNS names of ExternalName Services, which the daemon must resolve. */
   readonly externalNames: Table<true>
+  /** The regexes in paths and matches, which nginx must compile before they are pushed. */
   readonly patterns: Table<PatternUse>
+  /** The Ingresses that are served in their current or last good version. */
   readonly served: Table<ServedIngress>
-  /** Also denials, and without rejected names. */
+  /**
+   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes the denials
+   * that replace rejected Ingresses.
+   */
   readonly translated: Table<ChosenIngress>
-  /** The Ingresses whose entry of `translated` has changed. */
+  /** Called when an entry of `translated` has changed. */
   onTranslated: (key: string, now: ChosenIngress | undefined) => void = () => {}
+  /** The routes and listeners that claim host names on the address of the Ingresses. */
   readonly gatewayClaimants: Table<Claimant>
-  /** The listeners that lose their hostname, by `listenerId`. */
+  /** The listeners whose hostname belongs to another object, by `listenerId`. */
   readonly takenListeners: Table<TakenListener>
-  /** As in `Ownership`. */
+  /**
+   * For each namespace that has a route without hostnames, the hostnames whose requests that route must not receive.
+   */
   readonly foreignHosts: Table<readonly string[]>
-  /** With `--host-ownership`, the write that brings the record of owners up to date. */
+  /** With `--host-ownership`, the pending write to the ConfigMap that records the owners of host names. */
   readonly ownerRecord: Table<NonNullable<ReturnType<typeof planOwnerRecord>>>
-  /** By `printRef` of the object. */
+  /** The host names that each object may not use, by `printRef` of the object. */
   readonly rejectedClaims: Table<readonly RejectedClaim[]>
-  /** The names outside the frame that one of its server blocks could take. */
+  /** The names in the routing table that a wildcard or regex server block could capture. */
   readonly tableNames: Table<TableName>
-  /** Host name → the Ingress that has it. */
+  /** The Ingress that serves each host name. */
   readonly hosts: Table<IngressHost>
   readonly problems: Table<Problem>
-  /** The problems of diagnostics.ts. Their reader commits them, so they do not wait for a sync to succeed. */
+  /**
+   * The warnings of diagnostics.ts. The daemon commits them when it logs them, so they do not wait for a sync to
+   * succeed.
+   */
   readonly diagnostics: Table<Problem>
-  /** By lower-case host. The committed values of this table and the next are those whose access checks nginx applies. */
+  /**
+   * The servers, by lower-case host. The committed values of this table and of `attachments` have the access checks
+   * that nginx applies now.
+   */
   readonly servers: Table<Server>
-  /** By entry key and route. */
+  /** Each route as it is attached to a listener, by routing table key and route. */
   readonly attachments: Table<RouteAttachment>
 
   constructor(graph: Graph) {
@@ -132,7 +163,7 @@ export class Outputs {
     for (const problem of problems) this.diagnostics.put(printProblem(problem), problem)
   }
 
-  /** Puts those of these names that the router must list. */
+  /** Adds to `tableNames` the names for which `needsListing` is true. */
   putTableNames(names: readonly TableName[], needsListing: (name: TableName) => boolean): void {
     for (const one of names) if (needsListing(one)) this.tableNames.put(JSON.stringify(one), one)
   }
@@ -143,7 +174,7 @@ export class Outputs {
     for (const one of classes) this.classes.put(one.name, one)
   }
 
-  /** Puts the certificates and files of a model. */
+  /** Adds the certificates and files of a model to their tables. */
   putResources(model: Model): void {
     const { servers, certificates } = dynamicData({ ...model, backends: [] })
     for (const [host, id] of Object.entries(servers)) this.data.servers.put(host, id)

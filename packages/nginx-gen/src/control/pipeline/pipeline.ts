@@ -1,5 +1,13 @@
-// From the cluster to what nginx should run. A change marks the cells that read its object, and `update` recomputes them.
-// A start or a new ConfigMap is the same with every cell marked.
+// The ingress pipeline: it turns the cluster's objects into what nginx should run, and recomputes only what a change
+// affects. ../graph/graph.ts explains its stages, cells and tables, and ../graph/stage-order.ts lists the stages.
+//
+// The daemon calls `note` for each changed object, which marks the cells that read it. The synchronizer
+// (../sync/synchronizer.ts) calls `update` to recompute them. A start or a change of the main ConfigMap marks every
+// cell. The result has three parts:
+//
+// - data for shared memory: routes, endpoints and certificates, which need no reload;
+// - *settings classes*: named locations, each shared by all paths with equal settings;
+// - the *base configuration*: the rest of nginx.conf.
 
 import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -38,13 +46,13 @@ import type { Settings } from './stage-parts.ts'
 import type { WantedStreams } from './stream-stage.ts'
 import { addVersionStages, type VersionStages } from './version-stages.ts'
 
-/** What the pipeline renders with. */
+/** The controller's options and file paths. */
 export interface PipelineOptions extends Omit<StateRendererOptions, 'resolve'> {
-  /** Without it, the streams are in the frame. */
+  /** The options of the separate TCP/UDP nginx. Without them, streams are part of the main nginx.conf. */
   readonly streamNginx?: StreamNginxOptions | undefined
 }
 
-/** The pipeline. */
+/** Computes nginx's configuration and data incrementally from a live view of the cluster. */
 export class Pipeline {
   readonly outputs: Outputs
   readonly quarantine: Quarantine
@@ -52,7 +60,7 @@ export class Pipeline {
   readonly view: ClusterView
   options: PipelineOptions
   extension: NamedExtension | undefined
-  /** What the nginx for streams has confirmed; its caller sets it. */
+  /** The configuration that the TCP/UDP nginx has confirmed. The daemon sets it. */
   acceptedStreams: WantedStreams | undefined
   readonly #graph = new Graph()
   readonly #settingStage: Stage
@@ -60,12 +68,15 @@ export class Pipeline {
   readonly #ingress: IngressStages
   readonly #frame: FrameStages
   #settings: Settings | undefined
-  /** What the settings were made of, apart from the identity of objects. */
+  /**
+   * The values that the settings were computed from. While they are deeply equal, the settings are kept and no cell is
+   * marked.
+   */
   #signature: unknown
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
   #sessionRules: SessionRules | undefined
-  /** Whether more than endpoints has changed since the last `update`. */
+  /** Whether anything other than endpoints and DNS results has changed since the last `update`. */
   #hasNewObjects = false
 
   constructor(view: ClusterView, options: PipelineOptions) {
@@ -86,7 +97,7 @@ export class Pipeline {
     this.configure()
   }
 
-  /** These and `frame` exist after the first `update`. */
+  /** The current settings. They and `frame` exist only after the first `update`. */
   get settings(): Settings {
     return this.#settings as Settings
   }
@@ -99,12 +110,13 @@ export class Pipeline {
     return this.#frame.wantedStreams.get('')
   }
 
-  /** Marks what a change affects; false if that is nothing. */
+  /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
   note(change: Change): boolean {
     const { kind, key } = change
     if (kind !== 'endpointSlices' && kind !== 'names') {
       this.#hasNewObjects = true
-      // Sessions also depend on Services that no cell reads, for which no `update` follows.
+      // Reset the rules now: they also depend on Services that no cell reads, and no `update` follows a change to
+      // those.
       this.#sessionRules = undefined
     }
     if (kind === 'kinds') this.configure()
@@ -115,7 +127,7 @@ export class Pipeline {
     return isRead || kind === 'kinds' || kind === 'ingresses' || routeKind !== undefined
   }
 
-  /** Changes flags or the extension, and marks everything. */
+  /** Changes controller options or the extension. The next `update` then recomputes every cell. */
   configure(options: Partial<ControllerOptions> = {}, { extension }: Pick<Pipeline, 'extension'> = this): void {
     this.options = { ...this.options, options: { ...this.options.options, ...options } }
     this.extension = extension
@@ -123,10 +135,10 @@ export class Pipeline {
     this.#settingStage.dirty.add('')
   }
 
-  /** Recomputes what is marked. It throws only what an extension throws. */
+  /** Recomputes the marked cells. It throws only if an extension throws. */
   update(): void {
     this.#model = undefined
-    // The quarantine changes these without a `note`.
+    // The quarantine can change these tables without a call to `note`, so compare their versions.
     const tables = [this.outputs.translated, this.gateway.routes, this.gateway.gateways, this.#frame.frames]
     const versions = tables.map(({ version }) => version)
     this.#graph.run()
@@ -142,7 +154,10 @@ export class Pipeline {
     this.quarantine.forgetUnused()
   }
 
-  /** Why `--host-ownership` rejects an object that is about to be written. */
+  /**
+   * Returns why `--host-ownership` rejects an object in the admission webhook, or `undefined` if it may use its host
+   * names.
+   */
   whyNotAdmitted(claimant: Claimant): string | undefined {
     return whyNotAdmitted(
       claimant,
@@ -151,7 +166,10 @@ export class Pipeline {
     )
   }
 
-  /** Creates the function that gives the entry which quarantines the version of an Ingress that is translated now. */
+  /**
+   * Returns a function that builds the quarantine entry for an Ingress that nginx has rejected. The function uses the
+   * versions that are translated at the time of this call, even if the pipeline is updated later.
+   */
   quarantiner(): (key: string, reason: string) => readonly Quarantined[] {
     const { quarantine } = this
     const translated = new Map(this.outputs.translated.entries())
@@ -165,7 +183,8 @@ export class Pipeline {
       const rejected = [...(before?.rejected ?? []), { version, reading }]
       const good = version === 'wanted' ? quarantine.lastGoodOf(wanted, this.settings.context) : undefined
       const isSame = good !== undefined && isSameIngress(good, wanted)
-      // What nginx has accepted before may have been broken by a change elsewhere.
+      // nginx accepted this very version before, so a change elsewhere has broken it. The last good version would fail
+      // too.
       if (isSame) rejected.push({ version: 'last-good', reading })
       const neighbours = this.#ingress.groups
         .neighboursOf(reading)
@@ -187,18 +206,24 @@ export class Pipeline {
     }
   }
 
-  /** Whether anything depends on an object. */
+  /** Reports whether any cell depends on an object. */
   references(object: Change): boolean {
     return this.#graph.isRead(inputName(object))
   }
 
-  /** The model of the whole cluster. Joining it takes time in proportion to the cluster, so no change may need it. */
+  /**
+   * Returns the model of the whole cluster. Assembling it takes time in proportion to the cluster's size, so do not
+   * call this for every change.
+   */
   model(): Model {
     this.#model ??= this.#frame.model()
     return this.#model
   }
 
-  /** What open sessions are checked against. It exists after the first `update`, and endpoints do not replace it. */
+  /**
+   * Returns the rules against which open sessions are re-authorized. Call it only after the first `update`. The same
+   * object is returned as long as only endpoints change.
+   */
   sessionRules(): SessionRules {
     const { model } = this.frame
     const stages = { ingress: this.#ingress, gateway: this.gateway }
@@ -206,7 +231,10 @@ export class Pipeline {
     return this.#sessionRules
   }
 
-  /** The snapshot with only the Ingresses that decide whether this one may be admitted, and without endpoints. */
+  /**
+   * Returns a snapshot for the admission webhook, without endpoints. It has only the Ingresses that could conflict with
+   * this one: those in the groups of its hosts, and those that have changed since the last `update`.
+   */
   snapshotAround(ingress: Ingress): GatewaySnapshot {
     const snapshot = this.view.snapshot()
     if (this.#settings === undefined) return snapshot
@@ -222,12 +250,15 @@ export class Pipeline {
     return this.frame.id !== this.#frame.frames.committed('')?.id
   }
 
-  /** The tables whose committed values `acceptedState` describes. */
+  /** Returns the tables whose committed values `acceptedState` reads. */
   statusTables(): readonly Table<unknown>[] {
     return [this.#frame.frames, this.gateway.gateways, this.gateway.routes, this.gateway.policies] as Table<unknown>[]
   }
 
-  /** What nginx has accepted, for the statuses of the Gateways and of these routes (default: all). */
+  /**
+   * Returns the state that nginx has accepted, from which Gateway and route statuses are written; `undefined` until
+   * there is one. `routeKeys` selects the routes (default: all).
+   */
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
     const { gateways, routes, complete } = this.gateway
     const [frame, gateway] = [this.#frame.frames.committed(''), gateways.committed('')]
@@ -246,6 +277,8 @@ export class Pipeline {
     }
   }
 
+  // The `settings` stage: reads the options, the main ConfigMap and IngressClasses, and marks every other cell if they
+  // have changed.
   #readSettings(): void {
     const { quarantine, extension } = this
     const options = {
@@ -286,7 +319,8 @@ export class Pipeline {
       texts,
       extension,
       isSelected: createSelector(inputs.snapshot, options),
-      // An extension that changes the whole tree expects a server for each host in it.
+      // An extension that transforms the whole tree expects a server block for each host, so it disables the routing
+      // table.
       form: chooseForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
       routingOf: (one) => {
         routing = routingOf(one, paths, routing)

@@ -1,4 +1,5 @@
-// The pipeline's tables, as the lookups that open sessions are checked with.
+// Implements `SessionRules` (../sessions/session-rules.ts) on top of the pipeline's tables. When the configuration
+// changes, the controller uses these lookups to re-authorize open sessions, such as WebSockets and TCP connections.
 
 import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-entry.ts'
@@ -20,7 +21,10 @@ import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
 import type { StageParts } from './stage-parts.ts'
 
-/** The rules of the latest `update`. They must not be used after one that has changed more than endpoints. */
+/**
+ * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
+ * endpoints.
+ */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
@@ -71,13 +75,13 @@ const forSessions = oncePerObject(
   }),
 )
 
-/** A snippet can add names too. */
+/** Returns a server's aliases, including the names that a `server_name` directive in its snippet adds. */
 function aliasesOf({ aliases, snippet }: Server): readonly NamePattern[] {
   const added = snippetDirectives(snippet).flatMap(({ name, args }) => (name === 'server_name' ? args : []))
   return [...aliases, ...added].flatMap(aliasPatterns)
 }
 
-/** A host comes before an alias of the same name. */
+/** Indexes servers by host and exact alias. A host takes precedence over an alias of the same name. */
 function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
   const byName = new Map(servers.map((server) => [server.host.toLowerCase(), server]))
   for (const server of servers)
@@ -89,7 +93,10 @@ function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
 const serversOfGroup = oncePerObject(({ servers }: Hosts) => indexServers(servers.map(({ server }) => server)))
 const serversOfFrame = oncePerObject(({ servers }: Model) => indexServers(servers))
 
-/** A server with such an alias has a block, so the frame has it. The longest wildcard comes first, and regexes last. */
+/**
+ * Lists the wildcard and regex aliases in nginx's order: the longest wildcard first, and regexes last. A server with
+ * such an alias always has a server block, so it is in the model of the base configuration.
+ */
 const patternAliases = oncePerObject(({ servers }: Model) => {
   const rank = ({ match, name }: NamePattern): number => (match === 'regex' ? 0 : name.length)
   return servers
@@ -123,7 +130,10 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
   return byKey
 })
 
-/** A view, because a copy would take time in proportion to the cluster after every change. */
+/**
+ * Presents the pipeline's table as a `RouteTable`. It is a proxy, because a copy after every change would take time in
+ * proportion to the cluster's size.
+ */
 export function asRouteTable(routes: Table<string>): RouteTable {
   const read = (key: string | symbol): string | undefined => routes.peek(String(key))[0]
   return new Proxy({}, { get: (_, key) => read(key), has: (_, key) => read(key) !== undefined })

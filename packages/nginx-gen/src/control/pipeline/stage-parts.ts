@@ -1,4 +1,4 @@
-// What every stage of the pipeline works with.
+// The types that every stage of the pipeline receives from pipeline.ts. ../graph/graph.ts explains stages and cells.
 
 import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { Routing } from '../../generate/routing/routing.ts'
@@ -12,17 +12,22 @@ import type { Quarantine } from '../quarantine/quarantine.ts'
 import type { NamedExtension } from '../quarantine/state-options.ts'
 import type { Outputs } from './outputs.ts'
 
-/** What follows from flags, the main ConfigMap, IngressClasses and the extension. When it changes, every cell is recomputed. */
+/**
+ * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the extension. When it changes,
+ * every cell is recomputed.
+ */
 export interface Settings extends Base, Inputs {
+  /** The main ConfigMap's data as it is applied, with rejected values removed or replaced. */
   readonly texts: SettingTexts
   readonly extension: NamedExtension | undefined
+  /** Reports whether this controller serves an Ingress. */
   readonly isSelected: (ingress: Ingress, problems: Problem[]) => boolean
   readonly form: ConfigForm
-  /** The routing of a model that has these settings. */
+  /** Returns the context for rendering the routing table entries of a model that has these settings. */
   readonly routingOf: (model: Model) => Routing
 }
 
-/** The parts. */
+/** The dependencies of the functions that add stages to the graph. */
 export interface StageParts {
   readonly graph: Graph
   readonly view: ClusterView

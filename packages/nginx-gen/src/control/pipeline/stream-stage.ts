@@ -1,4 +1,6 @@
-// The last stage: what the daemon's second nginx should run.
+// The last stage of the pipeline (../graph/graph.ts explains stages). TCP and UDP streams run in a second nginx, so
+// that HTTP reloads do not end their sessions. This stage renders its configuration and its *stream tables*: files of
+// targets that an njs script reads for each session, so that endpoints change without a reload.
 
 import type { ObjectRef, Problem, WithProblems } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -11,19 +13,24 @@ import type { Model } from '../../read/model/model.ts'
 import type { Stage, Table } from '../graph/graph.ts'
 import type { StageParts } from './stage-parts.ts'
 
-/** The configuration of the nginx for streams, and its files. */
+/** The configuration and files that the TCP/UDP nginx should have. */
 export interface WantedStreams {
-  /** Without streams it has no port, and nginx need not run. */
+  /** Its nginx.conf. If there are no streams, it opens no port and that nginx need not run. */
   readonly text: string
   readonly hasStreams: boolean
-  /** Whether the first nginx reads some of the tables. */
+  /** Whether the HTTP nginx also reads some of the stream tables, for TLS passthrough to headless Services. */
   readonly hasPassthrough: boolean
   readonly tables: StreamTables
-  /** What it was rendered from. */
+  /** The model that `text` and `tables` were rendered from. */
   readonly model: Model
 }
 
-/** Adds the stage to the graph. `modelOf` gives the streams that the frame has left out, and `runningModel` the frame that nginx has. */
+/**
+ * Adds the stage `stream-nginx` to the graph.
+ *
+ * @param modelOf - returns the model with the streams that are not in the main nginx.conf
+ * @param runningModel - returns the model of the configuration that the HTTP nginx is running
+ */
 export function addStreamStage(
   { graph, view, outputs, settings }: StageParts,
   modelOf: () => Model,
@@ -48,7 +55,8 @@ export function addStreamStage(
     const textOf = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
     const streams = model.gateway?.streams ?? []
-    // A reload would end every UDP session, and a port without a table closes its connections.
+    // Keep the old text if the only changes are removed listeners or backends. A reload would end every UDP session,
+    // and a port without a stream table closes its connections anyway.
     if (
       last === undefined ||
       !hasStreams ||
@@ -56,7 +64,8 @@ export function addStreamStage(
       textOf(withRemoved(model, last.streams)) !== last.text
     )
       last = { text: textOf(streams), streams }
-    // A backend that was replaced gets connections until the reload.
+    // Keep the tables of the running configuration too: a replaced backend receives connections until the HTTP nginx
+    // reloads.
     const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
     wanted.put('', {
       text: last.text,
@@ -75,7 +84,9 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
   return model.gateway === undefined ? model : { ...model, gateway: { ...model.gateway, streams } }
 }
 
-/** The streams of Gateways as if no listener, and no last backend of one, had been removed since `before`. */
+/**
+ * Returns the Gateways' streams as if no listener had been removed since `before`, and none had lost its last backend.
+ */
 function withRemoved({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const all = new Map(before.map((one) => [one.localPort, one]))
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])

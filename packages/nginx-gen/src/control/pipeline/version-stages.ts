@@ -1,4 +1,9 @@
-// The stages that decide what of each Ingress is translated: which version, and which of its names.
+// The pipeline stages that decide, for each Ingress, which version is translated and which of its host names it may use
+// (../graph/graph.ts explains stages and tables).
+//
+// If the current version is invalid or quarantined (rejected by nginx), the last good version is used. Failing that, an
+// Ingress with access rules is replaced by a *denial*, whose paths answer 503 instead of falling through to another
+// Ingress.
 
 import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { keepsLastGood } from '../../generate/translate-cluster.ts'
@@ -19,19 +24,21 @@ import { diagnoseClass } from './diagnostics.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { Settings, StageParts } from './stage-parts.ts'
 
-/** What the pipeline uses. */
+/** The stages that `Pipeline` marks directly. */
 export interface VersionStages {
-  /** Its keys are `namespace/name`. */
+  /** One cell for each Ingress, keyed by `namespace/name`. */
   readonly ingresses: Stage
   readonly ownership: Stage
   claimants(): readonly Claimant[]
 }
 
-/** Adds the stages to the graph. */
+/** Adds the stages `ingresses`, `ownership`, `block-budget` and `allowed-ingresses` to the graph. */
 export function addVersionStages(parts: StageParts): VersionStages {
   const { graph, outputs, settings } = parts
   const versions = graph.table<ChosenIngress>({ onChange: (key) => allowed.dirty.add(key) })
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
+  // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
+  // blocks.
   const wantingBlocks = graph.table<ReadIngress>({ onChange: (namespace) => budget.dirty.add(namespace) })
   const overBudget: Table<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
@@ -80,7 +87,10 @@ export function addVersionStages(parts: StageParts): VersionStages {
   return { ingresses, ownership, claimants: allClaimants }
 }
 
-/** An Ingress of this controller, and the first usable of its own version, its last good one and a denial. */
+/**
+ * Chooses the first usable version of an Ingress: the current one, the last good one, or a denial. `wanted` is absent
+ * if the Ingress does not exist or is not this controller's, and `chosen` is absent if no version is usable.
+ */
 function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chosen?: ChosenIngress } {
   const { view, quarantine, outputs } = parts
   const settings = parts.settings()
@@ -115,14 +125,20 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   return { wanted }
 }
 
-/** Looking a Secret up has it read, so all of them are looked up. */
+/**
+ * Reports whether a TLS Secret of the Ingress has not been fetched yet. A lookup triggers the fetch, so all of them are
+ * looked up first.
+ */
 function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: StageParts): boolean {
   const names = (spec?.tls ?? []).map(({ secretName = '' }) => secretName)
   for (const name of names) settings().snapshot.secrets.get(name, metadata?.namespace)
   return names.some((name) => view.unreadSecrets().has(objectKey(metadata?.namespace, name)))
 }
 
-/** Reads what the rejected versions read, and the other Ingresses of their hosts. The cell then depends on all of that. */
+/**
+ * Reports whether the inputs of a quarantined Ingress are unchanged: the objects that its rejected versions refer to,
+ * and the other Ingresses on its hosts. Reading them also makes the cell depend on them.
+ */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: Settings): boolean {
   return (
     rejected.every(({ reading }) => deepEqual(reader(reading.ingress, true).features, reading.features)) &&
