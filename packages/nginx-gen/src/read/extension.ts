@@ -1,5 +1,6 @@
-// What an administrator may add where the original lets users edit its template: annotation families of their own, and
-// a last look at the configuration tree. An extension is a function of the kit, so that its file imports nothing.
+// The extension API behind `--extension`, which replaces the custom template of ingress-nginx. An extension can add
+// annotation families (groups of related annotations) and transform the final configuration tree. Its module exports a
+// function that receives `ExtensionKit`, so that it needs no imports.
 
 import {
   block,
@@ -33,15 +34,15 @@ import type { Family } from './model/annotation.ts'
 import { at, defineAnnotation, defineFamily, featureOf, inHttp, inServer, requestHeader } from './model/annotation.ts'
 import type { Model } from './model/model.ts'
 
-/** What an extension adds. */
+/** The object that an extension's function returns. */
 export interface Extension {
-  /** Families of annotations under the controller's prefix; they come after ours. */
+  /** Further annotation families. They use the controller's annotation prefix, and run after the built-in ones. */
   readonly families?: readonly Family<unknown>[]
-  /** Changes the whole tree before it is printed; must be pure. */
+  /** Transforms the whole configuration tree before it is printed. It must be a pure function. */
   readonly transform?: (tree: ConfigTree, model: Model) => ConfigTree
 }
 
-/** What an extension is made with. */
+/** The helpers that are passed to an extension, for defining annotations and building nginx directives. */
 export interface ExtensionKit {
   readonly defineAnnotation: typeof defineAnnotation
   readonly defineFamily: typeof defineFamily
@@ -59,7 +60,7 @@ export interface ExtensionKit {
   readonly raw: typeof raw
   readonly regex: typeof regex
   readonly word: typeof word
-  /** Parsers of annotation values. */
+  /** Parsers for the `value` of an annotation definition. */
   readonly values: {
     readonly cidrList: typeof cidrList
     readonly flag: typeof flag
@@ -77,7 +78,7 @@ export interface ExtensionKit {
   }
 }
 
-/** The kit. */
+/** The helpers that `createExtension` passes to every extension. */
 export const extensionKit: ExtensionKit = {
   defineAnnotation,
   defineFamily,
@@ -113,10 +114,10 @@ export const extensionKit: ExtensionKit = {
 }
 
 /**
- * The extension that the default export of a module makes.
+ * Calls the default export of an extension module with `extensionKit`, and validates the result.
  *
- * @param made - the default export: a function of the kit
- * @throws Error that says what is wrong with it
+ * @param made - the module's default export, a function that takes an `ExtensionKit`
+ * @throws Error if the export or its result is malformed, or if a family or annotation name is already in use
  */
 export function createExtension(made: unknown): Extension {
   if (typeof made !== 'function') throw new Error('expected a function of the kit as the default export')

@@ -1,5 +1,9 @@
-// Who may use a name. With `--host-ownership` it belongs to the namespace that claimed it first. Without the flag only
-// aliases give way, to older aliases and routes of other namespaces.
+// Decides which objects may use a host name when several namespaces claim it (see claims.ts). Used by the controller,
+// the admission webhook and the offline tools.
+//
+// With `--host-ownership`, a name belongs to the namespace that claimed it first, which can share it with other
+// namespaces ("guests"). Without the flag, only aliases are rejected: they lose to older aliases and routes of other
+// namespaces.
 
 import { compareText, groupBy, printRef } from '@kubewire/kube-model'
 import { type Claimant, type NameClaim, shareAnnotation } from './claims.ts'
@@ -7,35 +11,42 @@ import { append, NameIndex } from './name-index.ts'
 import { hostnamePattern } from './name-pattern.ts'
 import type { RecordedOwner } from './owner-record.ts'
 
-/** A claim that has no effect. */
+/** A claim that was rejected because another namespace owns the name. */
 export interface RejectedClaim extends NameClaim {
   readonly message: string
 }
 
-/** The outcome for all claimants. */
+/** The result of deciding all claims. */
 export interface Ownership {
-  /** By `printRef` of the claimant. */
+  /** The rejected claims of each object, keyed by `printRef` of the object. */
   readonly rejected: ReadonlyMap<string, readonly RejectedClaim[]>
-  /** What to record, so that the next decision agrees with this one. */
+  /** The owners to store in the ConfigMap (see owner-record.ts), so that the next decision agrees with this one. */
   readonly owners: readonly RecordedOwner[]
-  /** For a namespace with a route without hostnames: the hostnames of routes whose requests it must not get. */
+  /**
+   * For each namespace that has a route without hostnames: the hostnames of other namespaces' routes, whose requests
+   * that route must not receive.
+   */
   readonly foreignHosts: ReadonlyMap<string, readonly string[]>
 }
 
+/** One claim together with the object that makes it. */
 interface Entry {
   readonly claimant: Claimant
   readonly claim: NameClaim
   readonly namespace: string
-  /** The namespace and the name. */
+  /** The namespace and the claimed name, separated by a space. */
   readonly key: string
-  /** It stands for a recorded owner that has no object with the name. */
+  /** Whether the entry represents a recorded owner that currently has no object with this name. */
   readonly isAbsent?: boolean
 }
 
-/** Shared names that nobody uses are remembered, so that the guest does not win if it is reinstalled first. */
+/**
+ * The maximum number of shared names that stay recorded while no object uses them. They are kept so that a guest that
+ * is reinstalled before the owner does not become the owner.
+ */
 const mostUnusedNames = 1000
 
-/** Decides every claim with `--host-ownership`. Recorded owners come first, and then the older objects. */
+/** Decides all claims under `--host-ownership`. Recorded owners take precedence, then older objects. */
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
   return decide(inOrder(entriesByAge(claimants), record), (owner) => {
     const name =
@@ -44,7 +55,10 @@ export function decideOwnership(claimants: readonly Claimant[], record: readonly
   })
 }
 
-/** Why an object may not be created, or replace the one of its name, with `--host-ownership`. */
+/**
+ * Returns why the webhook must reject a new or updated object under `--host-ownership`, or `undefined` if it may be
+ * admitted.
+ */
 export function whyNotAdmitted(
   claimant: Claimant,
   present: readonly Claimant[],
@@ -58,12 +72,12 @@ export function whyNotAdmitted(
   return first && `${first.path}: ${first.message}`
 }
 
-/** The claims that `decideAliases` looks at. */
+/** Reports whether a claim takes part in `decideAliases`: an exact name of an alias or a route. */
 export function isAliasRival({ match, source }: NameClaim): boolean {
   return match === 'exact' && (source === 'alias' || source === 'route')
 }
 
-/** Decides the aliases without `--host-ownership`. */
+/** Decides the claims without `--host-ownership`: an alias loses to an older alias or route of another namespace. */
 export function decideAliases(claimants: readonly Claimant[]): Ownership {
   const entries = entriesByAge(claimants).filter(({ claim }) => isAliasRival(claim))
   return decide(entries, (owner, { source }) =>
@@ -80,7 +94,10 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
     })
 }
 
-/** The entries that may own a name by precedence, then the others. An absent owner keeps its place while a guest uses its name. */
+/**
+ * Sorts entries by precedence: first those that can own a name (in the order of the record, then by age), then the
+ * others. A recorded owner without objects keeps its position as long as a guest uses its name.
+ */
 function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
   const owning = entries.filter(mayOwn)
   const present = new Set(owning.map(placeOf))
@@ -106,6 +123,7 @@ function inOrder(entries: readonly Entry[], record: readonly RecordedOwner[]): r
   ]
 }
 
+/** Converts a line of the record to an entry, so that it can be compared with the claims of real objects. */
 function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
   const claim: NameClaim =
     kind === 'listener'
@@ -115,7 +133,10 @@ function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
   return { claimant, claim, namespace, key: `${namespace} ${name}`, isAbsent: true }
 }
 
-/** A canary, a TLS entry or an ACME solver serves no site by itself. */
+/**
+ * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME solvers cannot, since they serve no
+ * site themselves.
+ */
 function mayOwn({ claim }: Entry): boolean {
   return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
 }
@@ -124,12 +145,15 @@ function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
   return source === 'listener' ? source : match
 }
 
-/** What has one owner. */
+/** Returns the key of what is being owned: the kind of pattern and the name. Each such key has one owner. */
 function slotOf({ claim }: Entry): string {
   return `${kindOf(claim)}:${claim.name}`
 }
 
-/** What has one rank. An owner keeps it when it replaces an Ingress with a route. */
+/**
+ * Returns the key by which precedence is tracked: the namespace and the name. It is the same for Ingresses and routes,
+ * so an owner that migrates from one to the other keeps its precedence.
+ */
 function placeOf({ key, claim }: Entry): string {
   return claim.source === 'listener' ? `${key} listener` : key
 }
@@ -138,7 +162,10 @@ function lists(namespaces: readonly string[], namespace: string): boolean {
   return namespaces.includes(namespace) || namespaces.includes('*')
 }
 
-/** What the objects of a namespace say together about one of its names. */
+/**
+ * For each namespace and name, merges what all objects of that namespace declare: their guests and their parent
+ * Gateways.
+ */
 class Grants {
   readonly #byKey: ReadonlyMap<string, Record<'guests' | 'parents', readonly string[]>>
 
@@ -159,13 +186,16 @@ class Grants {
     return owner.namespace === namespace || lists(this.guestsOf(owner), namespace)
   }
 
-  /** Whether the name has a route on a Gateway or ListenerSet of that namespace. */
+  /** Reports whether the entry's name has a route that is attached to a Gateway or ListenerSet in `namespace`. */
   isAttachedTo(entry: Entry, namespace: string): boolean {
     return this.#byKey.get(placeOf(entry))?.parents.includes(namespace) ?? false
   }
 }
 
-/** Whether an owner keeps an overlapping claim out. An Ingress gets its requests before any listener does. */
+/**
+ * Reports whether `owner` blocks an overlapping claim. A listener never blocks an Ingress, because Ingresses receive
+ * their requests before any listener does.
+ */
 function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
   const isOfIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
   const { source, match, isChallenge } = entry.claim
@@ -173,13 +203,17 @@ function excludes(owner: Entry, entry: Entry, grants: Grants): boolean {
   if (owner.claim.source === 'listener')
     return !isOfIngress(entry) && !isChallenge && !grants.isAttachedTo(entry, owner.namespace)
   if (source === 'listener' && match !== 'exact' && isOfIngress(owner)) return false
-  // The owner of a wildcard may have a route for this one host.
+  // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
+  // solver's namespace.
   const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
   if (source === 'route' && isChallenge && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
   return !((source === 'listener' || isChallenge) && grants.isAttachedTo(owner, entry.namespace))
 }
 
-/** Gives names away in the order of `entries`. */
+/**
+ * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if `whyNot`
+ * returns a message for it.
+ */
 function decide(entries: readonly Entry[], whyNot: (owner: Entry, claim: NameClaim) => string | undefined): Ownership {
   const grants = new Grants(entries)
   const index = new NameIndex<Entry>()

@@ -1,4 +1,5 @@
-// Keys that are defaults of location annotations: redirects, errors, proxying, limits.
+// Defines the keys of the main ConfigMap for redirects, error pages, proxying, load balancing and rate limits. Most are
+// the defaults of the annotations of the same name. registry.ts merges them with the other keys.
 
 import { directive } from '../../language/syntax/node.ts'
 import {
@@ -67,16 +68,19 @@ export interface ProxySettings {
   readonly 'limit-conn-zone-variable': string
 }
 
-/** nginx takes no page for 499, which no client would see. */
+/**
+ * Parses a status code for `custom-http-errors`. 499 (client closed the connection) is excluded, because nginx rejects
+ * an `error_page` for it.
+ */
 const pageCode: ValueParser<number> = {
   expected: 'a status code from 300 to 599 but 499',
   parse: (text) => (text === '499' ? undefined : statusCode(300, 599).parse(text)),
 }
 
-/** COMPAT: the text goes to nginx as it is, which takes either case. */
+/** COMPAT: ingress-nginx passes the value to nginx unchanged, and nginx ignores its case. */
 const anyOnOff = oneOf(['on', 'off'], { ignoreCase: true })
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const proxySettings: SettingTable<ProxySettings> = {
   'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),
   'ssl-redirect': simulated(

@@ -1,4 +1,5 @@
-// All ConfigMap keys: one line per area. The type of the settings is inferred from the areas.
+// Merges the key definitions of the other files in this directory into one table, which the parser, the renderer and
+// the reference documentation iterate over.
 
 import { type AuthSettings, authSettings } from './auth.ts'
 import { type CompressionSettings, compressionSettings } from './compression.ts'
@@ -11,7 +12,7 @@ import { type SecuritySettings, securitySettings } from './security.ts'
 import { type TlsSettings, tlsSettings } from './tls.ts'
 import { type WorkerSettings, workerSettings } from './workers.ts'
 
-/** Values of all keys, read under their ConfigMap name. */
+/** The parsed value of every key of the main ConfigMap, under the key's name, as in `settings['use-gzip']`. */
 export interface Settings
   extends AuthSettings,
     CompressionSettings,
@@ -23,7 +24,7 @@ export interface Settings
     TlsSettings,
     WorkerSettings {}
 
-/** Every key in the order its directives are written. */
+/** The definition of every key of the main ConfigMap, in the order in which their directives are written. */
 export const settings: SettingTable<Settings> = {
   ...workerSettings,
   ...loggingSettings,

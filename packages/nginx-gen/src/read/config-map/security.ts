@@ -1,11 +1,14 @@
-// Keys that decide what tenants may do, and lists that bar clients.
+// Defines the keys of the main ConfigMap that restrict what Ingress authors may do, and the lists that block clients.
+// registry.ts merges them with the other keys.
 // Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
 
 import { argument, cidr, flag, oneOf, type ValueParser } from '../../language/values/values.ts'
 import { notSimulated, type SettingTable, simulated } from './define.ts'
 import { allowList, anyList, denyList, plain, protective, textOrExpression } from './values.ts'
 
-/** How much an annotation may change: the risk of each stands in its definition. */
+/**
+ * The risk level of an annotation. An Ingress may use only annotations up to the ConfigMap's `annotations-risk-level`.
+ */
 export type RiskLevel = 'Low' | 'Medium' | 'High' | 'Critical'
 
 export interface SecuritySettings {
@@ -22,13 +25,16 @@ export interface SecuritySettings {
   readonly 'whitelist-source-range': readonly string[]
 }
 
-/** COMPAT: ingress-nginx writes each item unquoted, so users quote those with spaces. */
+/**
+ * Parses a literal or `~regex` item, removing surrounding quotes. COMPAT: ingress-nginx writes items unquoted, so users
+ * quote those with spaces themselves.
+ */
 const mapPattern: ValueParser<string> = {
   ...textOrExpression,
   parse: (text) => textOrExpression.parse(argument.parse(text) ?? text),
 }
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
   'allow-cross-namespace-resources': notSimulated(
@@ -39,7 +45,7 @@ export const securitySettings: SettingTable<SecuritySettings> = {
     value: riskLevel(),
     fallback: 'High',
     summary: 'highest risk of an annotation that is accepted',
-    // COMPAT: an unknown word is the lowest level (ingress-nginx config.go StringRiskToRisk).
+    // COMPAT: an unknown value means the lowest level (ingress-nginx config.go StringRiskToRisk).
     invalid: () => 'Low',
     protective: true,
   },
@@ -68,6 +74,6 @@ function riskLevel(): ReturnType<typeof oneOf<RiskLevel>> {
   return oneOf(['Low', 'Medium', 'High', 'Critical'], { ignoreCase: true })
 }
 
-/** Matches a snippet that may be a protection. */
+/** Matches a snippet that may restrict access, for example with `deny`, `auth_*` or `return 403`. */
 export const restrictsAccess: RegExp =
   /\b(?:deny|internal|include|auth_\w+|limit_(?:except|req|conn)|\w*ssl_verify\w*|modsecurity\w*|access_by_lua\w*|return\s+[45]\d\d)\b/

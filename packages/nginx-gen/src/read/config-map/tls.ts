@@ -1,4 +1,5 @@
-// Keys of TLS towards clients.
+// Defines the keys of the main ConfigMap for TLS between clients and nginx, including HSTS and OCSP. registry.ts merges
+// them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import {
@@ -44,7 +45,7 @@ const defaultCiphers = [
   'DHE-RSA-AES128-GCM-SHA256',
 ].join(':')
 
-/** nginx wants at least eight pages (ngx_http_ssl_module, ssl_session_cache). */
+/** nginx requires at least eight memory pages (ngx_http_ssl_module, ssl_session_cache). */
 const cacheSize: ValueParser<string> = {
   expected: 'a size of at least 32k',
   parse: (text) => {
@@ -53,7 +54,7 @@ const cacheSize: ValueParser<string> = {
   },
 }
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
     access: 'not-simulated',

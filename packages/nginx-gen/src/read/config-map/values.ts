@@ -1,4 +1,5 @@
-// Small constructors for the tables of settings: a key that becomes one directive is one line.
+// Constructors and value parsers with which the other files of this directory define ConfigMap keys ("settings"), most
+// of them in one line.
 
 import { parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../../language/syntax/lex.ts'
@@ -19,17 +20,20 @@ import {
 import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { Setting, SettingPlace } from './define.ts'
 
-/** A setting that no directive of its own belongs to. */
+/** Defines a setting that renders no directive itself; other code reads its value. */
 export function plain<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary }
 }
 
-/** A setting that has no effect without a module. */
+/** Defines a setting that has no effect without an optional nginx module. */
 export function needs<T>(module: OptionalModule, value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary, module }
 }
 
-/** A number that becomes `name N` and a unit. */
+/**
+ * Defines a non-negative integer that is rendered as the directive `name`, with `unit` appended: `keepalive_timeout
+ * 75s`.
+ */
 export function numberAs(
   name: string,
   fallback: number,
@@ -40,7 +44,7 @@ export function numberAs(
   return { value: integerFrom(0), fallback, summary, place, render: (n) => [directive(name, `${n}${unit}`)] }
 }
 
-/** A flag that becomes `name on` or `name off`. */
+/** Defines a boolean that is rendered as `name on` or `name off`. */
 export function flagAs(
   name: string,
   fallback: boolean,
@@ -50,7 +54,7 @@ export function flagAs(
   return { value: flag, fallback, summary, place, render: (on) => [directive(name, on ? 'on' : 'off')] }
 }
 
-/** A text that becomes `name text`; empty is left out. */
+/** Defines a string that is rendered as the argument of the directive `name`. An empty string renders nothing. */
 export function textAs(
   name: string,
   value: ValueParser<string>,
@@ -61,25 +65,25 @@ export function textAs(
   return { value, fallback, summary, place, render: (text) => (text === '' ? [] : [directive(name, literal(text))]) }
 }
 
-/** Any text on one line; it is quoted wherever it goes. */
+/** Accepts any single line of text. This is safe, because the printer quotes it. */
 export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
 
-/** Any text over several lines. */
+/** Accepts any text, including line breaks. */
 export const anyLines: ValueParser<string> = { expected: 'nginx configuration', multiline: true, parse: (text) => text }
 
-/** Words between spaces, for directives that take several. */
+/** Accepts a space-separated list, such as MIME types, for directives with several arguments. */
 export const words: ValueParser<string> = textOf(
   /^[A-Za-z0-9_./+*-]+(?: +[A-Za-z0-9_./+*-]+)*$/,
   'a space-separated list',
 )
 
-/** An expression that nginx compiles; none is none. */
+/** Accepts a regex that nginx can compile, or the empty string. */
 export const expression: ValueParser<string> = {
   expected: 'a valid regex',
   parse: (text) => (text === '' || compiles(text) ? text : undefined),
 }
 
-/** A text, or `~` and an expression. */
+/** Accepts literal text, or a regex that is prefixed with `~` or `~*`. */
 export const textOrExpression: ValueParser<string> = {
   expected: 'a text, or ~ and a regex',
   parse: (text) => {
@@ -89,13 +93,16 @@ export const textOrExpression: ValueParser<string> = {
   },
 }
 
-/** Items between commas, each of a length that nginx reads. */
+/**
+ * Parses a comma-separated list. Items longer than 1,000 characters are dropped, to stay within nginx's limit on
+ * arguments.
+ */
 export const anyList: ValueParser<readonly string[]> = {
   expected: 'a comma-separated list',
   parse: (text) => splitList(text).filter((item) => item.length <= 1000),
 }
 
-/** A list of which the good items hold, whatever stands beside them. */
+/** Defines a comma-separated list without duplicates. If some items are invalid, the valid ones still apply. */
 export function goodItems<T>(
   item: ValueParser<T>,
   fallback: readonly T[],
@@ -119,47 +126,48 @@ function unique<T>(items: readonly T[] | undefined): readonly T[] | undefined {
   return items === undefined ? undefined : [...new Set(items)]
 }
 
-/** A header name. */
+/** Accepts an HTTP header name. */
 export const headerName: ValueParser<string> = {
   expected: 'a header name',
   parse: (text) => (isHeaderName(text) ? text : undefined),
 }
 
-/** An IP address. */
+/** Accepts an IPv4 or IPv6 address. */
 export const ipAddress: ValueParser<string> = {
   expected: 'an IP address',
   parse: (text) => (parseIp(text) === undefined ? undefined : text),
 }
 
-/** Text of several lines in which `$` stands only before a name, as nginx reads formats of logs. */
+/** Parses an nginx log format. It may span lines, and every `$` must start a variable name. */
 export const logFormat: ValueParser<string> = {
   expected: 'a log format of nginx',
   multiline: true,
   parse: (text) => {
     const isGood = text.length <= 4000 && !text.includes('\0') && !/\$(?![A-Za-z_]|\{[A-Za-z_]\w*\})/.test(text)
-    // COMPAT: ingress-nginx writes it between single quotes, so users escape characters and join several quoted parts.
+    // COMPAT: ingress-nginx writes the value between single quotes, so users escape characters and concatenate quoted
+    // parts. Such text is decoded as nginx would decode it.
     const { kind, words: parts, next } = lexStatement(`'${text}';`, 0)
     if (!isGood) return undefined
     return kind === 'simple' && next === text.length + 3 ? parts.join('') : text
   },
 }
 
-/** A size, or nothing. */
+/** Accepts an nginx size, such as `4k`, for a key whose default is empty. */
 export const optionalSize: ValueParser<string> = size
 
-/** `namespace/name`. */
+/** Accepts a reference to an object, written as `namespace/name`. */
 export const reference: ValueParser<string> = textOf(
   /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?\/[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/,
   'namespace/name',
 )
 
-/** Status codes that a redirect may have. */
+/** Accepts the status codes of a redirect. */
 export const redirectCode: ValueParser<number> = {
   expected: 'one of 301, 302, 307, 308',
   parse: (text) => ([301, 302, 307, 308].includes(Number(text)) ? Number(text) : undefined),
 }
 
-/** A status code from `min` to `max`. */
+/** Returns a parser for a status code from `min` to `max`. */
 export function statusCode(min: number, max: number): ValueParser<number> {
   return {
     expected: `a status code from ${min} to ${max}`,
@@ -170,12 +178,15 @@ export function statusCode(min: number, max: number): ValueParser<number> {
   }
 }
 
-/** Marks a setting that restricts access. */
+/** Marks a setting that restricts access, so that an invalid value does not fall back to the default. */
 export function protective<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, protective: true }
 }
 
-/** A list of who is let in or trusted. Invalid items are dropped; if none is left, `nobody` is used. */
+/**
+ * Defines a list of allowed or trusted addresses. Invalid items are dropped. An empty list would allow all, so if no
+ * item is left, the list becomes `[nobody]`, a value that admits no remote client.
+ */
 export function allowList(
   item: ValueParser<string>,
   fallback: readonly string[],
@@ -192,7 +203,9 @@ export function allowList(
   })
 }
 
-/** A list of who is kept out. Invalid items are dropped; if none is left, the list cannot be applied. */
+/**
+ * Defines a list of blocked clients. Invalid items are dropped. If no item is left, the protected Ingresses return 503.
+ */
 export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
   return protective(goodItems(item, [], summary))
 }

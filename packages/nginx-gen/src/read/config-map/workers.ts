@@ -1,4 +1,5 @@
-// Keys of worker processes, listeners, protocol limits and hash sizes.
+// Defines the keys of the main ConfigMap for worker processes, listening sockets, protocol limits and hash table sizes.
+// registry.ts merges them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import {
@@ -16,7 +17,7 @@ import { allowList, flagAs, goodItems, ipAddress, numberAs, optionalSize, plain,
 /** The default of `max-worker-connections`. */
 export const defaultConnections = 16384
 
-/** Shared memory of nginx: its name and its size in nginx's spelling. */
+/** A Lua shared dictionary. `size` is in nginx syntax, such as `20m`. */
 export interface SharedDict {
   readonly name: string
   readonly size: string
@@ -59,7 +60,7 @@ export interface WorkerSettings {
 }
 
 const positive = integerFrom(1)
-/** nginx counts the size of a bucket in 16 bits. */
+/** nginx stores the size of a hash bucket in 16 bits. */
 const bucketSize = integerFrom(1, 32_768)
 
 /** COMPAT: a size without a unit is in MiB; at most 200 MiB (ingress-nginx configmap.go lua-shared-dicts). */
@@ -72,7 +73,7 @@ const sharedDict: ValueParser<SharedDict> = {
   },
 }
 
-/** The keys of this area. */
+/** The parser, default and description of each key. */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),
   'http2-max-field-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
@@ -138,7 +139,8 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     access: 'harmless',
     ...numberAs('worker_connections', defaultConnections, '', 'connections of one worker', 'events'),
     value: integerFrom(0),
-    // 0 is computed from the open files (generate/nginx-conf/render.ts); where those are not known the default stands for them.
+    // generate/nginx-conf/render.ts replaces 0 with a value computed from the open file limit. If that limit is
+    // unknown, the default applies.
     render: (n) => [directive('worker_connections', n === 0 ? defaultConnections : n)],
   },
   'max-worker-open-files': {

@@ -1,11 +1,12 @@
-// Where a tenant's object may send traffic. Endpoints, ExternalNames, error backends, stream targets, mirrors and auth
-// URLs all ask here, with the address and port that nginx would connect to.
+// The destination policy: it stops tenants' objects from sending traffic to loopback, link-local addresses or the
+// controller's own ports. It is applied to endpoints, ExternalName Services, error backends, stream targets, mirrors
+// and auth URLs, always with the address and port that nginx would connect to.
 
 import { parseIp } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { gatewayPortRange } from '../flags/gateway-options.ts'
 
-/** What a connection is for. */
+/** The purpose of an outgoing connection. */
 export type DestinationUse = 'endpoint' | 'mirror' | 'auth'
 
 /** An address and port that nginx would connect to. */
@@ -15,10 +16,10 @@ export interface Destination {
   readonly use: DestinationUse
 }
 
-/** Loopback, unspecified and link-local addresses. The last hold the metadata services of clouds. */
+/** Matches loopback, unspecified and link-local addresses. Cloud metadata services are on link-local addresses. */
 const localAddress = /^(?:127\.|0\.|169\.254\.|::1?$|fe[89ab][0-9a-f]:)/
 
-/** Why a destination is forbidden; `undefined` if it is allowed. */
+/** Returns why a destination is forbidden, or `undefined` if it is allowed. */
 export function whyForbidden({ address, port, use }: Destination, options: ControllerOptions): string | undefined {
   // This also rejects IPv4-mapped addresses and leading zeros, which would be other spellings of loopback.
   const ip = parseIp(address)?.text

@@ -1,33 +1,40 @@
-// nginx resolves the names that tenants choose through the controller, which applies the destination policy to the
-// answer. The policy needs the port and the use, so the queried name carries them: `HOST_.PORT.USE.NAMESPACE.destination.invalid`.
+// Encodes and decodes the DNS names that nginx sends to the controller. nginx resolves the host names that tenants
+// choose through the controller, which applies the destination policy (policy.ts) to the answer. The policy also needs
+// the port and purpose, so the query name includes them: `HOST_.PORT.USE.NAMESPACE.destination.invalid`.
 
 import { type ConfigNode, directive } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { DestinationUse } from './policy.ts'
 
-/** What a query of nginx asks for. */
+/** The parts of an encoded query name. */
 export interface DestinationQuery {
-  /** A name or an IPv4 address. A name with a final dot is absolute. */
+  /** A DNS name or an IPv4 address. A name with a trailing dot is absolute. */
   readonly host: string
   readonly port: number
   readonly use: DestinationUse
-  /** Whose share of the lookups the query uses. */
+  /** The namespace whose quota of lookups the query counts against. */
   readonly namespace: string
 }
 
-/** The name to query. Each part may be an nginx variable. The underscore preserves a final dot of the host. */
+/**
+ * Builds the encoded query name. Each part may be an nginx variable. The underscore preserves a trailing dot of the
+ * host.
+ */
 export function destinationName(host: string, port: number | string, use: DestinationUse, namespace: string): string {
   return `${host}_.${port}.${use}.${namespace}.destination.invalid`
 }
 
-/** Reads a name of `destinationName`; `undefined` for any other. */
+/** Parses a name that `destinationName` built. Returns `undefined` for any other name. */
 export function parseDestinationName(name: string): DestinationQuery | undefined {
   const [, host, port, use, namespace = ''] =
     /^(.+)_\.(\d{1,5})\.(endpoint|mirror|auth)\.([^.]+)\.destination\.invalid$/.exec(name.toLowerCase()) ?? []
   return host === undefined ? undefined : { host, port: Number(port), use: use as DestinationUse, namespace }
 }
 
-/** The `resolver` directive for such names. The controller listens on the UDP port with the number of the status port. */
+/**
+ * Renders the `resolver` directive that sends queries to the controller, which listens for DNS on the status port over
+ * UDP.
+ */
 export function renderDestinationResolver({ statusPort, ipv6 }: ControllerOptions): ConfigNode {
   return directive('resolver', `127.0.0.1:${statusPort}`, ...(ipv6 ? [] : ['ipv6=off']))
 }

@@ -1,5 +1,6 @@
-// The target of a mirror or auth subrequest. Its URL is checked after variables are expanded: only an http or https URL
-// without spaces and control characters reaches `proxy_pass`, so a request cannot name a Unix socket or end the request line.
+// Checks and renders the target URL of a mirror or auth subrequest, for mirror.ts and the external-auth files. The URL
+// may contain variables, so nginx checks it after expanding them: only an http or https URL without spaces or control
+// characters reaches `proxy_pass`. A client therefore cannot reach a Unix socket or end the request line early.
 
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -17,19 +18,22 @@ import type { RenderContext } from '../model/annotation.ts'
 import { whyForbidden } from './policy.ts'
 import { destinationName, renderDestinationResolver } from './query-name.ts'
 
-/** A subrequest whose URL is in the variable `$USE_target`. */
+/** A subrequest. The caller sets `$mirror_target` or `$auth_target` to its URL. */
 export interface Subrequest {
   readonly use: 'mirror' | 'auth'
   readonly url: string
-  /** The name for SNI. */
+  /** The server name to send as SNI. */
   readonly host: string | Argument
-  /** Header values that may have variables. */
+  /** The values of the subrequest's headers, which may contain variables. */
   readonly headers: readonly string[]
-  /** Whether the policy was applied elsewhere, or an administrator chose the destination. */
+  /**
+   * Whether to skip the destination policy (policy.ts), because it was already applied or an administrator chose the
+   * URL.
+   */
   readonly isTrusted: boolean
 }
 
-/** The host and port of a URL; `undefined` if a variable can change them. */
+/** Returns the host and port of a URL, or `undefined` if a variable can change them. */
 export function fixedAuthority(url: string): { readonly host: string; readonly port: number } | undefined {
   const [, scheme = '', host, port] =
     /^(https?):\/\/([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:[/?]|\$(?:request_)?uri\b|$)/i.exec(url) ?? []
@@ -37,14 +41,20 @@ export function fixedAuthority(url: string): { readonly host: string; readonly p
   return host === undefined ? undefined : { host: host.replaceAll(/[[\]]/g, ''), port: Number(port ?? defaultPort) }
 }
 
-/** Why a tenant's URL is forbidden, as far as its text tells. */
+/**
+ * Returns why the destination policy forbids a tenant's URL, or `undefined`. Only IP addresses and `localhost` can be
+ * checked here; other names are checked when they are resolved.
+ */
 export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: ControllerOptions): string | undefined {
   const { host = '', port = 0 } = fixedAuthority(url) ?? {}
   const address = /^localhost\.?$/i.test(host) ? '127.0.0.1' : host
   return /^[\d.]+$|:/.test(address) ? whyForbidden({ address, port, use }, options) : undefined
 }
 
-/** The directives that end the subrequest's location, and the map that they need in `http`. */
+/**
+ * Renders the last directives of the subrequest's location, and the `map` for the `http` block that validates its URL.
+ * `isDirect` is true if the host is not resolved through the controller, which would apply the destination policy.
+ */
 export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
@@ -66,7 +76,7 @@ export function renderSubrequest(
             renderDestinationResolver(options),
             directive('proxy_ssl_name', typeof host === 'string' ? interpolated(host) : host),
           ]),
-      // A variable also makes nginx resolve the name at the request: an unknown one cannot stop a reload.
+      // With a variable, nginx resolves the name at request time, so a name that does not resolve cannot fail a reload.
       directive('proxy_pass', variable),
     ],
     http: block(
@@ -79,6 +89,10 @@ export function renderSubrequest(
 
 const urlText = '[^\\x00-\\x20\\x7f]*'
 
+/**
+ * Returns `map` entries that replace the URL's host with the encoded name of query-name.ts, for the controller to
+ * resolve.
+ */
 function checkedUrls(use: Subrequest['use']): readonly ConfigNode[] {
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
     directive(
@@ -88,7 +102,10 @@ function checkedUrls(use: Subrequest['use']): readonly ConfigNode[] {
   return [entry('http', '()', '80'), entry('https', '()', '443'), entry('https?', ':(\\d{1,5})', '$3')]
 }
 
-/** nginx decodes `$uri`, `$remote_user` and others, and does not escape them in a header. */
+/**
+ * Renders checks that return 400 if a variable in a header contains a line break or NUL. nginx decodes `$uri`,
+ * `$remote_user` and others, and does not escape them in a header.
+ */
 function renderHeaderCheck(headers: readonly string[]): readonly ConfigNode[] {
   const names = headers.flatMap((text) => [...text.matchAll(/\$\{?([a-z_]\w*)/gi)].map(([, name = '']) => name))
   return [...new Set(names)]
@@ -96,5 +113,8 @@ function renderHeaderCheck(headers: readonly string[]): readonly ConfigNode[] {
     .map((name) => block('if', [`$${name}`, '~', regex('[\\x00\\r\\n]')], [directive('return', 400)]))
 }
 
-/** nginx takes these from the request as they were sent, or generates them; it folds the lines of `$ssl_client_cert`. */
+/**
+ * Variables that need no such check: nginx generates them or does not decode them. It folds the lines of
+ * `$ssl_client_cert`.
+ */
 const singleLineVariable = /^(?:host|scheme|request_uri|escaped_request_uri|ssl_client_cert|(?:http|cookie)_\w+)$/i

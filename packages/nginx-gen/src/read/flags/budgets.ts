@@ -1,23 +1,29 @@
-// What one object may cost the controller and nginx. docs/threat-model.md states these numbers.
+// Resource limits that keep one object or namespace from overloading the controller or nginx. Translation enforces
+// them, and docs/threat-model.md documents them.
 
-/** The limits. Each is far above what public configurations need. */
+/** The limits. Each is far above what publicly available configurations need. */
 export const budgets = {
-  /** The estimated size of an Ingress or route once it is expanded for each of its paths, hosts and listeners. */
+  /**
+   * The maximum estimated size of an Ingress or route after it is expanded for each of its paths, hosts and listeners.
+   */
   expandedBytes: 8_388_608,
   regexAliases: 32,
-  /** The bound of `backtrackingSteps` for a regex alias and a host of 64 characters. */
+  /** The maximum `backtrackingSteps` of a regex alias on a host of 64 characters. */
   aliasSteps: 2e8,
-  /** Pod ports of the Gateways of one namespace. */
+  /** The maximum number of Pod ports that the Gateways of one namespace may use. */
   gatewayPortsPerNamespace: 256,
   /** The default of `--max-server-blocks`. */
   serverBlocksPerNamespace: 1000,
   /** The default of `--max-password-cost`. */
   passwordCost: 12,
-  /** Each name is a variable in every request of every host. */
+  /** The maximum number of named capture groups. Each one adds a variable to every request of every host. */
   captureNames: 32,
 } as const
 
-/** Why an object of this expanded size is rejected; `undefined` if it fits. */
+/**
+ * Returns an error message that ends with `remedy` if `bytes` exceeds `budgets.expandedBytes`, and otherwise
+ * `undefined`.
+ */
 export function whyTooLarge(bytes: number, remedy: string): string | undefined {
   const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`
   return bytes > budgets.expandedBytes

@@ -1,9 +1,13 @@
-// What contradicts what on the command line. Source: ingress-nginx 1.15.1 pkg/flags/flags.go, ParseFlags.
+// Validates the controller's parsed command line: invalid values, and flags that conflict with each other. ingress-ts
+// calls it at startup. Source: ingress-nginx 1.15.1 pkg/flags/flags.go, ParseFlags.
 
 import { parseSelector } from '@kubewire/kube-model'
 import type { IngressFlags } from './flags.ts'
 
-/** Contradictions that stop the start, in the original's words. */
+/**
+ * Returns a message for each error that must prevent startup. Where ingress-nginx has the same check, the message is
+ * the same.
+ */
 export function checkIngressFlags(flags: IngressFlags): readonly string[] {
   const errors: string[] = []
   if (flags['publish-service'] !== '' && flags['publish-status-address'] !== '') {
@@ -51,7 +55,7 @@ function checkGatewayFlags(flags: IngressFlags): readonly string[] {
   return errors
 }
 
-/** Databases that `--maxmind-edition-ids` names. */
+/** Returns the MaxMind database editions that `--maxmind-edition-ids` lists. */
 export function maxmindEditions(flags: IngressFlags): readonly string[] {
   const text = flags['maxmind-edition-ids']
   return text === '' ? [] : text.split(',')

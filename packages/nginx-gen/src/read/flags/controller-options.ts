@@ -1,32 +1,48 @@
-// What the command line decides about the configuration, with the original's defaults (ingress-nginx 1.15.1, flags).
+// Defines `ControllerOptions`: the command-line flags and host properties that affect translation and rendering.
+// from-flags.ts fills it from flags. The defaults are those of ingress-nginx 1.15.1.
 
 import type { KeyMatcher } from '../../language/encoding/key-matcher.ts'
 import type { GatewayOptions } from './gateway-options.ts'
 import { type InstalledModules, noOptionalModules } from './optional-modules.ts'
 
-/** Flags that translate and render read; ports are numbers, references `namespace/name`. */
+/**
+ * The options of translation and rendering. Most correspond to a flag of ingress-nginx. Objects are named as
+ * `namespace/name`.
+ */
 export interface ControllerOptions {
+  /** The value of the `kubernetes.io/ingress.class` annotation to serve. Default: `nginx`. */
   readonly ingressClass: string
+  /** The `spec.controller` of the IngressClasses to serve. Default: `k8s.io/ingress-nginx`. */
   readonly controllerClass: string
+  /** Whether Ingresses without any class are served too. Default: false. */
   readonly watchWithoutClass: boolean
+  /** Whether the IngressClass named `ingressClass` is served too, regardless of its controller. Default: false. */
   readonly classByName: boolean
-  /** Whether IngressClass objects could be read; if not, `spec.ingressClassName` is ignored. */
+  /** Whether IngressClass objects could be read. If not, `spec.ingressClassName` is ignored. */
   readonly hasIngressClasses: boolean
   readonly watchNamespace: string | undefined
   readonly watchNamespaceSelector: string | undefined
+  /** The main ConfigMap. Without one, the default settings apply. */
   readonly configMap: string | undefined
   readonly tcpServices: string | undefined
   readonly udpServices: string | undefined
+  /** The Service for requests that match no rule. Default: a built-in server that returns 404. */
   readonly defaultBackendService: string | undefined
+  /** The TLS Secret for hosts without a certificate of their own. */
   readonly defaultCertificate: string | undefined
   readonly disableCatchAll: boolean
   readonly disableExternalName: boolean
   readonly annotationsPrefix: string
+  /** Whether annotation values are restricted to the characters that ingress-nginx allows. Default: true. */
   readonly validatesAnnotations: boolean
+  /**
+   * Whether Ingresses are rejected if their hosts or paths contain nginx directives or sensitive file names. Default:
+   * true.
+   */
   readonly deepInspect: boolean
   readonly sslPassthrough: boolean
   readonly topologyAwareRouting: boolean
-  /** Zone of the controller's node, for topology hints. */
+  /** The zone of the controller's node, for topology hints. */
   readonly zone: string | undefined
   readonly httpPort: number
   readonly httpsPort: number
@@ -37,59 +53,72 @@ export interface ControllerOptions {
   readonly healthzPort: number
   readonly profilerPort: number
   readonly healthCheckPath: string
-  /** Whether nginx logs errors in all detail whatever `error-log-level` says (`-v 5`). */
+  /** Whether nginx writes its debug log, regardless of `error-log-level` (`-v 5`). */
   readonly debugLog: boolean
   readonly metrics: boolean
-  /** CPUs that the control group grants, for `worker-processes: auto`; `undefined`: nginx counts them itself. */
+  /**
+   * The number of CPUs that the cgroup allows, for `worker-processes: auto`. If `undefined`, nginx counts them itself.
+   */
   readonly cpus: number | undefined
-  /** Files that a process may open, for `max-worker-connections: 0`; `undefined`: the default number of connections. */
+  /**
+   * The open file limit, for `max-worker-connections: 0`. If `undefined`, the default number of connections is used.
+   */
   readonly openFiles: number | undefined
-  /** Modules that are installed beside those that are always needed. */
+  /** The optional nginx modules that are installed. */
   readonly modules: InstalledModules
-  /** Whether the host has IPv6, so that listeners are made for it. */
+  /** Whether the host supports IPv6. If so, nginx also listens on IPv6. */
   readonly ipv6: boolean
-  /** `dynamic`: endpoints and certificates live in Lua; `static`: in the text, no Lua module is needed. */
+  /**
+   * With `dynamic`, Lua holds endpoints and certificates. With `static`, they are in nginx.conf and no Lua module is
+   * needed.
+   */
   readonly balancing: 'dynamic' | 'static'
-  /** Checks private keys (see `createKeyMatcher`). Without it, only the public key inside a private key is compared. */
+  /**
+   * Checks that a private key matches its certificate (see `createKeyMatcher`). Without it, only the public key
+   * embedded in the private key is compared.
+   */
   readonly keyMatches?: KeyMatcher
   /** Whether snippet annotations may use Lua, `include` and other directives that reach beyond their Ingress. */
   readonly allowsUnsafeSnippets?: boolean
-  /** Version of the nginx that reads the configuration, such as `1.26.3`. Default: 1.22. */
+  /** The version of the nginx that reads the configuration, such as `1.26.3`. Default: 1.22. */
   readonly nginxVersion?: string | undefined
-  /** Listen backlog (`net.core.somaxconn`). Default: that of nginx. */
+  /** The listen backlog (`net.core.somaxconn`). Default: that of nginx. */
   readonly backlog?: number | undefined
   /** Ports on loopback, link-local and the controller's own addresses that tenants' objects may send traffic to. */
   readonly allowedLocalPorts?: readonly string[] | undefined
   /** Whether a host belongs to the namespace that claimed it first. */
   readonly hostOwnership?: boolean | undefined
-  /** `namespace/name` of the ConfigMap that records those namespaces. */
+  /** The `namespace/name` of the ConfigMap that records which namespace owns each host. */
   readonly hostOwnersConfigMap?: string | undefined
   /**
-   * Whether timeouts, source ranges, CORS, auth URLs and the identity of a rate limit are in the routing table, as in
-   * ingress-ts, and not in settings classes. Keys of the table that start with a capital letter are then not hosts.
+   * Whether timeouts, source ranges, CORS, auth URLs and the identity of a rate limit are stored in the routing table
+   * instead of nginx.conf, as ingress-ts does. Keys of the table that start with a capital letter are then not hosts.
    */
   readonly routeData?: boolean | undefined
-  /** Hosts of one namespace that may have a server block. Default: 1,000. */
+  /** The maximum number of hosts per namespace that may have a server block. Default: 1,000. */
   readonly maxServerBlocks?: number | undefined
   /** The highest bcrypt cost of a basic authentication password. Default: 12. */
   readonly maxPasswordCost?: number | undefined
-  /** What a running controller knows about its network. Offline tools omit it. */
+  /** Information about the machine that only a running controller has. Offline tools omit it. */
   readonly host?:
     | {
-        /** The addresses of its interfaces. */
+        /** The addresses of the machine's network interfaces. */
         readonly addresses: readonly string[]
         readonly webhookPort: number | undefined
         /** Whether the controller answers nginx's DNS queries for the names that tenants choose. */
         readonly hasResolver: boolean
-        /** Where the workers note their sessions, if the controller answers their questions about them. It needs Lua. */
+        /**
+         * The directory in which workers record their open sessions, so that the controller can re-authorize them.
+         * Requires Lua.
+         */
         readonly sessionsDirectory?: string | undefined
       }
     | undefined
-  /** Turns Gateway API on. Only `renderRouted` renders it. */
+  /** Enables Gateway API. Only `renderRouted` renders its routes. */
   readonly gateway?: GatewayOptions | undefined
 }
 
-/** The original's defaults. */
+/** The default options, which match the flag defaults of ingress-nginx. */
 export const defaultControllerOptions: ControllerOptions = {
   ingressClass: 'nginx',
   controllerClass: 'k8s.io/ingress-nginx',

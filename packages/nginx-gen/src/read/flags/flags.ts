@@ -1,10 +1,10 @@
-// The command line of ingress-nginx 1.15.1 as a table: every flag of its reference, with its default.
-// Flags of our own stand at the end; none of them is needed.
+// The command-line flags of ingress-ts as a table, which the flag parser, `--help` and the manual read. It has every
+// flag of ingress-nginx 1.15.1 with the same default, followed by Kubewire's own flags, which are all optional.
 
 import { budgets } from './budgets.ts'
 import { defaultGatewayController } from './gateway-options.ts'
 
-/** Every flag we accept. */
+/** The type, default and help text of every flag of ingress-ts, by name. */
 export const ingressFlags: IngressFlagTable = {
   'apiserver-host': {
     kind: 'string',
@@ -175,7 +175,7 @@ export const ingressFlags: IngressFlagTable = {
   'maxmind-retries-timeout': { kind: 'duration', default: 0, help: 'Ignored: databases are not downloaded.' },
   version: { kind: 'bool', default: false, help: 'Print the version and exit.' },
 
-  // the logging library's flags
+  // Flags of klog, the logging library of ingress-nginx
   v: { kind: 'int', default: 2, help: 'Verbosity: 3 enables debug messages, and 5 the debug log of nginx.' },
   logtostderr: { kind: 'bool', default: true, help: 'Ignored: logs go to standard error.' },
   alsologtostderr: { kind: 'bool', default: false, help: 'Ignored: logs go to standard error.' },
@@ -190,7 +190,7 @@ export const ingressFlags: IngressFlagTable = {
   one_output: { kind: 'bool', default: false, help: 'Ignored: the log format is fixed.' },
   log_backtrace_at: { kind: 'string', default: '', help: 'Ignored: the log format is fixed.' },
 
-  // ours
+  // Flags that ingress-nginx does not have
   'run-directory': {
     kind: 'string',
     default: '/run/ingress-ts',
@@ -276,7 +276,7 @@ export const ingressFlags: IngressFlagTable = {
   },
 }
 
-/** The type of the table: which flags hold which kind of value. */
+/** The type of `ingressFlags`. It maps each flag name to the kind of value that the flag takes. */
 export type IngressFlagTable = { readonly [N in StringFlag]: Flag<'string'> } & {
   readonly [N in BoolFlag]: Flag<'bool'>
 } & { readonly [N in IntFlag]: Flag<'int'> } & { readonly [N in DurationFlag]: Flag<'duration'> } & {

@@ -1,52 +1,63 @@
-// Which form of nginx.conf is meant. Three released switches decide it: `balancing`, `routeData` and the pipeline's `routes`.
-// Only this file reads them.
+// Decides which of the four forms of nginx.conf is generated; they differ in how much is moved from the file into Lua.
+// Three public options determine the form: `balancing`, `routeData` and the pipeline's `routes`. Other code calls these
+// functions instead of reading those options.
 
 import type { ControllerOptions } from './controller-options.ts'
 
 /**
- * Each form adds to the one before.
+ * The forms of nginx.conf. Each moves more into Lua than the one before, so that fewer changes need a reload.
  *
- * - `without-lua`: endpoints and certificates are in the text. `--dynamic=false` runs it, and `generateNginx` adapts it to stock nginx.
- * - `server-blocks`: Lua has those, and each host has a server block. `--routes=static` runs it, and `renderConfig` returns it.
- * - `routed`: hosts and paths are in the routing table. `renderRouted` returns it, and an extension with annotations runs it.
- * - `route-data`: so are timeouts, source ranges and the rest of `RouteData`. ingress-ts runs it by default.
+ * - `without-lua`: endpoints and certificates are in nginx.conf. `--dynamic=false` selects it, and `generateNginx`
+ *   adapts it to stock nginx.
+ * - `server-blocks`: Lua holds endpoints and certificates, and each host has a server block. `--routes=static` selects
+ *   it, and `renderConfig` returns it.
+ * - `routed`: hosts and paths are in the Lua routing table. `renderRouted` returns it, and ingress-ts uses it if an
+ *   extension adds annotations.
+ * - `route-data`: timeouts, source ranges and the rest of `RouteData` are in the routing table too. This is the default
+ *   of ingress-ts.
  */
 export type ConfigForm = 'without-lua' | 'server-blocks' | 'routed' | 'route-data'
 
 type Switches = Pick<ControllerOptions, 'balancing' | 'routeData'> & { readonly extraFamilies?: readonly unknown[] }
 
-/** The form for these options. `routes` says whether the caller can serve a routing table. */
+/** Returns the form for these options. `routes` is `data` if the caller can supply nginx with a routing table. */
 export function chooseForm(
   { balancing, routeData, extraFamilies = [] }: Switches,
   routes: 'static' | 'data',
 ): ConfigForm {
   if (balancing === 'static') return 'without-lua'
   if (routes === 'static') return 'server-blocks'
-  // The directives of an extension may build on those that route data replaces.
+  // The directives of an extension may depend on those that the `route-data` form omits.
   return routeData === true && extraFamilies.length === 0 ? 'route-data' : 'routed'
 }
 
-/** Whether nginx has Lua, as in every form but the first. */
+/** Reports whether the configuration uses Lua, as every form except `without-lua` does. */
 export function hasLua(options: Switches): boolean {
   return chooseForm(options, 'static') !== 'without-lua'
 }
 
-/** Whether a form has a routing table. */
+/** Reports whether a form keeps hosts and paths in the Lua routing table. */
 export function hasRoutingTable(form: ConfigForm): boolean {
   return form === 'routed' || form === 'route-data'
 }
 
-/** Whether Lua turns to the Service of `default-backend` at each request, so that a change of endpoints needs no reload. */
+/**
+ * Reports whether Lua decides for each request to fall back to the Service of the `default-backend` annotation. A
+ * backend can then lose or gain its endpoints without a reload.
+ */
 export function hasStandbyBackends(options: Switches): boolean {
   return hasLua(options) && options.routeData === true
 }
 
-/** Whether the workers end the sessions that would now be refused, and count `limit-connections` themselves. */
+/**
+ * Reports whether the nginx workers close open sessions that the current rules would deny, and enforce
+ * `limit-connections` in Lua.
+ */
 export function watchesSessions(options: ControllerOptions): boolean {
   return hasLua(options) && options.host?.sessionsDirectory !== undefined
 }
 
-/** The options under which `renderRouted` gives the form that ingress-ts runs. */
+/** Returns the options with which `renderRouted` produces the `route-data` form, as ingress-ts does. */
 export function withRouteData<T extends Switches>(options: T): T {
   return { ...options, routeData: true }
 }

@@ -1,4 +1,5 @@
-// The one mapping from controller flags to `ControllerOptions`, shared by the daemon, the scenario runner and the CLI.
+// Converts controller flags to `ControllerOptions`. The daemon, the scenario runner and the command line all use this
+// mapping.
 
 import { flag, integer } from '../../language/values/values.ts'
 import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
@@ -41,7 +42,7 @@ const optionOfFlag: { readonly [N in keyof IngressFlags]?: keyof ControllerOptio
   'enable-metrics': 'metrics',
 }
 
-/** Names of the flags that affect the rendered configuration. */
+/** The names of the flags that affect the rendered configuration. */
 export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
   ...(Object.keys(optionOfFlag) as (keyof IngressFlags)[]),
   'v',
@@ -49,7 +50,7 @@ export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
 ]
 
 /**
- * The options that the given flags set. An absent flag sets nothing, and neither does an empty object reference.
+ * Converts parsed flags to options. The result omits flags that are absent, and empty ones whose option has no default.
  *
  * @example
  * translateIngresses(snapshot, toControllerOptions({ 'default-ssl-certificate': 'edge/wildcard' }))
@@ -67,7 +68,10 @@ export function toControllerOptions(flags: Partial<IngressFlags>): Partial<Contr
   }
 }
 
-/** The Gateway API options of a controller that runs in `namespace`; `undefined` where it is off. */
+/**
+ * Returns the Gateway API options of a controller that runs in `namespace`, or `undefined` without
+ * `--enable-gateway-api`.
+ */
 export function toGatewayOptions(flags: IngressFlags, namespace: string): GatewayOptions | undefined {
   if (!flags['enable-gateway-api']) return undefined
   return {
@@ -79,8 +83,8 @@ export function toGatewayOptions(flags: IngressFlags, namespace: string): Gatewa
 }
 
 /**
- * The options that a controller's `args` set, written `--name=value` or `--name value`. Other arguments and invalid
- * values are skipped: the controller reports those at startup.
+ * Converts the `args` of a controller's container, written as `--name=value` or `--name value`, to options. Unrelated
+ * arguments and invalid values are skipped; the controller itself reports those at startup.
  */
 export function controllerOptionsOfArgs(args: readonly string[]): Partial<ControllerOptions> {
   const flags: Record<string, unknown> = {}

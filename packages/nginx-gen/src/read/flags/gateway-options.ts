@@ -1,51 +1,61 @@
-// What the command line decides about Gateway API.
+// The options for Gateway API support, and helpers that apply them. Used wherever Gateways are translated or their
+// status is written.
 
 import { type ClusterSnapshot, type ConfigMap, type KubeObject, keyOf } from '@kubewire/kube-model'
 import type { Gateway } from '@kubewire/kube-model/gateway'
 
-/** The options of `--enable-gateway-api`. */
+/** The options that apply with `--enable-gateway-api`. */
 export interface GatewayOptions {
   readonly controllerName: string
-  /** Gateways on the Ingress address, each as `namespace/name`, `namespace/*` or `*`. */
+  /** The Gateways that share the address of the Ingresses, each as `namespace/name`, `namespace/*` or `*`. */
   readonly shared?: readonly string[]
-  /** The type of the Service that every other Gateway gets. */
+  /** The type of the Service that is created for each Gateway that is not shared. */
   readonly serviceType?: string | undefined
-  /** `namespace/name` of the ConfigMap that records which port of nginx serves which Gateway. */
+  /** The `namespace/name` of the ConfigMap that records which nginx port serves which Gateway. */
   readonly portsConfigMap?: string
-  /** For analysis without a cluster: every Gateway has an address, and these classes (or `*`) are handled too. */
+  /**
+   * For offline analysis: further GatewayClasses (or `*`) to treat as this controller's. If set, every Gateway is
+   * assumed to have an address.
+   */
   readonly assumedClasses?: readonly string[]
-  /** For manifests: an HTTPS listener works although its Secret is not among them. */
+  /** For offline analysis: treats an HTTPS listener as working even if its Secret is not among the manifests. */
   readonly assumesCertificates?: boolean
-  /** nginx's messages about what it rejected: Secrets and ConfigMaps by `versionKey`, regexes by `wholeMatch`. */
+  /**
+   * The error messages for what nginx rejected. Secrets and ConfigMaps are keyed by `versionKey`, and regexes by
+   * `wholeMatch`.
+   */
   readonly rejected?: { readonly [version: string]: string }
 }
 
 /** The default of `--gateway-controller-name`. */
 export const defaultGatewayController = 'kubewire/ingress-ts'
 
-/** The options of offline tools: they assume the GatewayClass that the chart installs. */
+/** The Gateway API options for offline tools, which assume the GatewayClass that the Helm chart installs. */
 export const offlineGatewayOptions: GatewayOptions = {
   controllerName: defaultGatewayController,
   assumedClasses: ['kubewire'],
   assumesCertificates: true,
 }
 
-/** The ports on which nginx serves Gateways that have a Service: below node ports and ephemeral ports. */
+/**
+ * The ports on which nginx serves Gateways that have their own Service. The range is below NodePorts and ephemeral
+ * ports.
+ */
 export const gatewayPortRange = { first: 20_000, last: 29_999 } as const
 
-/** Whether a Gateway is served on the address of the Ingresses. */
+/** Reports whether a Gateway is served on the address of the Ingresses, rather than on an address of its own. */
 export function sharesAddress({ shared = [], serviceType, assumedClasses }: GatewayOptions, gateway: Gateway): boolean {
   if (shared.length > 0)
     return ['*', `${gateway.metadata?.namespace}/*`, keyOf(gateway)].some((name) => shared.includes(name))
   if (serviceType !== undefined || assumedClasses !== undefined) return false
-  // A Gateway that describes its own load balancer may be meant to be internal.
+  // A Gateway that configures its own load balancer may be meant to be internal, so it is not shared by default.
   const { addresses = [], infrastructure } = gateway.spec ?? {}
   const isDescribed =
     infrastructure?.parametersRef !== undefined || Object.keys(infrastructure?.annotations ?? {}).length > 0
   return addresses.every(({ value }) => !value) && !isDescribed
 }
 
-/** The ConfigMap in which the leader records the ports. */
+/** Returns the ConfigMap in which the leader records the ports of Gateways, if it exists. */
 export function portsConfigMapOf(
   snapshot: ClusterSnapshot,
   { portsConfigMap = '' }: GatewayOptions,
@@ -54,7 +64,7 @@ export function portsConfigMapOf(
   return snapshot.configMaps.get(name, namespace)
 }
 
-/** Names one version of a Secret or ConfigMap. */
+/** Returns a key for one version of a Secret or ConfigMap: `namespace/name@resourceVersion`. */
 export function versionKey(object: KubeObject): string {
   return `${keyOf(object)}@${object.metadata?.resourceVersion ?? ''}`
 }

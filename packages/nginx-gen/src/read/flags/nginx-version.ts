@@ -1,38 +1,39 @@
-// Everything that depends on the version of nginx. Source: nginx's CHANGES.
+// Feature tests for all behaviour that depends on the nginx version, used by the rendering code. An unknown version
+// counts as 1.22.0. Source: nginx's CHANGES.
 
 import type { ControllerOptions } from './controller-options.ts'
 
 type Versioned = Pick<ControllerOptions, 'nginxVersion'>
 
-/** The newest stable branch that the tests run. */
+/** The newest stable nginx branch that Kubewire is tested with. */
 export const newestTestedNginx = '1.30'
 
-/** Whether nginx is of a later branch than that. */
+/** Reports whether nginx is from a later branch than `newestTestedNginx`. */
 export function isUntestedNginx(options: Versioned): boolean {
   return isAtLeast(options, `${newestTestedNginx}.1000`)
 }
 
-/** Whether the `http2` directive replaces `listen … http2`, and server push is gone. */
+/** Reports whether the `http2` directive replaces `listen … http2`. The same version removed server push. */
 export function hasHttp2Directive(options: Versioned): boolean {
   return isAtLeast(options, '1.25.1')
 }
 
-/** At a reload, an older nginx drops requests that wait for a thread's file I/O. */
+/** Reports whether threaded file I/O is safe. On reload, older versions drop requests that are waiting for a thread. */
 export function hasSafeThreads(options: Versioned): boolean {
   return isAtLeast(options, '1.25.4')
 }
 
-/** Whether an exiting worker itself sends GOAWAY on an HTTP/2 connection whose handshake ends late. */
+/** Reports whether an exiting worker sends GOAWAY by itself on an HTTP/2 connection whose handshake completes late. */
 export function sendsLateGoaway(options: Versioned): boolean {
   return isAtLeast(options, '1.27.1')
 }
 
-/** Whether nginx has chosen the server of the name by the time that Lua gets the ClientHello. */
+/** Reports whether nginx has already selected the server by SNI when Lua receives the ClientHello. */
 export function choosesServerByHello(options: Versioned): boolean {
   return isAtLeast(options, '1.29.2')
 }
 
-/** Whether an upstream keeps connections unless it says `keepalive 0`, which an older nginx rejects. */
+/** Reports whether upstreams use keepalive unless they set `keepalive 0`. Older versions reject that value. */
 export function keepsAliveByDefault(options: Versioned): boolean {
   return isAtLeast(options, '1.29.7')
 }

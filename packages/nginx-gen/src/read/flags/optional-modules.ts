@@ -1,36 +1,40 @@
-// Modules of nginx that an image may have or not. What needs one that is not there is reported and has no effect.
+// Describes the nginx modules that may or may not be installed. The ConfigMap parser and the annotation families use it
+// to report a setting that needs a missing module.
 
-/** Modules that settings and annotations name; of the last Debian's nginx has none that fits. */
+/**
+ * The modules that settings and annotations can require. Debian has no suitable `opentelemetry` module, so it is never
+ * available.
+ */
 export type OptionalModule = 'brotli' | 'modsecurity' | 'geoip2' | 'opentelemetry'
 
-/** Files of rules that ModSecurity starts from. */
+/** The paths of the installed ModSecurity rule files. `rules` is the base configuration. */
 export interface ModsecurityFiles {
   readonly rules: string
-  /** The OWASP core rule set; `undefined` where it is not installed. */
+  /** The OWASP core rule set, or `undefined` if it is not installed. */
   readonly coreRules: string | undefined
-  /** Such as `3.3.7`; absent if it is not known. */
+  /** The version of the core rule set, such as `3.3.7`, if it is known. */
   readonly coreRulesVersion?: string
 }
 
-/** What is installed. */
+/** The optional nginx modules that are installed, with the files that they need. */
 export interface InstalledModules {
   readonly brotli: boolean
   readonly modsecurity: ModsecurityFiles | undefined
-  /** Paths of MaxMind's databases; `undefined` where the module or one of them is not there. */
+  /** The paths of the MaxMind databases. `undefined` if the module or any of the databases is missing. */
   readonly geoip2: readonly string[] | undefined
 }
 
-/** An image with nothing but what is always needed. */
+/** An installation without any optional module. */
 export const noOptionalModules: InstalledModules = { brotli: false, modsecurity: undefined, geoip2: undefined }
 
-/** Whether a module is installed. */
+/** Reports whether a module is installed. */
 export function hasModule(installed: InstalledModules, module: OptionalModule): boolean {
   if (module === 'modsecurity') return installed.modsecurity !== undefined
   if (module === 'geoip2') return installed.geoip2 !== undefined
   return module === 'brotli' && installed.brotli
 }
 
-/** What there must be, in words. */
+/** The message to report when a module is missing. */
 export const whatIsNeeded: { readonly [M in OptionalModule]: string } = {
   brotli: 'the nginx module this needs is not available (libnginx-mod-http-brotli-filter)',
   modsecurity: 'the nginx module this needs is not available (libnginx-mod-http-modsecurity)',

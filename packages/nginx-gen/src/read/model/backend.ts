@@ -1,25 +1,28 @@
-// A backend: one Service port with what the balancer must know about it. Data only: endpoints, canary and
-// balancing settings reach a running nginx without a reload (generate/shared-memory/backends.ts), so nothing here may decide text
-// of the configuration as long as the dynamic form is on.
+// The model's type for a backend: one Service port with its endpoints and load balancing settings. With Lua, all of
+// this reaches a running nginx through shared memory (generate/shared-memory/backends.ts) without a reload. So in that
+// mode, nginx.conf must not depend on anything here.
 
 import type { ObjectRef, ServicePort } from '@kubewire/kube-model'
 
-/** Name of the backend that serves what no rule asks for; always there. */
+/** The name of the backend for requests that match no rule. Every model has it. */
 export const defaultBackendName = 'upstream-default-backend'
 
-/** One address of a backend: an IP, or a DNS name that the data plane resolves (`ExternalName`). */
+/** One endpoint of a backend. For an ExternalName Service, `address` is a DNS name that is resolved at run time. */
 export interface BackendEndpoint {
   readonly address: string
   readonly port: number
 }
 
-/** How an endpoint is picked where no affinity decides. */
+/** How an endpoint is chosen when session affinity does not apply. */
 export type Balancing =
   | { readonly kind: 'round-robin' }
   | { readonly kind: 'ewma' }
   | { readonly kind: 'hash'; readonly key: string; readonly subsetSize: number | undefined }
 
-/** Cookie affinity; `locations` maps a host to the rule paths that asked for it (the cookie is set only there). */
+/**
+ * Cookie-based session affinity. `locations` maps each host to the rule paths that enable it; the cookie is set only on
+ * those.
+ */
 export interface CookieAffinity {
   readonly mode: 'balanced' | 'persistent'
   readonly cookieName: string
@@ -27,20 +30,23 @@ export interface CookieAffinity {
   readonly domain: string | undefined
   readonly sameSite: string | undefined
   readonly conditionalSameSiteNone: boolean
-  /** `undefined`: as the request's scheme. */
+  /** If `undefined`, the cookie is `Secure` for HTTPS requests only. */
   readonly secure: boolean | undefined
   readonly expiresSeconds: number | undefined
   readonly maxAgeSeconds: number | undefined
   readonly changeOnFailure: boolean
   readonly locations: { readonly [host: string]: readonly string[] }
-  /** For a route, which sets the cookie on every path: the backends of Ingresses whose cookies it takes. It writes the first one's. */
+  /**
+   * Set for a Gateway API route, which sets the cookie on every path: the names of the equivalent Ingress backends. The
+   * route accepts the cookies of all of them, and writes the cookie of the first.
+   */
   readonly ingressBackends?: readonly string[]
 }
 
-/** When a request goes to this (alternative) backend instead of the main one. */
+/** The conditions under which a request goes to a canary backend instead of the main one. */
 export interface CanaryPolicy {
   readonly weight: number
-  /** What 100 % is; never below 100. */
+  /** The weight that means 100%. It is at least 100. */
   readonly weightTotal: number
   readonly header: string | undefined
   readonly headerValue: string | undefined
@@ -48,30 +54,35 @@ export interface CanaryPolicy {
   readonly cookie: string | undefined
 }
 
-/** One backend of the model; backends are sorted by name. */
+/**
+ * One Service port that receives traffic, with its endpoints and load balancing. `Model.backends` is sorted by name.
+ */
 export interface Backend {
   readonly name: string
-  /** The Service behind it; absent for the built-in 404 and for references to Services that do not exist. */
+  /** The Service. `undefined` for the built-in 404 server, and if the Service does not exist. */
   readonly service: ObjectRef | undefined
-  /** Port as the Ingress writes it, number or name. */
+  /** The port as the Ingress specifies it, by number or by name. */
   readonly port: string
-  /** Set for a Gateway API route, which names a port by its number and never by its target port. */
+  /** Set for a Gateway API route, which identifies a port by its number and never by its target port. */
   readonly servicePort?: ServicePort
   readonly endpoints: readonly BackendEndpoint[]
   readonly balancing: Balancing
   readonly affinity: CookieAffinity | undefined
-  /** Present on backends of canary Ingresses: they are reached only as an alternative of another backend. */
+  /** Set on the backends of canary Ingresses, which are reached only through the `alternatives` of another backend. */
   readonly canary: CanaryPolicy | undefined
-  /** Names of alternative backends in order of attachment; only the first is used. */
+  /** The names of this backend's canary backends, in the order in which they were attached. Only the first is used. */
   readonly alternatives: readonly string[]
 }
 
-/** The name of a backend whose usual name, `namespace-service-port`, belongs to another Service too. */
+/** Returns a unique name for a backend whose usual name, `namespace-service-port`, is also that of another Service. */
 export function qualifiedBackendName(label: string, namespace: string, service: string): string {
   return `${label}~${namespace}~${service}`
 }
 
-/** The name that logs, metrics and affinity cookies use for a backend: always `namespace-service-port`. */
+/**
+ * Returns the name that logs, metrics and affinity cookies use for a backend, without the suffix of
+ * `qualifiedBackendName`.
+ */
 export function backendLabel(name: string): string {
   const end = name.indexOf('~')
   return end === -1 ? name : name.slice(0, end)

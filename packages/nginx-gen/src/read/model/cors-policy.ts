@@ -1,14 +1,15 @@
-// What the enable-cors annotation and the CORS filter of Gateway API share: which origins match, and which headers they get.
-// The annotation prints the result as directives, since it must work without Lua and beside snippets. The filter's is route data.
+// The CORS logic that the `enable-cors` annotation and the CORS filter of Gateway API share: which origins match, and
+// which response headers they get. The annotation renders the result as directives, because it must work without Lua
+// and together with snippets. The filter stores it in the Lua routing table.
 
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 
-/** A header of the request, whose value the response repeats. */
+/** A header value that is copied from the request. `echoes` names the request header. */
 export interface Echo {
   readonly echoes: string
 }
 
-/** The values for an allowed origin. An empty one is not sent. */
+/** The CORS header values for an allowed origin. A header with an empty value is not sent. */
 export interface CorsPolicy {
   readonly origin: '*' | Echo
   readonly credentials: boolean
@@ -18,15 +19,15 @@ export interface CorsPolicy {
   readonly maxAgeSeconds: number
 }
 
-/** A response header. */
+/** One CORS response header. */
 export interface CorsHeader {
   readonly name: string
   readonly value: string | Echo
-  /** Browsers read it only in the response to a preflight. */
+  /** Whether browsers read the header only in the response to a preflight request. */
   readonly isForPreflight: boolean
 }
 
-/** The response headers. Source: the Fetch standard, "HTTP responses" of the CORS protocol. */
+/** Returns the response headers of a policy. Source: the Fetch standard, "HTTP responses" of the CORS protocol. */
 export function corsHeaders(policy: CorsPolicy): readonly CorsHeader[] {
   return [
     { name: 'Access-Control-Allow-Origin', value: policy.origin, isForPreflight: false },
@@ -40,7 +41,10 @@ export function corsHeaders(policy: CorsPolicy): readonly CorsHeader[] {
 
 const wildcards = { 'one-label': '[A-Za-z0-9-]+', 'many-labels': '[\\w.-]+' }
 
-/** A regex for these origins, without anchors. `*` alone is every origin. */
+/**
+ * Returns an unanchored regex that matches any of `origins`. `wildcard` says what `*` in a host name matches; `*` alone
+ * matches every origin.
+ */
 export function originsRegex(origins: readonly string[], wildcard: 'one-label' | 'many-labels'): string {
   const regexOf = (origin: string): string => origin.split('*').map(quoteRegex).join(wildcards[wildcard])
   return origins.map((origin) => (origin === '*' ? '.+' : regexOf(origin))).join('|')

@@ -1,15 +1,16 @@
-// The flags together with what an extension adds: apart from the flags, because families are told the flags.
+// Adds the annotation families of an extension to `ControllerOptions`. This is a separate type because the `Family`
+// type itself depends on `ControllerOptions`.
 
 import { type ControllerOptions, defaultControllerOptions } from '../flags/controller-options.ts'
 import type { Family } from './annotation.ts'
 
-/** What translate and render go by: flags, and the annotation families of an extension. */
+/** The full options of translation and rendering: the controller's options, plus what an extension adds. */
 export interface ExtendedOptions extends ControllerOptions {
-  /** Annotation families of an extension, after ours. */
+  /** The annotation families of an extension. They run after the built-in ones. */
   readonly extraFamilies: readonly Family<unknown>[]
-  /** Whether the daemon has an extension, with families or without. */
+  /** Whether an extension is loaded, even one that adds no families. */
   readonly hasExtension?: boolean
 }
 
-/** The original's defaults, without an extension. */
+/** The default options of ingress-nginx, without an extension. */
 export const defaultExtendedOptions: ExtendedOptions = { ...defaultControllerOptions, extraFamilies: [] }

@@ -1,4 +1,6 @@
-// The Gateway API part of the model. Its backends, certificates and files are in the same lists as those of Ingresses.
+// The Gateway API part of the model, with helpers for the names and keys in it. read/translate/gateway.ts builds it,
+// and generate/ renders it. The backends, certificates and files of Gateways are in the same `Model` lists as those of
+// Ingresses.
 
 import type { ConfigMap, KubeObject, ObjectRef } from '@kubewire/kube-model'
 import type {
@@ -15,69 +17,78 @@ import { oncePerObject } from './once-per-object.ts'
 import type { StreamTarget } from './stream.ts'
 import type { ConfigFile } from './tls.ts'
 
-/** The resolved objects, placed on ports of nginx. */
+/** The resolved Gateway API objects, and the nginx ports that serve them. */
 export interface GatewayModel {
   readonly resolution: GatewayResolution
   readonly ports: readonly GatewayPort[]
   /** The ports of TLS, TCP and UDP listeners. */
   readonly streams?: readonly GatewayStream[]
-  /** The TLS listeners that share a port with HTTPS. They are not among `streams`. */
+  /** The TLS listeners that share a port with HTTPS. They are not included in `streams`. */
   readonly passthrough?: readonly GatewayPassthrough[]
-  /** Values of the annotation families, by `extensionKey`. The same object while they are equal. */
+  /**
+   * The annotation values that ExtensionRef filters set, keyed by `extensionKey`. Unchanged values keep their object
+   * identity.
+   */
   readonly features: { readonly [key: string]: FeatureValues }
-  /** Why every route answers 503: a protection of the controller's ConfigMap cannot be applied. */
+  /** If set, the reason why every route returns 503: an access restriction in the main ConfigMap cannot be applied. */
   readonly denied: string | undefined
-  /** The Secrets and ConfigMaps whose content nginx reads with its configuration, and may reject. */
+  /** The Secrets and ConfigMaps whose content nginx loads with its configuration, and can therefore reject. */
   readonly loaded: readonly KubeObject[]
-  /** Those of all routes, where `resolution` does not list the routes. */
+  /** The ACME challenges of all routes. Set if `resolution` does not list the routes. */
   readonly challenges?: readonly Challenge[]
 }
 
-/** An ACME challenge that a route answers on a host of an Ingress. */
+/** An ACME challenge that a route answers on a host that an Ingress serves. */
 export interface Challenge {
   readonly host: string
   readonly path: string
-  /** The host, or the wildcard by which the Ingress has it. */
+  /** The Ingress's name for the host: the host itself, or a wildcard that matches it. */
   readonly serverName: string
 }
 
-/** One port of one Gateway. */
+/** One HTTP or HTTPS port of one Gateway. */
 export interface GatewayPort {
   readonly gateway: ObjectRef
   /** The port that clients connect to. */
   readonly port: number
   readonly scheme: 'http' | 'https'
-  /** The port of nginx; `undefined` on the address of the Ingresses. */
+  /** The port on which nginx listens. `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
-  /** What the resolver calls it. */
+  /** The name by which the Gateway API resolver identifies this port. */
   readonly socket?: string
-  /** Those that carry traffic. */
+  /** The listeners on this port that accept traffic. */
   readonly listeners: readonly ResolvedListener[]
-  /** Hostname → id of a certificate in `Model.tls`. */
+  /** Maps each hostname to the id of its certificate in `Model.tls`. */
   readonly certificates: { readonly [hostname: string]: string }
-  /** Hostname → ids of its certificates with other types of keys. The client's algorithms decide. */
+  /**
+   * Maps each hostname to the ids of further certificates with other key types. The algorithms that the client supports
+   * decide.
+   */
   readonly moreCertificates?: { readonly [hostname: string]: readonly string[] }
   readonly clientValidation: { readonly caFile: string; readonly isOptional: boolean } | undefined
-  /** Name of the file with the certificate that is presented to backends. */
+  /** The name of the file with the client certificate that nginx presents to backends. */
   readonly clientPairFile: string | undefined
   readonly parameters?: GatewayParameters
   readonly policy?: GatewayPolicy | undefined
-  /** Whether the Gateway's Service leads to a `GatewayPassthrough`, which hands HTTPS on to this port. */
+  /** Whether the Gateway's Service targets a `GatewayPassthrough`, which forwards HTTPS connections to this port. */
   readonly isBehindPassthrough?: boolean
-  /** Offline, every Gateway gets a port. This one could share the address of the Ingresses, and reads forwarded headers as it would there. */
+  /**
+   * Offline tools give every Gateway its own port. This marks one that could share the address of the Ingresses in a
+   * real cluster, and so treats forwarded headers as they do.
+   */
   readonly isAssumedShared?: boolean
 }
 
-/** What the `parametersRef` of a Gateway sets for all its routes. */
+/** The settings that a Gateway's `parametersRef` applies to all its routes. */
 export interface GatewayPolicy {
-  /** The ConfigMap, as messages call it. */
+  /** The name of the ConfigMap, for use in messages. */
   readonly source: string
   readonly features: FeatureValues
-  /** Absent where the controller's ConfigMap decides. */
+  /** `undefined` if the compression settings of the main ConfigMap apply. */
   readonly compression: CompressionSettings | undefined
 }
 
-/** What `parametersRef` sets for a Gateway that has its own Service. */
+/** The settings that `parametersRef` applies to a Gateway that has its own Service. */
 export interface GatewayParameters {
   readonly serviceType?: string | undefined
   readonly externalTrafficPolicy?: string | undefined
@@ -96,9 +107,12 @@ export interface GatewayStream {
   readonly protocol: string
   readonly localPort: number
   readonly parameters: GatewayParameters
-  /** Those of the Gateway; absent where it sets nothing for its routes. */
+  /** The Gateway's client address restrictions. Absent if it has no `GatewayPolicy`. */
   readonly sourceRanges?: { readonly allowed: readonly string[]; readonly denied: readonly string[] }
-  /** By server name; `*` takes all others. Connections to a name without targets are closed. */
+  /**
+   * The targets by TLS server name, where `*` matches all other names. Connections to a name without targets are
+   * closed.
+   */
   readonly hosts: readonly {
     readonly hostname: string
     readonly route?: ObjectRef
@@ -108,51 +122,74 @@ export interface GatewayStream {
 
 /** The TLS listeners of one Gateway on an HTTPS port. */
 export interface GatewayPassthrough extends Omit<GatewayStream, 'localPort'> {
-  /** Absent on the address of the Ingresses, where `--enable-ssl-passthrough` has opened the port. */
+  /**
+   * The Gateway's own ports. Absent if it shares the address of the Ingresses, where `--enable-ssl-passthrough` opens
+   * the port.
+   */
   readonly own?: {
     readonly localPort: number
-    /** The port of nginx for the HTTPS listeners, and their hostnames. */
+    /** The nginx port of the HTTPS listeners, which receives the connections for `httpsHostnames`. */
     readonly httpsPort: number
     readonly httpsHostnames: readonly string[]
   }
 }
 
-/** Where an HTTPS port takes the connections that were not passed through, with a PROXY header. */
+/**
+ * The loopback address on which an HTTPS port receives the connections that are not passed through. They carry a PROXY
+ * protocol header.
+ */
 export const behindPassthrough = '127.0.4.43'
 
-/** What the router knows a port by: its number, or its scheme on the address of the Ingresses. */
+/**
+ * Returns the key by which the Lua router identifies a port: its local number, or its scheme if it is shared with the
+ * Ingresses.
+ */
 export function socketName({ localPort, scheme }: GatewayPort): string {
   return String(localPort ?? scheme)
 }
 
-/** The key of a target's ExtensionRef filters; empty if it has none. */
+/**
+ * Returns the key in `GatewayModel.features` for a list of ExtensionRef filters, or an empty string for an empty list.
+ */
 export function extensionKey(namespace: string | undefined, references: readonly GatewayReference[]): string {
   return references.length === 0 ? '' : `${namespace}/${references.map(({ name }) => name).join()}`
 }
 
-/** The entry of a route's settings that lists the annotations which an ExtensionRef or a Gateway has set. */
+/**
+ * The key in a route's `FeatureValues` under which the annotations that an ExtensionRef or a Gateway set explicitly are
+ * listed.
+ */
 export const givenKeys = 'given-keys'
 
-/** The key of an ExtensionRef that sends the client's certificate to the backend. It is among `givenKeys` only if true. */
+/**
+ * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `givenKeys` only if it is
+ * true.
+ */
 export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
 
-/** Whether settings have one of these annotations from their own ConfigMap, and not from the controller's. */
+/**
+ * Reports whether an ExtensionRef or a Gateway explicitly set any of these annotations, rather than inheriting it from
+ * the main ConfigMap.
+ */
 export function isGiven(features: FeatureValues, ...names: readonly string[]): boolean {
   return (features[givenKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
 }
 
-/** The name of a route's backend. No Kubernetes name has an underscore, so it never stands for another Service. */
+/**
+ * Returns the name of a route's backend. Kubernetes names cannot contain underscores, so it is unique to the Service
+ * port.
+ */
 export function gatewayBackendName({ service: { metadata }, port }: ServiceBackend): string {
   return `${metadata?.namespace}_${metadata?.name}_${port.port}`
 }
 
-/** The Service of such a name; `undefined` for the backend of an Ingress. */
+/** Returns the Service of a name that `gatewayBackendName` built, or `undefined` for the backend of an Ingress. */
 export function parseGatewayBackendName(backend: string): ObjectRef | undefined {
   const [namespace = '', name, port] = backend.split('_')
   return name === undefined || port === undefined ? undefined : { kind: 'Service', namespace, name }
 }
 
-/** The file with these CA certificates. */
+/** Returns a file that concatenates the `ca.crt` of these ConfigMaps. */
 export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = oncePerObject(
   (bundles: readonly ConfigMap[]) => {
     const content = bundles.map(({ data }) => `${data?.['ca.crt']?.trim()}\n`).join('')
@@ -160,17 +197,17 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = onceP
   },
 )
 
-/** A regex of a route as PCRE gets it: it must match the whole value. */
+/** Anchors a route's regex for PCRE, so that it must match the whole value. */
 export function wholeMatch(pattern: string): string {
-  // ingress2gateway repeats the flag for a host with a canary.
+  // ingress2gateway writes `(?i)` more than once for a host with a canary.
   const rest = pattern.replace(/^(?:\(\?i\))+/, '')
   return `${rest === pattern ? '' : '(?i)'}^(?:${rest})$`
 }
 
-/** The status codes that `proxy_next_upstream` knows. */
+/** The status codes on which `proxy_next_upstream` can retry. */
 export const retryCodes: readonly number[] = [403, 404, 429, 500, 502, 503, 504]
 
-/** The regexes of a route's rules, as nginx gets them. */
+/** Returns the path, header and query regexes of a route's rules, anchored as nginx receives them. */
 export function regexesOf(rules: ResolvedRoute['rules']): readonly string[] {
   return rules
     .flatMap(({ matches }) => matches)

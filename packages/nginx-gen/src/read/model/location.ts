@@ -1,46 +1,55 @@
-// A location: where it matches (route) and what its features decided (settings). Features are held by name as plain
-// data; `Feature` in annotations/define.ts gives each of them its type and its directives.
+// The model's types for an nginx location: which requests it matches (`Route`), and the settings from its annotations
+// (`features`). The settings are plain data, stored by annotation family; annotation.ts defines how they are typed and
+// rendered.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-/** How nginx matches the path: `=`, a prefix, or `~*` anchored at the start. */
+/**
+ * How nginx matches the path: exactly (`=`), by prefix, or by a case-insensitive regex (`~*`) anchored at the start.
+ */
 export type LocationMatch = 'exact' | 'prefix' | 'regex'
 
-/** The part of a location that differs from its neighbours: data, also when everything else is shared. */
+/** The path and backend of a location. With dynamic routing they are stored in the Lua routing table. */
 export interface Route {
   readonly match: LocationMatch
-  /** Path of the block, without the `^` of a regex one. */
+  /** The path of the `location` block. For a regex, the leading `^` is omitted. */
   readonly path: string
-  /** Path as the rule writes it; labels metrics, logs and cookies. */
+  /** The path as written in the rule. Metrics, logs and cookies use it. */
   readonly rulePath: string
-  /** Path type of the rule after normalisation. */
+  /** The rule's path type, after normalization. */
   readonly pathType: 'Exact' | 'Prefix'
   readonly backend: string
-  /** The Ingress or Gateway API route whose rule made this; absent for the built-in `/` of the catch-all server. */
+  /** The Ingress or Gateway API route that has the rule. `undefined` for the built-in `/` of the catch-all server. */
   readonly ingress: ObjectRef | undefined
   readonly serviceName: string
   readonly servicePort: string
 }
 
-/** The Service that the rule of an Ingress names. */
+/** Returns a reference to the Service that an Ingress rule names. */
 export function serviceOf({ ingress, serviceName }: Route): ObjectRef {
   return { kind: 'Service', namespace: ingress?.namespace ?? '', name: serviceName }
 }
 
-/** One location of a server. */
+/** One nginx location of a server. */
 export interface Location {
   readonly route: Route
-  /** Whether this is the `/` that every server gets, not yet taken over by a rule. */
+  /** Whether this is the default `/` location that a server gets if no rule defines one. */
   readonly isDefaultBackend: boolean
-  /** Why the location answers 503 to everything (fail closed); the reason never enters the configuration. */
+  /**
+   * If set, the reason why the location returns 503 to every request (fail closed). The text is never written to
+   * nginx.conf.
+   */
   readonly denied: string | undefined
-  /** Field of the Ingress that made it: `spec.rules[0].http.paths[1]`. */
+  /** The Ingress field that defines the location, such as `spec.rules[0].http.paths[1]`. */
   readonly field: string
   /** Values of the annotation families by family name. */
   readonly features: FeatureValues
 }
 
-/** Resolved annotation families by name; read through `featureOf`. */
+/**
+ * The resolved value of each annotation family (group of related annotations), by family name. Read it with
+ * `featureOf`.
+ */
 export interface FeatureValues {
   readonly [family: string]: unknown
 }

@@ -1,9 +1,9 @@
-// Remembers what was derived from an object for as long as the object lives. Objects of a snapshot never change in
-// place, so what follows from one alone holds until it is replaced: of 5,000 Ingresses one change derives one again.
+// Memoizes functions by object identity, for as long as the object lives. Objects of a snapshot are never mutated, so a
+// result stays valid until its object is replaced. When one of 5,000 Ingresses changes, only that one is recomputed.
 
 import { deepEqual } from '@kubewire/kube-model'
 
-/** A function of one object and nothing else, computed once per object. */
+/** Memoizes `compute`, which must depend only on its argument. */
 export function oncePerObject<K extends object, V>(compute: (object: K) => V): (object: K) => V {
   const known = new WeakMap<K, { readonly value: V }>()
   return (object) => {
@@ -15,7 +15,10 @@ export function oncePerObject<K extends object, V>(compute: (object: K) => V): (
   }
 }
 
-/** A function of one object and of terms that seldom change. It is computed again when they differ from the last ones. */
+/**
+ * Memoizes `compute` per object. It is recomputed when `terms`, a second input that rarely changes, is not deeply equal
+ * to that of the last call for the object.
+ */
 export function oncePerTerms<K extends object, T, V>(compute: (object: K, terms: T) => V): (object: K, terms: T) => V {
   const known = new WeakMap<K, { readonly terms: T; readonly value: V }>()
   return (object, terms) => {

@@ -1,52 +1,61 @@
-// A server: one host name with its locations and what only a whole host can have.
+// The model's types for an nginx server: one host name with its locations and host-wide settings. read/translate/
+// builds them, and generate/ renders them.
 
 import type { BackendEndpoint } from './backend.ts'
 import type { Location } from './location.ts'
 import type { StreamBackend } from './stream.ts'
 
-/** Name of the server that answers for hosts no rule names. */
+/** The name of the catch-all server, which answers for hosts that no rule names. */
 export const catchAllHost = '_'
 
-/** One server of the model; servers are sorted by host. */
+/** One host with its locations and host-wide settings. `Model.servers` is sorted by host. */
 export interface Server {
-  /** `_`, a host name, or `*.` and a host name. */
+  /** A host name, a wildcard such as `*.example.org`, or `_` for the catch-all server. */
   readonly host: string
   readonly aliases: readonly string[]
-  /** In the order of the file: longest path text first, then descending. */
+  /** The locations in file order: longest path first, and paths of equal length in descending order. */
   readonly locations: readonly Location[]
-  /** Whether any location makes the whole host match by expressions (reference: regex enforcement). */
+  /** Whether all paths of the host are matched as regexes, because one of its locations requires that. */
   readonly usesRegex: boolean
-  /** Id of the certificate in `Model.tls`; `default` for the default one; absent when no `tls` section names the host. */
+  /**
+   * The id of the certificate in `Model.tls`, or `default` for the default one. `undefined` if no `tls` section covers
+   * the host.
+   */
   readonly certificate: string | undefined
   readonly clientAuth: ClientAuth | undefined
   readonly ciphers: string | undefined
   readonly prefersServerCiphers: boolean | undefined
   readonly proxyTls: ProxyTls | undefined
   readonly snippet: string | undefined
-  /** TLS is handed through to this address by SNI. */
+  /** For SSL passthrough, the address to which TLS connections with this server name are forwarded. */
   readonly passthrough: BackendEndpoint | undefined
-  /** Set by the daemon if the Service is headless. `passthrough` then only names it. */
+  /**
+   * Set by the daemon if the passthrough Service is headless. `passthrough` then contains only the Service's DNS name.
+   */
   readonly passthroughBackend?: StreamBackend
   readonly redirectsFromWww: boolean
 }
 
-/** Client certificates of a server; `denied` answers 403 to everything because its Secret cannot be used. */
+/**
+ * The client certificate verification of a server. `denied` means that its Secret is unusable, so every request gets
+ * 403.
+ */
 export type ClientAuth =
   | { readonly kind: 'denied'; readonly reason: string }
   | {
       readonly kind: 'verify'
-      /** Name of a file in `Model.files`. */
+      /** The name of the CA bundle in `Model.files`. */
       readonly caFile: string
       readonly crlFile: string | undefined
       readonly verifyClient: 'on' | 'off' | 'optional' | 'optional_no_ca'
       readonly depth: number
       readonly errorPage: string | undefined
       readonly passCertificate: boolean
-      /** Pattern that the subject must match. */
+      /** A regex that the certificate's subject must match. */
       readonly matchCn: string | undefined
     }
 
-/** TLS towards the backend (`proxy-ssl-*`). File names are of `Model.files`. */
+/** The settings for TLS to the backend (`proxy-ssl-*`). The file names refer to `Model.files`. */
 export interface ProxyTls {
   readonly caFile: string | undefined
   readonly pairFile: string | undefined
@@ -58,20 +67,20 @@ export interface ProxyTls {
   readonly serverName: boolean
 }
 
-/** A host that only redirects to its form with or without `www.`. */
+/** A host that only redirects to the same name with or without `www.`. */
 export interface WwwRedirect {
   readonly from: string
   readonly to: string
   readonly certificate: string | undefined
 }
 
-/** A set of host names. */
+/** A host name, or a pattern that matches several. */
 export interface NamePattern {
   /**
-   * `one-label` is the wildcard of an Ingress rule, `subdomains` that of an alias or route, and `prefix` the alias
-   * `shop.*`. `unclaimed` stands for the requests that no other name takes.
+   * `one-label` is the wildcard of an Ingress rule, `subdomains` is that of an alias or route, and `prefix` is an alias
+   * such as `shop.*`. `unclaimed` is the catch-all, for requests that match no other name.
    */
   readonly match: 'exact' | 'one-label' | 'subdomains' | 'prefix' | 'regex' | 'unclaimed'
-  /** As written, in lower case unless it is a regex; `_` for `unclaimed`. */
+  /** The name as written, in lower case unless it is a regex. It is `_` for `unclaimed`. */
   readonly name: string
 }

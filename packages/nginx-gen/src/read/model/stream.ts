@@ -1,9 +1,13 @@
-// TCP and UDP services of the two stream ConfigMaps, and the backends of stream routes.
+// The model's types for TCP and UDP traffic: the ports of the `tcp-services` and `udp-services` ConfigMaps, and the
+// backends of TLS, TCP and UDP routes.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendEndpoint } from './backend.ts'
 
-/** One exposed port; sorted by protocol, then port. */
+/**
+ * One port that the `tcp-services` or `udp-services` ConfigMap exposes. `Model.stream` is sorted by protocol, then
+ * port.
+ */
 export interface StreamService {
   readonly protocol: 'TCP' | 'UDP'
   readonly port: number
@@ -13,27 +17,30 @@ export interface StreamService {
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
   /**
-   * Set with `host.hasResolver`, unless the Service is an ExternalName.
+   * Set if the option `host.hasResolver` is true and the Service is not an ExternalName.
    *
    * @deprecated Since 0.2.0. Use `service`, `servicePort` and `endpoints`.
    */
   readonly backend?: StreamBackend
 }
 
-/** A share of a route's connections. Without a backend they are closed. */
+/** A weighted share of a route's connections. If there is no `backend`, those connections are closed. */
 export interface StreamTarget {
   readonly weight: number
   readonly backend?: StreamBackend
 }
 
-/** A Service port that streams are sent to. */
+/** A Service port that receives TCP or UDP traffic. */
 export interface StreamBackend {
   readonly service: ObjectRef
   readonly protocol: 'TCP' | 'UDP'
   readonly port: number
-  /** Set for passthrough on an HTTPS port, where other Services have one fixed address. */
+  /**
+   * Set for a headless Service behind passthrough on an HTTPS port. Other Services are reached there through one fixed
+   * address.
+   */
   readonly isHeadless?: boolean
-  /** The ports of its endpoints, sorted. */
+  /** The distinct ports of the endpoints, sorted. */
   readonly targetPorts: readonly number[]
   readonly endpoints: readonly BackendEndpoint[]
 }

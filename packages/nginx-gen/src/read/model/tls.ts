@@ -1,18 +1,18 @@
-// Certificates of the model. Content is kept apart from servers: a renewal changes this part only, and reaches a
-// running nginx through the dictionary of the data plane.
+// The model's types for certificates, and for the files that nginx.conf refers to. Certificates are stored separately
+// from servers, so a renewal changes only this part and reaches nginx through Lua's shared memory, without a reload.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { CertificateFacts } from '../../language/encoding/certificate.ts'
 
-/** Id that stands for the default certificate. */
+/** The certificate id that refers to the default certificate. */
 export const defaultCertificateId = 'default'
 
 /** A certificate with its key. Never print `certificate` or `key`. */
 export interface Certificate {
-  /** Hash of the content. */
+  /** A hash of the content. */
   readonly id: string
   readonly secret: ObjectRef
-  /** PEM, the leaf first. */
+  /** The chain in PEM format, leaf first. */
   readonly certificate: string
   readonly key: string
   readonly facts: CertificateFacts
@@ -20,31 +20,33 @@ export interface Certificate {
 
 /** All certificates in use. */
 export interface TlsModel {
-  /** `undefined`: none is configured; the daemon makes a self-signed one. */
+  /** `undefined` if none is configured. The daemon then generates a self-signed one. */
   readonly defaultCertificate: Certificate | undefined
-  /** By id, sorted. */
+  /** The certificates, sorted by id. */
   readonly certificates: readonly Certificate[]
-  /** Host or alias → certificate id (`default` for the default one). A host that is absent has no TLS. */
+  /**
+   * Maps each host or alias to a certificate id (`default` for the default one). A host that is not listed has no TLS.
+   */
   readonly hosts: { readonly [host: string]: string }
 }
 
-/** A file the configuration refers to by name: content addressed, so that a changed Secret is a changed name. */
+/** A file that nginx.conf refers to. Its name contains a hash of its content, so a changed Secret gives a new name. */
 export interface ConfigFile {
-  /** `passwd-HASH`, `ca-HASH.pem`, `pair-HASH.pem` …: constants and hashes, never a user's text. */
+  /** A name such as `passwd-HASH`, `ca-HASH.pem` or `pair-HASH.pem`. It never contains user text. */
   readonly name: string
   readonly content: string
-  /** How the bytes are spelled in `content`; absent is UTF-8 text. */
+  /** The encoding of `content`. Default: UTF-8 text. */
   readonly encoding?: 'base64'
-  /** Whether only nginx may read it. */
+  /** Whether only nginx may read the file. */
   readonly isSecret: boolean
 }
 
-/** A file with content-addressed name. */
+/** A file for the daemon to write. Its name is derived from its content. */
 export interface NamedFile {
   readonly name: string
-  /** May still be in the making; waited for where the file is missing. */
+  /** A promise if the content is still being generated. It is awaited only if the file does not exist yet. */
   readonly content: string | Promise<string>
   readonly isSecret: boolean
-  /** How `content` is written down; text unless given. */
+  /** The encoding of `content`. Default: UTF-8 text. */
   readonly encoding?: 'base64'
 }

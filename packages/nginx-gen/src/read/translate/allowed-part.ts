@@ -1,5 +1,5 @@
-// What is left of an Ingress after the decisions that depend on other objects: the owners of its names, and the budget of
-// its namespace.
+// Applies to one Ingress the decisions that depend on other objects: host ownership (read/claims/), and its namespace's
+// limit on server blocks (block-budget.ts). Called before the Ingress is translated.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { RejectedClaim } from '../claims/ownership.ts'
@@ -9,13 +9,19 @@ import { denialOf } from './denial.ts'
 import type { ReadIngress } from './drafts.ts'
 import type { Base } from './model-parts.ts'
 
-/** The decisions about one Ingress. */
+/**
+ * The decisions about one Ingress: its host names that another namespace owns, and whether it exceeds the server block
+ * limit.
+ */
 export interface Decisions {
   readonly rejected: readonly RejectedClaim[]
   readonly isOverBudget: boolean
 }
 
-/** The part of an Ingress that is translated, or a denial; `undefined` if nothing is left. */
+/**
+ * Returns the Ingress without its rejected names, or `undefined` if nothing is left to serve. An Ingress over the limit
+ * is dropped, or, if it has access rules, replaced with one that denies its paths (see denial.ts).
+ */
 export function allowedPart(
   reading: ReadIngress,
   { rejected, isOverBudget }: Decisions,

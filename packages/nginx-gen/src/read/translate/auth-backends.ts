@@ -1,11 +1,11 @@
-// Backends of authentication services to which connections are kept: the data plane balances and resolves them as it
-// does external names, so that a name that does not resolve stops nothing.
+// Adds a backend for each external auth service that uses `auth-keepalive`. Called by backends.ts. Lua resolves and
+// balances it like an ExternalName Service, so a name that does not resolve cannot fail a reload.
 
 import { externalAuth } from '../annotations/external-auth.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
 
-/** Adds the backends; none with HTTP/2, where no connections are kept. */
+/** Adds the auth services to `backends`. Does nothing if HTTP/2 is on, because `auth-keepalive` is then disabled. */
 export function addAuthBackends(
   ingresses: readonly ReadIngress[],
   { settings }: ReadContext,

@@ -1,11 +1,12 @@
-// `shop/eu-api` and `shop-eu/api` both give the backend name `shop-eu-api-80`. Every backend of such a name is qualified,
-// so that none of them ever takes over the endpoints of another.
+// Resolves collisions between backend names, for model-parts.ts. The Services `shop/eu-api` and `shop-eu/api` both give
+// the name `shop-eu-api-80`. All backends with such a name get a unique suffix, so that one never receives the traffic
+// of another.
 
 import { defaultBackendName } from '../model/backend.ts'
 import type { ReadIngress } from './drafts.ts'
 import { ruleParts } from './rule-parts.ts'
 
-/** The Ingresses with unambiguous backend names; the same list where there is no collision. */
+/** Returns the Ingresses with unique backend names. Returns the same array if there is no collision. */
 export function withDistinctBackends(ingresses: readonly ReadIngress[]): readonly ReadIngress[] {
   const owners = new Map<string, string>()
   const ambiguous = new Set<string>()

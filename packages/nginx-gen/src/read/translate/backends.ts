@@ -1,5 +1,6 @@
-// The backends that Ingresses mention. The first Ingress (by age) that mentions one fixes its balancing.
-// Source: ingress-nginx 1.15 controller.go createUpstreams; reference: building the model, upstreams.
+// Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
+// refresh endpoints. The oldest Ingress that refers to a backend decides its load balancing.
+// Source: ingress-nginx 1.15 controller.go createUpstreams.
 
 import {
   type IngressBackend,
@@ -20,7 +21,10 @@ import type { BackendDraft, ReadContext, ReadIngress } from './drafts.ts'
 import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
 
-/** The backends that Ingresses mention by name, after `fallback`, the default backend. */
+/**
+ * Returns the backends by name: first `fallback`, the default backend, then all that `ingresses` (sorted by age) refer
+ * to.
+ */
 export function collectBackends(
   ingresses: readonly ReadIngress[],
   fallback: Backend,
@@ -50,7 +54,10 @@ export function collectBackends(
   return drafts
 }
 
-/** An ordinary Ingress that serves the backend of an older canary on a host or path of its own. It counts as the older one. */
+/**
+ * If `one` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
+ * preview site. That Ingress then defines the backend as if it were the older one.
+ */
 function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIngress[]): ReadIngress | undefined {
   if (!one.isCanary) return undefined
   const isElsewhere = ({ host, location }: ReadIngress['paths'][number]): boolean =>
@@ -59,8 +66,9 @@ function findPreview(one: ReadIngress, name: string, ingresses: readonly ReadIng
 }
 
 /**
- * COMPAT: `spec.defaultBackend` makes its backend anew, whoever mentioned it before: its balancing and whether a canary
- * owns it are those of the last such Ingress (controller.go createUpstreams). A canary takes nothing from ordinary ones.
+ * Maps each backend named in a `spec.defaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
+ * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
+ * (controller.go createUpstreams). A canary does not take over a backend that ordinary Ingresses use.
  */
 function defaultBackendClaims(ingresses: readonly ReadIngress[]): ReadonlyMap<string, ReadIngress> {
   const claims = new Map<string, ReadIngress>()
@@ -74,7 +82,7 @@ function defaultBackendClaims(ingresses: readonly ReadIngress[]): ReadonlyMap<st
   return claims
 }
 
-/** The backend that a draft has become. */
+/** Converts a draft to a backend of the model. */
 export function finishBackend(draft: BackendDraft): Backend {
   const { affinity, affinityMode } = draft
   return {
@@ -126,6 +134,7 @@ function newDraft(
   }
 }
 
+/** Returns the cluster IP as the only endpoint, for `service-upstream`, or `undefined` if the Service has none. */
 function clusterEndpoint(service: Service, port: string): readonly BackendEndpoint[] | undefined {
   const address = service.spec?.clusterIP
   if (address === undefined || address === '' || address === 'None') return undefined
@@ -133,7 +142,7 @@ function clusterEndpoint(service: Service, port: string): readonly BackendEndpoi
   return number === undefined ? undefined : [{ address, port: number }]
 }
 
-/** Endpoints of the Service port that an Ingress backend means. */
+/** Returns the endpoints of the Service port that an Ingress backend specifies by number or name. */
 function serviceEndpoints(
   service: Service,
   port: string,
@@ -149,13 +158,16 @@ function serviceEndpoints(
   return found === undefined ? [] : endpointsOf(service, found, 'TCP', slicesOf, options)
 }
 
-/** An ExternalName Service need not list the port. */
+/** Finds a port of an ExternalName Service. A numeric port works even if the Service does not list it. */
 function externalPort(service: Service, port: string): ServicePort | undefined {
   const number = Number(port)
   return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
 }
 
-/** What the backend points to if its Service is an ExternalName, before forbidden addresses are removed. */
+/**
+ * Returns the target of a backend whose Service is an ExternalName, even if the destination policy forbids it. Returns
+ * an empty list for other backends.
+ */
 export function externalTargets(
   backend: Backend,
   { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
@@ -168,7 +180,7 @@ export function externalTargets(
   return port === undefined ? [] : externalTarget(service, port)
 }
 
-/** The backend with the endpoints that its Service has now. */
+/** Returns the backend with the current endpoints of its Service. */
 export function withEndpoints(
   backend: Backend,
   { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
@@ -178,13 +190,13 @@ export function withEndpoints(
   if (service === undefined) return backend
   if (backend.servicePort !== undefined)
     return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, options) }
-  // With service-upstream the cluster IP is the endpoint, whatever the slices say.
+  // With `service-upstream`, the only endpoint is the cluster IP, regardless of the EndpointSlices.
   const [first] = backend.endpoints
   if (first !== undefined && first.address === service.spec?.clusterIP) return backend
   return { ...backend, endpoints: serviceEndpoints(service, backend.port, slicesOf, options) }
 }
 
-/** Endpoints of exactly this port of a Service. */
+/** Returns the endpoints of an already resolved Service port. */
 function portEndpoints(
   service: Service,
   port: ServicePort,
@@ -196,7 +208,7 @@ function portEndpoints(
     : endpointsOf(service, port, 'TCP', slicesOf, options)
 }
 
-/** Endpoints of the first port of a Service; empty when there is none. */
+/** Returns the endpoints of a Service's first port, or an empty list if there is no such Service or port. */
 export function firstPortEndpoints(
   service: Service | undefined,
   slicesOf: SlicesOf,
@@ -206,7 +218,10 @@ export function firstPortEndpoints(
   return service === undefined || port === undefined ? [] : endpointsOf(service, port, 'TCP', slicesOf, options)
 }
 
-/** The backend of requests that no rule takes. */
+/**
+ * Builds the backend for requests that match no rule: `--default-backend-service` if it has endpoints, otherwise the
+ * built-in 404 server.
+ */
 export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Problem[]): Backend {
   const { options, snapshot } = context
   const [namespace = '', name = ''] = (options.defaultBackendService ?? '').split('/')

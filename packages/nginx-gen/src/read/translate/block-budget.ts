@@ -1,4 +1,6 @@
-// The budget of server blocks. Each one lengthens every reload, so a namespace gets only so many.
+// Enforces `--max-server-blocks` for each namespace. With dynamic routing, most hosts are entries in the Lua routing
+// table. Some features need a real `server` block, and each of those makes every reload slower. allowed-part.ts applies
+// the result.
 
 import { captureNames } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
@@ -10,7 +12,10 @@ import { featureOf } from '../model/annotation.ts'
 import type { ReadIngress } from './drafts.ts'
 import { compareIngresses } from './select.ts'
 
-/** Whether an Ingress gives its hosts server blocks (generate/routing/plan-hosts.ts). Snippets are free: they are an administrator's. */
+/**
+ * Reports whether an Ingress's hosts need server blocks (see generate/routing/plan-hosts.ts). Snippets are not counted,
+ * because their authors are trusted like administrators.
+ */
 export function wantsBlocks({ features, ingress, isCanary }: ReadIngress, prefix: string): boolean {
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverWishes)
   const isCostly = ([key, text]: readonly [string, string]): boolean => {
@@ -27,12 +32,15 @@ export function wantsBlocks({ features, ingress, isCanary }: ReadIngress, prefix
   )
 }
 
-/** The limit for each namespace. */
+/** Returns the maximum number of server blocks per namespace. */
 export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace }: ControllerOptions): number {
   return maxServerBlocks
 }
 
-/** Of the Ingresses of one namespace that want server blocks, those that do not fit. Older ones come first. */
+/**
+ * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Older Ingresses have
+ * priority.
+ */
 export function overBlockBudget(wanting: readonly ReadIngress[], limit: number): readonly ReadIngress[] {
   const hosts = new Set<string>()
   return wanting

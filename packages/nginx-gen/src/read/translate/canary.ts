@@ -1,5 +1,7 @@
-// Attaches canary backends as alternatives of the main backends. The attachment is to the backend: every location that
-// shares the main backend is affected. Source: ingress-nginx 1.15 controller.go mergeAlternativeBackends.
+// Attaches the backends of canary Ingresses to the main backends that have the same host and path. Called by
+// model-parts.ts. A canary attaches to the backend rather than the location, so it affects every location that uses
+// that backend.
+// Source: ingress-nginx 1.15 controller.go mergeAlternativeBackends.
 
 import { type Problem, refOf } from '@kubewire/kube-model'
 import { affinity } from '../annotations/affinity.ts'
@@ -10,10 +12,10 @@ import type { BackendDraft, ReadIngress, ServerDraft } from './drafts.ts'
 import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
 
 /**
- * Attaches every canary Ingress, oldest first; backends that attach to nothing are removed.
+ * Attaches every canary Ingress, oldest first, and removes the canary backends that attach to nothing.
  *
- * COMPAT: a path without an equal in its host drops the canary's backend, for the paths that have one too, and it is not
- * looked at again (mergeAlternativeBackends).
+ * COMPAT: if a canary's path has no match in an existing host, the canary's backend is removed for good, even for its
+ * paths that do match (mergeAlternativeBackends).
  */
 export function attachCanaries(
   ingresses: readonly ReadIngress[],
@@ -42,7 +44,7 @@ export function attachCanaries(
     if (!backend.isOrdinary && !attached.has(name)) backends.delete(name)
   }
 
-  /** `locations` is absent where the host has no server. */
+  /** Attaches the backend `name` to the backends of `locations`, which is `undefined` if the host has no server. */
   function attach(one: ReadIngress, name: string, locations: readonly LocationDraft[] | undefined, path: string): void {
     const alternative = backends.get(name)
     if (alternative === undefined) {
@@ -58,7 +60,8 @@ export function attachCanaries(
       attached.add(name)
       if (main.alternatives.includes(name)) continue
       main.alternatives.push(name)
-      // A client that has a cookie stays where it is, on the canary too, unless the Ingress wants the old way.
+      // The canary inherits the main backend's affinity, so clients stay on it, unless `affinity-canary-behavior` is
+      // `legacy`.
       if (featureOf(one.features, affinity).canaryBehavior !== 'legacy') {
         alternative.affinity = main.affinity
         alternative.affinityMode = main.affinityMode

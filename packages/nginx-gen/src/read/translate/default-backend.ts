@@ -1,5 +1,6 @@
-// Backends of the `default-backend` annotation. They take the place of a backend without endpoints, and answer for
-// custom errors. Source: ingress-nginx 1.15 controller.go (custom default backends); reference: default backend per Ingress.
+// Creates the backends for the `default-backend` annotation. Such a backend replaces a backend without endpoints, and
+// serves custom error pages. Called by model-parts.ts.
+// Source: ingress-nginx 1.15 controller.go (custom default backends).
 
 import { errorHandling, substitutePrefix } from '../annotations/default-backend.ts'
 import { hasStandbyBackends } from '../flags/form.ts'
@@ -10,7 +11,7 @@ import type { BackendDraft, ReadContext, ReadIngress, ServerDraft } from './draf
 import type { SlicesOf } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
-/** Adds the backends and points locations at them. */
+/** Adds those backends to `backends`, and updates the locations in `servers` to refer to them. */
 export function attachDefaultBackends(
   ingresses: readonly ReadIngress[],
   servers: ReadonlyMap<string, ServerDraft>,
@@ -37,7 +38,8 @@ function attach(
   const main = backends.get(location.backend)
   const namespace = location.ingress?.namespace
   if (value.service === undefined || main === undefined || namespace === undefined) return location
-  // COMPAT: what the default backend answers is its own affair (controller.go, getBackendServers).
+  // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
+  // getBackendServers).
   if (location.backend === defaultBackendName) return location
   const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0

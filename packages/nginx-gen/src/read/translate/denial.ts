@@ -1,5 +1,6 @@
-// What stands in for a rejected Ingress that has access rules. Its paths answer 503, where they would otherwise fall
-// through to another Ingress that lacks those rules.
+// Builds a "denial": a synthetic Ingress that replaces a rejected Ingress with access rules. It has the same paths, and
+// they return 503. Without it, requests could fall through to another Ingress that lacks those rules. Used wherever an
+// Ingress is rejected.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { namedGroups } from '../../language/syntax/snippet.ts'
@@ -17,17 +18,18 @@ import { inspect } from './select.ts'
 const marker: unique symbol = Symbol('denial')
 
 /**
- * What of its hosts a rejected Ingress protected, besides its paths. Client certificates apply to every request, which
- * now gets 403. A server-snippet applies only if it is the host's first, and is replaced by one that answers 503.
+ * The host-wide protection of a rejected Ingress. Client certificates apply to every request of the host, so all
+ * requests now get 403. A `server-snippet` is replaced with one that returns 503, which applies only if it is the
+ * host's first.
  */
 export type HostGuard = 'client-certificates' | 'server-snippet'
 
-/** What a denial does besides answering 503. */
+/** The marker on a denial. `hostGuard` is set if it blocks whole hosts as well as its paths. */
 interface Denial {
   readonly hostGuard: HostGuard | undefined
 }
 
-/** The marker of an Ingress that `denialOf` made, or of a copy. */
+/** Returns the marker if the Ingress is a denial or a copy of one, and otherwise `undefined`. */
 export function denialIn(ingress: Ingress): Denial | undefined {
   return (ingress as { readonly [marker]?: Denial })[marker]
 }
@@ -36,10 +38,10 @@ type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOpt
 type Form = 'whole' | 'prefixes' | 'routed'
 
 /**
- * The Ingress that denies the paths of a rejected one; `undefined` if that has no access rules.
+ * Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules.
  *
- * @param form - `prefixes` replaces each regex with the text that it starts with, since nginx may not compile it.
- * `routed` also needs no server block.
+ * @param form - `whole` keeps the paths. `prefixes` shortens each regex to its literal prefix, in case nginx cannot
+ * compile it. `routed` does the same and omits the host-wide protection, so that no server block is needed.
  */
 export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
   const own = ownAnnotations(ingress, context)
@@ -47,32 +49,38 @@ export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole
   return buildDenial(ingress, context, form, form === 'routed' ? undefined : hostGuardOf(ingress, context))
 }
 
-/** The denial of an Ingress of which it cannot be told whether it has access rules. */
+/** Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. */
 export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
   const own = ownAnnotations(ingress, context)
   return isCanary(own) ? undefined : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
 }
 
-/** What clients get from a denial, for messages. */
+/** Describes the responses that a denial causes, for use in messages. */
 export function effectOfDenial(denial: Ingress): string {
   const guard = denialIn(denial)?.hostGuard
   if (guard === undefined) return 'its paths get 503'
   return `all requests for its hosts get ${guard === 'server-snippet' ? 503 : 403}`
 }
 
-/** A canary has the access rules of its main Ingress. */
+/**
+ * Reports whether the annotations define a canary. A canary needs no denial, since the access rules of its main Ingress
+ * apply.
+ */
 function isCanary(own: ReadonlyMap<string, string>): boolean {
   return flag.parse(own.get('canary')?.trim() ?? '') === true
 }
 
-/** By name, without the prefix. */
+/** Returns the annotations that have the controller's prefix, keyed by name without that prefix. */
 function ownAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
   const prefix = `${options.annotationsPrefix}/`
   const own = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
   return new Map(own.map(([key, text]) => [key.slice(prefix.length), text]))
 }
 
-/** Where the administrator allows no snippets, a server-snippet never protected a host, and must not close it. */
+/**
+ * Returns the host-wide protection of an Ingress, if any. If snippets are disabled, a `server-snippet` never protected
+ * the host, so it must not block it now.
+ */
 export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
   const own = ownAnnotations(ingress, context)
   if (own.has('auth-tls-secret')) return 'client-certificates'
@@ -87,7 +95,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
   const usesRegex = flag.parse(own.get('use-regex')?.trim() || 'false') !== false || own.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
   const denied = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
-    // Names of groups would cost a variable each, and a server block.
+    // Removes group names, because each would need an nginx variable, and the host would need a server block.
     const pattern = withoutCaptureNames(path)
     const isKept = namedGroups(pattern).length === 0 && (!usesRegex || (form === 'whole' && isUsablePattern(pattern)))
     return { path: isKept ? pattern : literalStart(pattern) || '/', pathType }
@@ -120,7 +128,7 @@ const accessAnnotations: ReadonlySet<string> = new Set(
     .filter((name) => name !== 'enable-global-auth'),
 )
 
-/** Whether an annotation, named without its prefix, restricts access. */
+/** Reports whether an annotation, given by its name without the prefix and its value, restricts access. */
 export function isAccessAnnotation(name: string, text: string): boolean {
   return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
 }

@@ -1,4 +1,5 @@
-// What the stages of a translation hand to each other, before it is a model.
+// The intermediate types that the steps of translation in this directory pass to each other. A "draft" is a mutable
+// server or backend that later becomes part of the `Model`.
 
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem, Secret } from '@kubewire/kube-model'
 import type { Settings } from '../config-map/registry.ts'
@@ -8,7 +9,7 @@ import type { FeatureValues } from '../model/location.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { BackendScope, LocationDraft, RuleParts } from './rule-parts.ts'
 
-/** An Ingress with what its annotations say. */
+/** An Ingress with its parsed annotations, its rules, and the problems found in it. */
 export interface ReadIngress extends RuleParts, BackendScope {
   readonly ingress: Ingress
   readonly ref: ObjectRef
@@ -17,47 +18,50 @@ export interface ReadIngress extends RuleParts, BackendScope {
   readonly features: FeatureValues
   readonly denied: string | undefined
   readonly problems: readonly Problem[]
-  /** Rejected: nothing of it is served. */
+  /** Whether the Ingress was rejected, so that none of it is served. */
   readonly isRefused: boolean
   readonly files: readonly ConfigFile[]
-  /** Its rules make no server and no location. */
+  /** Whether the Ingress is a canary. Its rules then create no servers or locations. */
   readonly isCanary: boolean
 }
 
-/** What every Ingress is read with. */
+/** The inputs that are the same for every Ingress. */
 export interface ReadContext {
   readonly snapshot: ClusterSnapshot
   readonly settings: Settings
   readonly options: ExtendedOptions
-  /** Protective ConfigMap keys that cannot be applied; what they protect is denied. */
+  /** The access-restricting ConfigMap keys that could not be applied. The paths that they would protect are denied. */
   readonly unapplied?: readonly string[]
-  /** Takes the place of `GatewayOptions.rejected`. */
+  /** Returns nginx's error for a key of `GatewayOptions.rejected`. If set, it is used instead of that option. */
   readonly rejectionOf?: (key: string) => string | undefined
-  /** Why a Secret of the snapshot is not in its latest version. */
+  /** Returns why the snapshot contains an earlier version of a Secret instead of the latest one, if it does. */
   readonly renewalFaultOf?: (secret: Secret) => string | undefined
 }
 
-/** A server while the model is built. */
+/** A server under construction. */
 export interface ServerDraft {
   readonly host: string
   readonly locations: LocationDraft[]
-  /** Ordinary Ingresses with a rule for this host, oldest first. */
+  /** The non-canary Ingresses that have a rule for this host, oldest first. */
   readonly ingresses: readonly ReadIngress[]
   redirectsFromWww: boolean
 }
 
-/** A backend while the model is built. */
+/** A backend under construction. */
 export interface BackendDraft extends Backend {
   affinity: CookieAffinity | undefined
-  /** Affinity as it is gathered: mode and type come from the first Ingress, the cookie from the last. */
+  /**
+   * The affinity mode. It is kept separately because the first Ingress sets the mode, while the last sets the cookie.
+   */
   affinityMode: CookieAffinity['mode'] | undefined
   canary: CanaryPolicy | undefined
   alternatives: string[]
   /**
-   * Whether an ordinary Ingress has made it; if not, it is reached as an alternative only.
-   * COMPAT: so an older canary with the Service of its own main Ingress takes that path away (controller.go, NoServer).
+   * Whether a non-canary Ingress created the backend. If not, it is reachable only as the canary of another backend.
+   * COMPAT: so a canary that is older than its main Ingress and uses the same Service makes that path unreachable
+   * (controller.go, NoServer).
    */
   isOrdinary: boolean
-  /** The Ingress that decided its balancing, and whether by `spec.defaultBackend`. */
+  /** The Ingress that decided the load balancing. `isClaim` is true if it did so through `spec.defaultBackend`. */
   readonly origin?: { readonly ingress: Ingress; readonly isClaim: boolean } | undefined
 }

@@ -1,4 +1,5 @@
-// Endpoints of a Service port, as the balancer gets them.
+// Computes the endpoints of a Service port from EndpointSlices or an ExternalName, for HTTP backends and streams.
+// Addresses that the destination policy forbids are dropped.
 // Source: ingress-nginx 1.15 internal/ingress/controller/endpointslices.go and serviceEndpoints.
 
 import {
@@ -14,7 +15,7 @@ import { whyForbidden } from '../destinations/policy.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
 
-/** Finds slices by Service; built once per translation. */
+/** Returns the EndpointSlices of a Service. `indexSlices` builds this function once per translation. */
 export type SlicesOf = (namespace: string, service: string) => readonly EndpointSlice[]
 
 /** Indexes the slices of a snapshot by the Service they belong to. */
@@ -34,14 +35,16 @@ export function indexSlices(snapshot: ClusterSnapshot): SlicesOf {
 
 const noSlices: readonly EndpointSlice[] = []
 
-/** The Service port that an Ingress's port number or name means: first equal number, target port, or name. */
+/**
+ * Finds the Service port that an Ingress backend refers to: the first whose number, target port or name equals `port`.
+ */
 export function findServicePort(service: Service, port: string): ServicePort | undefined {
   return service.spec?.ports?.find(
     (candidate) => String(candidate.port) === port || targetText(candidate) === port || (candidate.name ?? '') === port,
   )
 }
 
-/** Ready endpoints of a Service port, without duplicates, in order of slices. */
+/** Returns the ready endpoints of a Service port, without duplicates, in the order of the slices. */
 export function endpointsOf(
   service: Service,
   port: ServicePort,
@@ -74,7 +77,10 @@ function externalEndpoint(service: Service, port: ServicePort, options: Controll
   )
 }
 
-/** The name or address that an ExternalName Service points to, even if it is forbidden; none if it is malformed. */
+/**
+ * Returns the name or address that an ExternalName Service points to, even if it is forbidden. Returns an empty list if
+ * it is malformed.
+ */
 export function externalTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
   const written = service.spec?.externalName ?? ''
   const name = written.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
@@ -82,7 +88,7 @@ export function externalTarget(service: Service, port: ServicePort): readonly Ba
   const number = Number.isInteger(target) && target > 0 ? target : port.port
   if (parseIp(name) !== undefined) return [{ address: name, port: number }]
   const isName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/.test(name)
-  // A final dot stays: it keeps the search list from applying.
+  // Keeps a trailing dot, which stops the resolver from applying its search list.
   return !isName || /^[0-9.]+$/.test(name) ? [] : [{ address: written, port: number }]
 }
 
@@ -99,6 +105,7 @@ function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | '
   return [...new Set(numbers.filter((number) => number !== undefined && number > 0))] as number[]
 }
 
+/** Returns the controller's zone if topology-aware routing applies to the Service, and otherwise `undefined`. */
 function hintedZone(service: Service, options: ControllerOptions): string | undefined {
   if (!options.topologyAwareRouting || options.zone === undefined) return undefined
   const mode = service.metadata?.annotations?.['service.kubernetes.io/topology-mode']
@@ -116,7 +123,7 @@ function hintedEndpoints(
     (endpoint.hints?.forZones ?? []).map(({ name }) => name)
   if (zone === undefined || endpoints.some((endpoint) => zonesOf(endpoint).length === 0)) return endpoints
   const inZone = endpoints.filter((endpoint) => zonesOf(endpoint).includes(zone))
-  // With a traffic distribution a zone without endpoints falls back to all of them.
+  // With `trafficDistribution`, a zone without endpoints falls back to all endpoints.
   return inZone.length === 0 && service.spec?.trafficDistribution === 'PreferClose' ? endpoints : inZone
 }
 

@@ -1,4 +1,6 @@
-// Estimates of what an Ingress or route adds to nginx's configuration and data, taken before anything is expanded.
+// Estimates how much an Ingress or route would add to nginx.conf and the routing table, since its settings are copied
+// for each host and path. Translation uses the estimate to reject an oversized object before doing that work (see
+// read/flags/budgets.ts).
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { ResolvedFilters, ResolvedRule } from '@kubewire/kube-model/gateway'
@@ -7,16 +9,19 @@ import { budgets, whyTooLarge } from '../flags/budgets.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { oncePerObject } from '../model/once-per-object.ts'
 
-/** The size of the settings of one location, with what they took from ConfigMaps. */
+/** Returns the size in bytes of one location's settings, including the content that they copied from ConfigMaps. */
 export const settingsBytes: (features: FeatureValues) => number = oncePerObject((features: FeatureValues) =>
   byteLength(JSON.stringify(features)),
 )
 
-/** Why an Ingress is rejected for its size. Each path and host gets a copy of `annotationBytes`. */
+/**
+ * Returns why an Ingress is too large, or `undefined` if it is not. `annotationBytes` counts once for each host and
+ * path.
+ */
 export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
   const { rules = [] } = spec ?? {}
   const places = rules.reduce((count, { http }) => count + 1 + (http?.paths?.length ?? 0), 0)
-  // A route holds its path up to three times; the size of a place includes a usual one.
+  // A route stores its path up to three times. The 1,024 bytes per entry below already cover a path of up to 128 bytes.
   const longPaths = rules
     .flatMap(({ http }) => http?.paths ?? [])
     .reduce((bytes, { path }) => bytes + 3 * Math.max(byteLength(path ?? '') - 128, 0), 0)
@@ -26,12 +31,12 @@ export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): 
   )
 }
 
-/** Whether matching the hosts of an Ingress with its certificates is above the budget by itself. */
+/** Reports whether matching an Ingress's hosts against its certificates would alone exceed the size limit. */
 export function hasTooManyCertificates({ spec }: Ingress): boolean {
   return comparisonBytes(spec) > budgets.expandedBytes
 }
 
-/** A host that no `tls` entry lists is compared with every certificate. */
+/** Returns the cost, in bytes of the limit, of comparing each host that no `tls` entry lists with every certificate. */
 function comparisonBytes(spec: Ingress['spec']): number {
   const { rules = [], tls = [] } = spec ?? {}
   const listed = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
@@ -39,10 +44,11 @@ function comparisonBytes(spec: Ingress['spec']): number {
 }
 
 /**
- * Why a route is rejected for its size.
+ * Returns why a route is too large, or `undefined` if it is not.
  *
- * @param copies - the pairs of a listener and a hostname that it attaches to
- * @param rewriteBytes - the size of the settings of ExtensionRef filters that have a `rewrite-target`, else 0
+ * @param copies - the number of listener and hostname pairs to which the route attaches
+ * @param rewriteBytes - returns the size of the ExtensionRef settings among `filters` if they have a `rewrite-target`,
+ * otherwise 0
  */
 export function whyRouteTooLarge(
   rules: readonly ResolvedRule[],
@@ -51,7 +57,7 @@ export function whyRouteTooLarge(
 ): string | undefined {
   const { perCopy, once } = bytesOfRules(rules)
   let bytes = copies * perCopy + once
-  // A rewrite has the path as its pattern, so its settings are rendered and stored for each match.
+  // A rewrite uses the path as its pattern, so its settings are rendered and stored once for each match.
   for (const { matches, targets } of rules)
     for (const { filters } of targets) bytes += matches.length * copies * rewriteBytes(filters)
   return whyTooLarge(bytes, 'split it, or give it fewer hostnames or parents')

@@ -1,4 +1,5 @@
-// A server of the model from its draft: settings of a whole host, of which the first Ingress that sets one wins.
+// The last step in building a server, called by model-parts.ts: it orders the locations, chooses the certificate and
+// adds the host-wide settings. If several Ingresses set the same one, the oldest wins.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
@@ -10,13 +11,13 @@ import { orderPaths } from './order-paths.ts'
 import { aliasesOf, wantedAliases } from './servers.ts'
 import { certificateOf, createCertificateStore } from './tls.ts'
 
-/** A server with what it needs in `tls`. */
+/** A finished server, and its certificate for `Model.tls`. A string is a certificate id, such as `default`. */
 export interface FinishedServer {
   readonly server: Server
   readonly certificate: Certificate | string | undefined
 }
 
-/** Finishes one of `drafts`. */
+/** Converts `draft` to a server of the model. `drafts` contains all servers, to check aliases against. */
 export function finishServer(
   draft: ServerDraft,
   drafts: ReadonlyMap<string, ServerDraft>,
@@ -48,7 +49,7 @@ export function finishServer(
   return { server, certificate: host === catchAllHost ? (certificate ?? 'default') : certificate }
 }
 
-/** A problem for each alias that is a host of another namespace. */
+/** Returns a warning for each alias that is ignored because it is a host in another namespace. */
 function lostAliases(
   draft: ServerDraft,
   drafts: ReadonlyMap<string, ServerDraft>,
@@ -66,7 +67,10 @@ function lostAliases(
   })
 }
 
-/** The cluster IP behind the `/` of a host, so that kube-proxy balances; the endpoints where the Service has none. */
+/**
+ * Returns where SSL passthrough sends a host's connections: the cluster IP of the Service behind `/`, so that
+ * kube-proxy balances them. For a Service without a cluster IP, its endpoints are used.
+ */
 function passthroughTarget(
   draft: ServerDraft,
   backends: ReadonlyMap<string, BackendDraft>,

@@ -1,4 +1,5 @@
-// The backends of routes. Affinity belongs to a backend, so rules that ask for it get one of their own.
+// Builds the backends of Gateway API routes, for gateway.ts. Session affinity is a property of a backend, so a rule
+// that enables it gets a backend of its own.
 
 import { refOf } from '@kubewire/kube-model'
 import type { ServiceBackend } from '@kubewire/kube-model/gateway'
@@ -10,14 +11,14 @@ import type { Backend, CookieAffinity } from '../model/backend.ts'
 import { gatewayBackendName } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 
-/** The name of the backend of a target with these settings. */
+/** Returns the backend name for a Service port. With affinity, a hash of the affinity settings is appended. */
 export function targetBackendName(backend: ServiceBackend, features: FeatureValues): string {
   const wish = featureOf(features, affinity)
   const name = gatewayBackendName(backend)
   return wish.isOn ? `${name}_${hashText(JSON.stringify(wish)).slice(0, 16)}` : name
 }
 
-/** That backend, without its endpoints. */
+/** Builds the backend for a Service port, without endpoints. */
 export function targetBackend(backend: ServiceBackend, features: FeatureValues): Backend {
   const { service, port } = backend
   return {
@@ -39,7 +40,7 @@ function affinityOf(
 ): CookieAffinity | undefined {
   const { isOn, mode = 'balanced', cookie } = featureOf(features, affinity)
   if (!isOn) return undefined
-  // An Ingress can name the port in each of these ways.
+  // An Ingress can refer to the port by number, name or target port, and each gives a different backend name.
   const spellings = new Set([port.port, port.name, port.targetPort].filter(Boolean))
   const ingressBackends = Array.from(spellings, (one) => `${metadata?.namespace}-${metadata?.name}-${one}`)
   return { ...cookie, mode, locations: {}, ingressBackends }
