@@ -1,4 +1,9 @@
-// The stages of Gateway API: the listeners, each route, the ports, and each entry of the routing table.
+// The pipeline stages for Gateway API (../graph/graph.ts explains stages, cells and tables).
+//
+// They resolve the listeners, attach each route to them, and render the routes into the *routing table*, which nginx's
+// Lua router reads from shared memory. The table has one entry for each socket, listener hostname and route hostname.
+// Each route and each entry has its own cell, so editing a route recomputes only that route and the entries that
+// contain it.
 
 import { compareText, creationTimeMs, deepEqual, groupBy, keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -79,31 +84,35 @@ import { diagnoseStreamRoutes } from './diagnostics.ts'
 import { type Layout, listingOf } from './ingress-stages.ts'
 import type { StageParts } from './stage-parts.ts'
 
-/** What later stages and the status writer use. */
+/** The stages and tables that later stages and the status writer use. */
 export interface GatewayStages {
-  /** They have one cell each. */
+  /** The stages that have a single cell. */
   readonly singles: readonly Stage[]
-  /** Its keys are `KIND namespace/name`. */
+  /** One cell for each route, keyed by `KIND namespace/name`. */
   readonly routeStage: Stage
-  /** The Gateways and ports, without routes. */
+  /** The Gateways and their ports, without routes. */
   readonly gateways: Table<GatewayModel>
   readonly streams: Table<readonly GatewayStream[]>
   readonly passthrough: Table<readonly GatewayPassthrough[]>
   readonly policies: Table<GatewayResolution['policies']>
-  /** With all their conditions. */
+  /** The routes, with all their status conditions. */
   readonly routes: Table<ResolvedRoute>
-  /** The hostnames of listeners and routes. */
+  /** The set of hostnames that listeners and routes use. */
   readonly hostnames: Table<true>
+  /** The ACME HTTP-01 challenges that routes answer on the hosts of Ingresses. */
   readonly challenges: Table<Challenge>
-  /** The values of the ExtensionRef filters with an `extensionKey`, if a served route has them. */
+  /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`, if a served route uses them. */
   featuresOf(key: string): FeatureValues | undefined
-  /** Whether a route may refer to a Service. */
+  /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
   permits(route: ObjectRef, service: ObjectRef): boolean
-  /** `gateway` with the routes of its listeners, and with `routes` in its resolution. A status only counts the former, and needs no order. */
+  /**
+   * Returns `gateway` with the attached routes added to each listener, and with `routes` in its resolution. `isSorted`
+   * orders each listener's routes by precedence; a status only counts them, so it can skip that.
+   */
   complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
 }
 
-/** A listener that carries traffic. */
+/** A listener that nginx serves, with the settings of its port. */
 interface Serving extends ParentListener {
   readonly socket: string
   readonly isShared: boolean
@@ -112,22 +121,27 @@ interface Serving extends ParentListener {
   readonly clientValidation: GatewayPort['clientValidation']
 }
 
-/** A route on the listeners that serve it. */
+/** A route with the listeners that serve it. */
 interface ServedRoute {
   readonly route: ResolvedRoute
   readonly places: readonly Serving[]
   readonly features: GatewayModel['features']
 }
 
+/** The rendered matches of one route in an entry of the routing table, with the route's precedence. */
 type Member = RouteMatches & { readonly rank: Rank }
 
 const nothing: GatewayResolution = { classes: [], gateways: [], routes: [], policies: [] }
 
-/** Adds the stages to the graph. */
+/** Adds the stages of Gateway API to the graph. */
 export function addGatewayStages({ graph, view, outputs, settings }: StageParts, layout: Table<Layout>): GatewayStages {
+  // The options and indexes for resolving routes. Empty if Gateway API is not served.
   const scopes = graph.table<RouteScope>()
+  // The listeners of each Gateway or ListenerSet.
   const parents = graph.table<readonly ParentListener[]>({ isEqual: deepEqual })
+  // The Gateways that share the address of the Ingresses.
   const shared = graph.table<{ readonly servesOthers: boolean }>({ isEqual: deepEqual })
+  // Each route with the listeners that it attaches to.
   const resolved = graph.table<AttachedRoute & { readonly extensions: Extensions }>({
     onChange: (key) => serve.dirty.add(key),
   })
@@ -135,18 +149,24 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   const gateways = graph.table<GatewayModel>({ hasJournal: true })
   const streams = graph.table<readonly GatewayStream[]>({ isEqual: deepEqual })
   const passthrough = graph.table<readonly GatewayPassthrough[]>({ isEqual: deepEqual })
+  // The listeners that nginx serves, by `listenerId`.
   const serving = graph.table<Serving>({ isEqual: deepEqual })
+  // The socket of each invalid listener on the shared address. The hosts of its routes answer 503.
   const closedSockets = graph.table<string>()
   const routes = graph.table<ResolvedRoute>({ hasJournal: true })
   const grpcRoutes = graph.table<ServedRoute>({ onChange: (key) => tieStage.dirty.add(key) })
   const httpRoutesByHostname = graph.table<ServedRoute>()
+  // The routes of each listener, by `listenerId`.
   const attached = graph.table<ResolvedRoute>()
   const features = graph.table<FeatureValues>()
   const hostnames = graph.table<true>()
+  // The `attachmentKeys` of routes that attach to a parent in another namespace.
   const attachments = graph.table<true>()
   const challenges = graph.table<Challenge>({ isEqual: deepEqual })
+  // For each Service, the Gateways whose routes use it, for the status of BackendTLSPolicies.
   const policyUsers = graph.table<ObjectRef>({ isEqual: deepEqual })
   const policies = graph.table<GatewayResolution['policies']>({ hasJournal: true })
+  // The routes of each routing table entry. A large entry is split into `parts`, so that a change rewrites only a few.
   const members = graph.table<Member>({ onChange: (key) => entries.dirty.add(key) })
   const parts = graph.table<EntrySource<Member>>({
     isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
@@ -169,6 +189,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
       for (const one of listenerClaimants(gateway)) outputs.gatewayClaimants.put(printRef(one.ref), one)
     }
   })
+  // Resolves one route against its parents, and records the host names that it claims.
   const routeStage = graph.stage('routes', (key) => {
     const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
     const [object] = wellFormed<GatewayRoute>(kind, [objectOf(view.snapshot()[gatewayKinds[kind]], name) ?? []].flat())
@@ -192,6 +213,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     for (const { namespace, name } of scope.policies.all.length === 0 ? [] : routeServices(object))
       for (const { gateway } of result.listeners) policyUsers.put(`${namespace}/${name}`, gateway)
   })
+  // Assigns the listeners to nginx's ports, without those whose hostname belongs to another object.
   const portStage = graph.stage('gateway-ports', () => {
     const { context, model, reader } = settings()
     const scope = scopes.get('')
@@ -227,6 +249,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     policies.put('', found)
     report(resolutionFaults({ ...nothing, policies: found }))
   })
+  // Removes the host names that a route may not use, completes its status, and renders its rules.
   const serve = graph.stage('served-routes', (key) => {
     const [found] = resolved.peek(key)
     if (found === undefined) return
@@ -288,6 +311,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     routes.put(key, route)
     report(resolutionFaults({ ...nothing, routes: [route] }))
   }
+  // Adds a condition to a GRPCRoute if an HTTPRoute takes precedence for some of its calls.
   const tieStage = graph.stage('grpc-ties', (key) => {
     const [served] = grpcRoutes.peek(key)
     if (served === undefined) return
@@ -303,6 +327,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
     putStatus(key, withLostTies(served.route, listeners))
   })
   const deniedOf = oncePerObject(({ reader }: ReturnType<typeof settings>) => reader({}).denied)
+  // Renders a route once for each set of listeners with equal TLS and policy settings, and adds it to their entries.
   const putEntries = (route: ResolvedRoute, places: readonly Serving[], own: GatewayModel['features']): void => {
     const { render, splitTarget: split } = settings().routingOf(settings().model)
     const gateway = { features: own, denied: deniedOf(settings()) }
@@ -325,6 +350,7 @@ export function addGatewayStages({ graph, view, outputs, settings }: StageParts,
   }
   const putEntry = (one: EntrySource<Member>): void =>
     outputs.data.routes.put(one.key, entryOf({ ...one, routes: one.routes.toSorted((a, b) => byRank(a.rank, b.rank)) }))
+  // Merges the routes of one routing table entry in order of precedence.
   const entries = graph.stage('route-entries', (key) => {
     if (members.peek(key).length === 0) return
     for (const one of splitEntry(key, members.peek(key)))
@@ -384,6 +410,7 @@ function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: Serving
   return hostnames.filter((name) => hostnamesIntersect(name, hostname)).map((name) => rulesKey(socket, hostname, name))
 }
 
+/** Returns the sort key of a route's precedence: by kind, then oldest first, then by namespace and name. */
 const rankOf = oncePerObject(({ ref, object }: ResolvedRoute) => ({
   kind: (routeKinds as readonly string[]).indexOf(ref.kind),
   createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,
