@@ -1,8 +1,8 @@
-// A collection of a snapshot out of plain objects.
+// Builds an `ObjectCollection` from plain objects, for snapshots that contain only part of the cluster.
 
 import { type KubeObject, keyOf, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 
-/** The objects by namespace and name, as they are now. */
+/** Indexes the objects by namespace and name. Later changes to the iterable do not affect the result. */
 export function collectionOf<T extends KubeObject>(objects: Iterable<T>): ObjectCollection<T> {
   const byKey = new Map(Array.from(objects, (object) => [keyOf(object), object] as const))
   return {

@@ -1,12 +1,12 @@
-// A snapshot that stands still. The one of the daemon is its stores: what takes many looks at it, with work of nginx in
-// between, sees a cluster that goes on changing.
+// Copies a snapshot so that it stops changing. The daemon's snapshot is a live view of its informers, but the search
+// for objects that nginx rejects (../sync/trial.ts) must see the same cluster across many runs of `nginx -t`.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { collectionOf } from './collection-of.ts'
 
 /**
- * The objects of now. Secrets are those of the first time that each is asked for: asking is what makes one be read, and
- * all that are needed have been asked for before.
+ * Returns a copy of the snapshot that later changes to the cluster do not affect. Secrets are fetched on demand, so
+ * each is frozen at its first lookup instead; any that is needed has already been fetched by then.
  */
 export function frozenSnapshot({ secrets, ...others }: ClusterSnapshot): ClusterSnapshot {
   const frozen = Object.entries(others).map(([kind, objects]) => [kind, collectionOf<KubeObject>(objects)])

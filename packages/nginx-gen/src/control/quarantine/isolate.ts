@@ -1,24 +1,29 @@
-// Finds the Ingresses that nginx rejects by testing small configurations, guided by nginx's error message. The cost grows
-// with the number of invalid Ingresses, not with the size of the cluster.
+// Finds the Ingresses that nginx rejects by running `nginx -t` on small batches, guided by its error message. The cost
+// grows with the number of invalid Ingresses, not with the size of the cluster. ../sync/find-rejected.ts calls it.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { snippetVariables } from '../../read/annotations/variables.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 
-/** What `nginx -t` said. */
+/** The error that `nginx -t` reported. */
 export interface Rejection {
   readonly message: string
-  /** The line of the configuration that the message names. */
+  /** The text of the configuration line that the message refers to. */
   readonly statement?: string | undefined
 }
 
-/** Tests a configuration of only these Ingresses; `undefined` when nginx accepts it. */
+/** Tests a configuration that has only these Ingresses. Resolves to `undefined` if nginx accepts it. */
 export type IngressTest<R extends Rejection> = (ingresses: readonly Ingress[]) => Promise<R | undefined>
 
 const batchSize = 16
 
-/** The Ingresses that are invalid by themselves. Conflicts between two valid ones are left to `findGuilty`. */
+/**
+ * Returns the Ingresses that are invalid by themselves, each with its error. It does not find conflicts between two
+ * valid Ingresses; `findGuilty` does.
+ *
+ * @param parallel - the maximum number of concurrent tests
+ */
 export async function isolateInvalid<R extends Rejection>(
   suspects: readonly Ingress[],
   test: IngressTest<R>,
@@ -39,14 +44,14 @@ export async function isolateInvalid<R extends Rejection>(
     }
     const named = batch.length === 1 ? batch : batch.filter((one) => isNamed(one, rejection))
     const certain = risky.filter((one) => hasSameFault(one, rejection))
-    // Of a duplicate nginx names the second occurrence, which may be the innocent one.
+    // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
     if (
       batch.length === 1 ||
       (named.length === 1 && holdsStatement(named[0] ?? {}, rejection) && !/duplicate|already/.test(rejection.message))
     )
       certain.push(...named)
     for (const one of certain) invalid.set(one, rejection)
-    // Where most are invalid, one test each is the cheapest.
+    // If most Ingresses turn out to be invalid, testing each one alone is cheaper than bisecting.
     if (++failedCount > 2 + validCount && batch.length > 1 && batch.length <= batchSize)
       batches.push(...batch.map((one) => [one]))
     else if (batch.some((one) => invalid.has(one))) batches.push(batch)
@@ -69,7 +74,10 @@ export async function isolateInvalid<R extends Rejection>(
   return invalid
 }
 
-/** A test that adds the Ingresses which define a missing variable: variables are global in nginx. */
+/**
+ * Wraps a test so that, if it fails on an unknown variable, it is repeated with an Ingress from `all` that defines the
+ * variable. Variables are global in nginx, so one Ingress's snippet may rely on another's.
+ */
 export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], test: IngressTest<R>): IngressTest<R> {
   return async (ingresses) => {
     const rejection = await test(ingresses)
@@ -98,6 +106,7 @@ function unknownVariableOf({ message }: Rejection): string | undefined {
   return /unknown "(\w+)" variable/.exec(message)?.[1]
 }
 
+/** Reports whether one of the Ingress's snippets contains the line that nginx rejected. */
 function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
   return (
     /[;{]/.test(statement) &&
@@ -105,7 +114,7 @@ function holdsStatement(ingress: Ingress, { statement = '' }: Rejection): boolea
   )
 }
 
-/** Whether the rejection points at something that this Ingress has written. */
+/** Reports whether the error refers to a line, variable or value in this Ingress's annotations. */
 export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
   if (holdsStatement(ingress, rejection)) return true
   const variable = unknownVariableOf(rejection)
@@ -119,7 +128,10 @@ export function isNamed(ingress: Ingress, rejection: Rejection): boolean {
   )
 }
 
-/** Faults that do not depend on where the directive appears need no test of their own. */
+/**
+ * Reports whether the Ingress must fail with the same error, so that it needs no test of its own. That is true of
+ * errors that do not depend on the directive's context, such as an unknown directive.
+ */
 function hasSameFault(ingress: Ingress, rejection: Rejection): boolean {
   const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
   if (unknown !== undefined) return directivesOf(ingress).has(unknown)

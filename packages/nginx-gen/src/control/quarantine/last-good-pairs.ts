@@ -1,12 +1,18 @@
-// A TLS Secret whose certificate and key no longer fit, as halfway through a rotation, is read with its last good pair.
-// Source: ingress-nginx 1.15 store/backend_ssl.go (syncSecret) keeps the pair too.
+// Keeps serving the last good certificate and key of a TLS Secret whose current pair is unusable, for example halfway
+// through a rotation. The pipeline reads all Secrets through this.
+//
+// Source: ingress-nginx 1.15 store/backend_ssl.go (syncSecret), which also keeps the old pair.
 
 import { type ObjectCollection, objectKey, type Problem, refOf, type Secret } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { readPair } from '../../read/translate/tls.ts'
 
-/** The Secrets with that rule. `good` holds the last version of each that had a usable pair. */
+/**
+ * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning.
+ *
+ * @param good - the last version of each Secret that had a usable pair; `get` keeps it up to date
+ */
 export function withLastGoodPairs(
   secrets: ObjectCollection<Secret>,
   good: Map<string, Secret>,
@@ -46,7 +52,10 @@ export function withLastGoodPairs(
   }
 }
 
-/** What is wrong with the latest version of a Secret, if `served` has its last good pair in place of that. */
+/**
+ * Returns the error in the latest version of a Secret if `served` carries the last good pair instead, and otherwise
+ * `undefined`.
+ */
 export function renewalFaultOf(
   served: Secret,
   latest: ObjectCollection<Secret>,

@@ -1,5 +1,6 @@
-// Keys of the main ConfigMap that cannot be applied. A protective key keeps its last good value or denies; others get
-// their default.
+// Handles values of the main ConfigMap that do not parse or that nginx has rejected. An ordinary key falls back to its
+// default. A *protective* key, one that restricts access, keeps its last good value, or else requests are denied. The
+// pipeline and the search for rejected settings use these functions.
 
 import {
   type ClusterSnapshot,
@@ -21,16 +22,18 @@ export interface SettingTexts {
   readonly [key: string]: string
 }
 
-/** The main ConfigMap of a snapshot, `undefined` without one. */
+/** Returns the controller's main ConfigMap, given its `namespace/name`, or `undefined` if it does not exist. */
 export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | undefined): ConfigMap | undefined {
   const [namespace = '', name = ''] = (reference ?? '').split('/')
   return name === '' ? undefined : snapshot.configMaps.get(name, namespace)
 }
 
 /**
- * The snapshot without the values that nginx rejected.
+ * Returns the snapshot without the ConfigMap values that nginx has rejected. A key that restricts access is not simply
+ * removed: it gets its last good value, or a marker that denies requests.
  *
- * @param good - the settings that nginx accepted last
+ * @param leftOut - the rejected value of each key
+ * @param good - the settings that nginx last accepted
  */
 export function withoutLeftOut(
   snapshot: ClusterSnapshot,
@@ -46,7 +49,10 @@ export function withoutLeftOut(
   })
 }
 
-/** The snapshot with the last good value in place of each protective value that does not parse, and a problem for each. */
+/**
+ * Replaces each protective value that does not parse with its last good value, and returns a problem for each
+ * replacement.
+ */
 export function withLastGoodSettings(
   snapshot: ClusterSnapshot,
   reference: ObjectKey | undefined,
@@ -67,7 +73,10 @@ export function withLastGoodSettings(
   return { value, problems }
 }
 
-/** The snapshot with some keys of the main ConfigMap missing; the same one when none of them is there. */
+/**
+ * Returns the snapshot without the keys of the main ConfigMap that `isLeftOut` selects. If there are none, it returns
+ * the same object.
+ */
 export function withoutSettings(
   snapshot: ClusterSnapshot,
   reference: ObjectKey | undefined,
@@ -80,17 +89,26 @@ const listenerKeys = /^(?:ssl-|http2-|use-(?:proxy-protocol|http2)$|bind-address
 const guardKeys =
   /^(?:global-auth-|hsts|limit-|hide-headers$|force-ssl-redirect$|enable-real-ip$|use-forwarded-headers$)/
 
-/** Whether clients would be locked out or let in without a key: it shapes a listener, or it protects. */
+/**
+ * Reports whether dropping a key could lock clients out or let them in, because it configures a listener or a
+ * protection.
+ */
 export function isVitalSetting(key: string): boolean {
   return settingOf(key)?.protective === true || listenerKeys.test(key) || guardKeys.test(key)
 }
 
-/** Whether a served key may be left out once it has blocked reloads for too long. A snippet may protect or listen. */
+/**
+ * Reports whether a key that nginx already serves may be dropped once it has blocked reloads for too long. A snippet
+ * may not, because it could contain a protection or a listener.
+ */
 export function isExpendableSetting(key: string): boolean {
   return !isVitalSetting(key) && !key.endsWith('-snippet')
 }
 
-/** The keys in an order in which each comes after those it may depend on. */
+/**
+ * Sorts the keys so that each comes after those that it may depend on: enabled switches first, then the keys that can
+ * define something for others.
+ */
 export function keysByDependency(data: SettingTexts): readonly string[] {
   const definers = [
     'annotations-risk-level',
@@ -131,7 +149,10 @@ function mapSettings(
   }
 }
 
-/** An Ingress of the same class and namespace that cannot be invalid. */
+/**
+ * Returns a minimal Ingress that is always valid, with the class and namespace of the given one. It is used to test
+ * settings that appear only in an Ingress's location.
+ */
 export function plainIngress({ metadata, spec }: Ingress): Ingress {
   const annotations = Object.entries(metadata?.annotations ?? {}).filter(
     ([key]) => key === 'kubernetes.io/ingress.class',

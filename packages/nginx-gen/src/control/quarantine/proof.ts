@@ -1,24 +1,28 @@
-// `nginx -t` also fails when the machine does, and its message cannot tell the two apart: a snippet can cause any message.
-// So a search only names suspects, and each must be rejected between two tests that pass.
+// Confirms that an object really makes `nginx -t` fail, before ../sync/find-rejected.ts quarantines it.
+//
+// `nginx -t` also fails when the machine has a problem, such as a full disk. The message cannot tell the two cases
+// apart, because a snippet can cause any message. So a search yields only suspects, and each must fail a test between
+// two passing control tests that lack it.
 
 import type { Rejection } from './isolate.ts'
 
-/** One test of one configuration; `undefined` if nginx accepts it. */
+/** Runs `nginx -t` on one fixed configuration. Resolves to `undefined` if nginx accepts it. */
 export type Check = () => Promise<Rejection | undefined>
 
-/** What a search has found. */
+/** An object or setting that a search has identified as a likely cause of the failure. */
 export interface Suspect {
-  /** Suspects that share this function share its runs. */
+  /** The control test, which lacks the suspect. Suspects that have the same function share its runs. */
   readonly without: Check
-  /** The same configuration with the suspect. */
+  /** Tests the same configuration with the suspect added. */
   readonly including: Check
-  /** Whether the running nginx has it as it is. */
+  /** Whether the running nginx already serves this version of the suspect. */
   readonly isServed: boolean
 }
 
 /**
- * The suspects that are to blame. One that is served has passed before, so it must fail twice, while the running
- * configuration passes.
+ * Returns the suspects that are confirmed to cause the failure, or none if a control test fails. A suspect that is
+ * already served has passed before, so it must fail twice, and the test of the running configuration (`running`) must
+ * pass.
  */
 export async function prove<S extends Suspect>(
   suspects: readonly S[],
@@ -26,7 +30,7 @@ export async function prove<S extends Suspect>(
   parallel = 1,
 ): Promise<readonly S[]> {
   const fresh = suspects.filter(({ isServed }) => !isServed)
-  // What is new comes first, since it may be what broke the others.
+  // If any suspect is new, examine only the new ones, because they may have broken the others.
   let left = fresh.length > 0 ? fresh : suspects
   const controls = new Set(left.map(({ without }) => without))
   if (fresh.length === 0 && running !== undefined) controls.add(running)

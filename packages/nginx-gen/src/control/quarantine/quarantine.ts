@@ -1,4 +1,6 @@
-// The one store of what nginx has rejected, each with its reason, and of the last good versions that are served instead.
+// The quarantine: the Ingresses, ConfigMap values and Gateway API resources that nginx has rejected, each with the
+// reason, and the last good versions that are served instead. The synchronizer adds entries, and the pipeline skips
+// what is listed here, so that one invalid object cannot block all others.
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
 import { restrictsAccess } from '../../read/config-map/security.ts'
@@ -9,42 +11,50 @@ import type { SettingTexts } from './left-out-settings.ts'
 import { isSameIngress } from './same-ingress.ts'
 import type { NamedExtension } from './state-options.ts'
 
-/** What may be translated for an Ingress, best first. The denials are those of read/translate/denial.ts. */
+/**
+ * The versions of an Ingress that can be translated, in order of preference. `wanted` is the one in the cluster. A
+ * denial makes the Ingress's paths answer 503 (see read/translate/denial.ts).
+ */
 export type IngressVersion = 'wanted' | 'last-good' | 'denial' | 'prefix-denial'
 
-/** An Ingress of which nginx has rejected some versions. */
+/** An Ingress of which nginx has rejected one or more versions. */
 export interface QuarantinedIngress {
   readonly kind: 'ingress'
   readonly ingress: Ingress
-  /** In the order of their rejection. */
+  /** The rejected versions, in the order in which they were rejected. */
   readonly rejected: readonly { readonly version: IngressVersion; readonly reading: ReadIngress }[]
   readonly servesLastGood: boolean
-  /** Whether a denial stands in for it where no last good version does. */
+  /** Whether its paths answer 503 if no last good version is served. */
   readonly isDenied?: boolean
-  /** The other Ingresses of its hosts. */
+  /** The other Ingresses on its hosts. A change to one of them releases this entry. */
   readonly neighbours: readonly Ingress[]
 }
 
-/** Something that nginx has rejected. */
+/** An entry of the quarantine: an Ingress, a value of the main ConfigMap, or a Gateway API resource. */
 export type Quarantined = { readonly key: string; readonly reason: string } & (
   | QuarantinedIngress
   | { readonly kind: 'setting'; readonly value: string }
-  /** A regex of a route, or a version of a Secret or ConfigMap that a Gateway uses. */
+  /** A *content* is a regex of a route, or one version of a Secret or ConfigMap that a Gateway uses. */
   | {
       readonly kind: 'content'
-      /** Those that it was tested with. It may only conflict with one of them, so others release it. */
+      /**
+       * The settings that it was tested with. It may merely conflict with one of them, so different settings release
+       * it.
+       */
       readonly settings?: SettingTexts
     }
 )
 
 type OfKind<K extends Quarantined['kind']> = Extract<Quarantined, { kind: K }>
 
-/** The store. Cells that read an entry are recomputed when it changes. */
+/** Stores the entries and the last good versions. When an entry changes, the pipeline recomputes what depends on it. */
 export class Quarantine {
-  /** What nginx accepted last. */
+  /** The versions that nginx last accepted. */
   readonly lastGood: {
     readonly ingresses: Map<string, Ingress>
-    /** TLS Secrets; nginx need not have accepted them. */
+    /**
+     * The last version of each TLS Secret that had a usable certificate and key, whether or not nginx has loaded it.
+     */
     readonly pairs: Map<string, Secret>
     settings: SettingTexts
     extension: NamedExtension | undefined
@@ -55,7 +65,7 @@ export class Quarantine {
   readonly #onChange: (entry: Quarantined) => void
   #settings: SettingTexts | undefined
 
-  /** `onChange` must recompute the Ingress or the settings of an entry that was added or released. */
+  /** `onChange` is called when an Ingress or setting is added or released, and must mark it for recomputation. */
   constructor(graph: Graph, onChange: (entry: Quarantined) => void) {
     this.#graph = graph
     this.#onChange = onChange
@@ -66,7 +76,7 @@ export class Quarantine {
     this.#notify(entry)
   }
 
-  /** The entry that is in force for the same thing. */
+  /** Returns the active entry with the same kind and key. */
   current({ kind, key }: Quarantined): Quarantined | undefined {
     return this.#entries.get(`${kind} ${key}`)
   }
@@ -80,7 +90,9 @@ export class Quarantine {
     return [...this.#entries.values()].filter((entry): entry is OfKind<K> => entry.kind === kind)
   }
 
-  /** The entry of an Ingress, which is released if the Ingress or one of its inputs has changed. */
+  /**
+   * Returns the entry of an Ingress. If the Ingress or one of its inputs has changed, the entry is released instead.
+   */
   ofIngress(
     key: string,
     current: Ingress | undefined,
@@ -93,7 +105,10 @@ export class Quarantine {
     return undefined
   }
 
-  /** Why nginx rejects a content, given the settings in use. */
+  /**
+   * Returns why nginx rejected a content, or `undefined` if it is not quarantined. An entry that was tested with other
+   * settings is released. The call also marks the content as in use.
+   */
   reasonOf(content: string, settings: SettingTexts): string | undefined {
     this.#graph.read(`content ${content}`)
     this.#asked.add(content)
@@ -103,7 +118,7 @@ export class Quarantine {
     return undefined
   }
 
-  /** The contents that are in use and not quarantined. */
+  /** Returns the keys of the contents that are in use and not quarantined. */
   usedContents(): readonly string[] {
     return [...this.#asked].filter((key) => !this.#entries.has(`content ${key}`))
   }
@@ -113,14 +128,17 @@ export class Quarantine {
     this.#graph.invalidate(`content ${key}`)
   }
 
-  /** Releases Ingresses and settings if the ConfigMap has changed: it may now define what they were missing. */
+  /**
+   * Releases all Ingresses and settings if the main ConfigMap has changed, because it may now define something that
+   * they lacked.
+   */
   noteSettings(data: SettingTexts | undefined): void {
     if (deepEqual(data, this.#settings)) return
     this.#settings = data
     for (const entry of this.#entries.values()) if (entry.kind !== 'content') this.release(entry)
   }
 
-  /** Forgets the contents and Secrets that nothing uses any more. */
+  /** Drops the contents and last good Secrets that the pipeline no longer reads. */
   forgetUnused(): void {
     for (const key of this.#asked) {
       if (this.#graph.isRead(`content ${key}`)) continue
@@ -132,8 +150,8 @@ export class Quarantine {
   }
 
   /**
-   * The last good version of an Ingress, without the snippets that the ConfigMap now forbids. There is none if such a
-   * snippet restricts access.
+   * Returns the last good version of an Ingress, without the snippets that the ConfigMap now forbids. Returns
+   * `undefined` if there is none, or if one of those snippets restricts access.
    */
   lastGoodOf(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
     const good = this.lastGood.ingresses.get(keyOf(current))

@@ -1,8 +1,11 @@
-// When an Ingress counts as changed.
+// Decides whether an Ingress has changed, for the quarantine and its last good versions.
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 
-/** Whether two versions of an Ingress are the same to us: status and bookkeeping do not count. */
+/**
+ * Reports whether two versions of an Ingress have the same spec and annotations. The status and other metadata are
+ * ignored.
+ */
 export function isSameIngress(a: Ingress, b: Ingress): boolean {
   return deepEqual(a.spec, b.spec) && deepEqual(a.metadata?.annotations, b.metadata?.annotations)
 }

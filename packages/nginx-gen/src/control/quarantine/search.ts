@@ -1,28 +1,30 @@
-// Finds what nginx refuses among many: a bounded search that tests ever smaller sets. Pure but for the test it is given.
+// Finds by bisection the items that make a test fail. The controller uses it with `nginx -t` to find invalid Ingresses
+// and settings. It does no I/O other than through the test that it is given.
 
-/** One to blame, with what was said about the smallest set that was refused because of it. */
+/** An item that makes the test fail, with the error of the shortest failing prefix that ends with it. */
 export interface Guilty<T, R> {
   readonly item: T
   readonly refusal: R
 }
 
-/** What a search came to. */
+/** The result of `findGuilty`. */
 export interface Guilt<T, R> {
   readonly guilty: readonly Guilty<T, R>[]
-  /** Whether the rest is accepted now. */
+  /** Whether the test passes without the items that were found. */
   readonly isResolved: boolean
   readonly testCount: number
 }
 
 /**
- * Finds items that are refused. Items are taken in order: put what was accepted before first, so that what is new is
- * suspected first.
+ * Finds the items that make a test fail. It bisects for the shortest failing prefix, removes that prefix's last item,
+ * and repeats, which costs about log2(n) tests for each item found.
  *
- * Each guilty one costs about log2(n) tests: the shortest refused prefix ends in it.
+ * Of two items that conflict, the later one is reported. So put the items that were accepted before first.
  *
- * @param refusal - what was said about all of them
- * @param refusalOf - what is said about some, `undefined` when they are accepted; must not change its mind meanwhile
- * @param limit - most items to set aside in one search
+ * @param refusal - the error of the test on all items
+ * @param refusalOf - tests a subset and returns its error, or `undefined` if it passes; it must give consistent results
+ * during the search
+ * @param limit - the maximum number of items to find; unlimited by default
  */
 export async function findGuilty<T, R>(
   items: readonly T[],
@@ -48,7 +50,7 @@ export async function findGuilty<T, R>(
   return { guilty, isResolved: last === undefined, testCount }
 }
 
-// The last item of the shortest prefix that is refused; `undefined` when even nothing is refused.
+// Returns the last item of the shortest failing prefix, or `undefined` if even the empty list fails.
 async function endOfRefusedPrefix<T, R>(
   items: readonly T[],
   refusal: R,

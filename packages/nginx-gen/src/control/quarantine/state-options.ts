@@ -1,4 +1,5 @@
-// What a running controller renders with, besides the cluster.
+// The inputs other than the cluster from which a running controller renders nginx's configuration: options, paths, the
+// extension and the default certificate. The pipeline and the deprecated `createStateRenderer` share them.
 
 import type { ConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import type { ResolveName } from '../../generate/shared-memory/backends.ts'
@@ -7,25 +8,34 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 
-/** An extension and the file it is from. */
+/** An extension with the path of the file that it was loaded from. */
 export interface NamedExtension extends Extension {
   readonly file: string
 }
 
-/** What a renderer needs. */
+/** The options and file paths for rendering the controller's configuration. */
 export interface StateRendererOptions {
   readonly options: Partial<ControllerOptions>
   readonly paths: Partial<ConfigPaths>
-  /** Whether hosts are data for the router, or servers of the text. */
+  /**
+   * `data` puts hosts into a routing table in shared memory, so that they change without a reload. `static` gives each
+   * a server block.
+   */
   readonly routes: 'data' | 'static'
   readonly filesDir: string
-  /** PEM of certificate and key that is served where no other is configured; nothing is rendered from it. */
+  /**
+   * The certificate and key, as PEM, to serve if no default certificate is configured. It is only written to a file, so
+   * it may still be a promise.
+   */
   readonly fallbackCertificate: string | Promise<string>
-  /** Addresses of external names. */
+  /** Returns the addresses of an ExternalName Service's DNS name. */
   readonly resolve: ResolveName
 }
 
-/** The file of the default certificate. It is named by its content, so another certificate needs a reload. */
+/**
+ * Returns the file of the default certificate. A configured certificate is named after its content, so changing it
+ * changes nginx.conf and causes a reload.
+ */
 export function defaultCertificateFile(model: Model, fallback: string | Promise<string>): NamedFile {
   const { defaultCertificate } = model.tls
   if (defaultCertificate === undefined) return { name: 'default-own.pem', content: fallback, isSecret: true }
@@ -33,8 +43,8 @@ export function defaultCertificateFile(model: Model, fallback: string | Promise<
   return { name: `default-${id}.pem`, content: `${certificate.trim()}\n${key.trim()}\n`, isSecret: true }
 }
 
-/** The regex library of a running nginx. */
+/** Checks regexes with the regex library of a running nginx. */
 export interface PatternCompiler {
-  /** The patterns that do not compile, each with the error. */
+  /** Returns the patterns that do not compile, each with its error message. */
   refusedPatterns(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
 }

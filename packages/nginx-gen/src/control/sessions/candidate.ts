@@ -1,31 +1,36 @@
-// A rule that matches a session, whether it belongs to an Ingress or to a route of any kind.
+// The common form of a rule that matches an open session, whether it belongs to an Ingress or to a Gateway API route.
+// judge-session.ts uses these candidates to decide whether the session may continue after a configuration change.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Session } from '../../read/model/session.ts'
 import type { Refusal } from './refusal.ts'
 
-/** Such a rule. Lists of them are in the order in which nginx tries them. */
+/** A rule that matches a session. Lists of candidates are in the order in which nginx tries them. */
 export interface Candidate {
   readonly owner: ObjectRef | undefined
   /** False if the match depends on a header that was not recorded, or on a regex that only nginx can evaluate. */
   readonly isCertain: boolean
+  /** Whether the rule leads to the Service that the session is connected to. */
   readonly hasSameService: boolean
-  /** Why it would refuse the client. */
+  /** Returns why the rule would deny the client, or `undefined` if it admits the client. */
   check(): Refusal | undefined
 }
 
-/** Where nginx stops looking, and answers 404 or closes the connection. */
+/** Marks the point in a list where nginx stops looking, and answers 404 or closes the connection. */
 export const deadEnd: Candidate = { owner: undefined, isCertain: true, hasSameService: false, check: () => undefined }
 
-/** Whether an object is the Ingress or route of a session. */
+/** Reports whether an object is the Ingress or route that the session belongs to. */
 export function isOwner({ owner }: Session, object: ObjectRef | undefined): boolean {
   return hasSameName(owner, object) && (owner?.kind === 'Ingress') === (object?.kind === 'Ingress')
 }
 
-/** Whether a session has this Service. `backend` is its name for an Ingress, which is all that is known of a canary. */
+/**
+ * Reports whether a session is connected to this Service. `backend` is the Service's backend name in an Ingress, which
+ * is the only way to recognize a session that went to a canary.
+ */
 export function hasService(session: Session, service: ObjectRef | undefined, backend?: string): boolean {
   if (session.services.some((one) => hasSameName(one, service))) return true
-  // `shop/eu-api` and `shop-eu/api` have the same backend name.
+  // Compare the namespace too, because `shop/eu-api` and `shop-eu/api` have the same backend name.
   const { namespace } = session.services[0] ?? session.owner ?? {}
   return 'backend' in session && session.backend === backend && service?.namespace === namespace
 }

@@ -1,4 +1,5 @@
-// Reads what lua/kubewire/sessions.lua sends about a session. read/model/session.ts describes the fields.
+// Decodes the description of an open session (a proxied request, or a TCP or UDP connection) that an nginx worker sends
+// to the controller from lua/kubewire/sessions.lua. read/model/session.ts lists its tab-separated fields.
 
 import { parseGatewayBackendName } from '../../read/model/gateway.ts'
 import { parseOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
@@ -6,12 +7,12 @@ import { normalizeTarget } from '../../simulate/request.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** The fields of a JSON object; none for any other value. */
+/** Returns the fields of a JSON object, or an empty object for any other value. */
 export function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? { ...value } : {}
 }
 
-/** `undefined` for what no known release writes. */
+/** Decodes one session. Returns `undefined` if it is in no format that a known release writes. */
 export function decodeSession(value: unknown): Session | undefined {
   const { text, heir, ...notes } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
@@ -48,7 +49,7 @@ function decodeRequest(fields: readonly string[], { client, login, backend, head
   }
 }
 
-/** From an old worker of 0.3.0. */
+/** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
 function decodeReleasedRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
   const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...more] = fields
   const [backend = '', logins = '', verified, target, ...path] = more

@@ -1,18 +1,25 @@
-// How long sessions get before they are ended.
+// The grace period for which an open session may continue after it has lost its access, or after a reload has replaced
+// its worker.
 
 import type { Settings } from '../../read/config-map/registry.ts'
 
-/** `worker-shutdown-timeout` in ingress-nginx, which the chart's grace period of 300 s allows for. */
+/**
+ * The default `worker-shutdown-timeout` of ingress-nginx, which fits into the Helm chart's termination grace period of
+ * 300 s.
+ */
 export const usualTimeoutMs = 240_000
 
-/** How long a refused session goes on, so that an object which is deleted and recreated cuts nothing. */
+/**
+ * Returns how long a session continues after it loses its access. The delay keeps sessions alive when an object is
+ * deleted and recreated.
+ */
 export function graceMs(settings: Settings): number {
   return msOf(settings['worker-shutdown-timeout']) || usualTimeoutMs
 }
 
 const unitSeconds: Readonly<Record<string, number>> = { ms: 0.001, m: 60, h: 3600, d: 86_400, w: 604_800 }
 
-/** A time as nginx writes it, in milliseconds. */
+/** Converts an nginx time value to milliseconds: `"1m30s"` gives 90000. */
 export function msOf(time: string): number {
   return [...time.matchAll(/(\d+)([a-z]*)/g)].reduce(
     (ms, [, count, unit = '']) => ms + 1000 * Number(count) * (unitSeconds[unit] ?? 1),

@@ -1,4 +1,5 @@
-// The rules of Ingresses that match an open request, and whom they admit.
+// Finds the Ingress rules that match an open request, such as a WebSocket, and checks whether each would still admit
+// its client. judge-session.ts uses them to re-authorize the request after a configuration change.
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
@@ -15,7 +16,10 @@ import { type Candidate, deadEnd, hasService, isOwner } from './candidate.ts'
 import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules, SessionServer } from './session-rules.ts'
 
-/** The rules by how they have the host, because routes rank between these. */
+/**
+ * Returns the matching rules, grouped by host match (name, alias, catch-all), because HTTPRoutes take precedence over
+ * some groups.
+ */
 export function findIngressRules(
   session: RequestSession,
   rules: SessionRules,
@@ -33,14 +37,14 @@ export function findIngressRules(
   const catchAll = rules.serverNamed(catchAllHost)
   return {
     named: names.flatMap((name) => ofHost(rules.serverNamed(name))),
-    // Where aliases overlap, nginx has shown which one it takes.
+    // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
     aliased: aliased.find((found) => found.some(({ owner }) => isOwner(session, owner))) ?? aliased.flat(),
     hostless: catchAll === undefined ? [] : rulesOf(catchAll, session, rules),
   }
 }
 
 function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly Candidate[] {
-  // Every host has a root that leads to the default backend.
+  // Every host has a `/` location for the default backend. It counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )
@@ -51,7 +55,8 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
     hasSameService: leadsToService(location.route, session, rules),
     check: () => checkLocation(location, server, session, rules.settings()),
   })
-  // A worker of 0.3.0 tells the path that the client sent, which says nothing after a redirect inside nginx.
+  // A worker of release 0.3.0 reports the path that the client sent, which no longer matches the rule after an internal
+  // redirect.
   const mayBeRedirected = session.applied === undefined && !withPath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withPath.length > 0) return withPath.map((location) => candidateOf(location, true))
   const found: Candidate[] = []
@@ -64,13 +69,19 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   return found
 }
 
-/** `undefined` if only nginx can tell. It has told about the regex that the request began with. */
+/**
+ * Reports whether a route matches the session's path; `undefined` if only nginx can evaluate its regex. The regex that
+ * nginx chose for this request is known to match.
+ */
 function matchesPath(route: Route, { uri, rulePath }: RequestSession): boolean | undefined {
   if (route.match !== 'regex') return route.match === 'exact' ? uri === route.path : uri.startsWith(route.path)
   return route.rulePath === rulePath || pathTestOf(route)(uri)
 }
 
-/** Like the router, it passes over most regexes by their literal start. */
+/**
+ * Returns a cached test for a route's regex. Like the Lua router, it first compares the regex's literal prefix, which
+ * rules out most paths.
+ */
 const pathTestOf = oncePerObject(({ path }: Route) => {
   const [start, test] = [literalStart(path), compileTest(`^${path}`, true)]
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
@@ -110,7 +121,7 @@ function lacksCertificate(
   const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
   if (!isRequired || session.hasVerifiedCertificate || session.logins.includes('certificate')) return false
   if (session.protocol === 'https') return true
-  // Plain HTTP needs no certificate, unless it is redirected.
+  // A plain HTTP request needs no certificate, unless it would now be redirected to HTTPS.
   const mode = redirectMode(featureOf(location.features, sslRedirect), location.route.path, settings)
   return mode === 'always' || (mode === 'tls' && server.hasCertificate)
 }

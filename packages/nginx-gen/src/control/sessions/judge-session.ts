@@ -1,5 +1,8 @@
-// Whether a change has taken a session's access away. It stays while the rule that nginx would now choose admits its client,
-// and either leads to the same Service or has left the session's own Ingress or route in place.
+// Re-authorizes an open session (a WebSocket, a gRPC stream, a TCP connection) after a configuration change.
+// worker-answers.ts calls it for each session that an nginx worker reports.
+//
+// A session may continue if the rule that nginx would now choose admits its client, and either that rule leads to the
+// same Service or the session's own Ingress or route still matches.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { printOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
@@ -10,19 +13,21 @@ import { findRouteRules } from './route-rules.ts'
 import type { SessionRules } from './session-rules.ts'
 import { findStreamRules } from './stream-rules.ts'
 
-/** Empty if the session simply goes on. */
+/** The decision on a session. It is empty if the session continues unchanged. */
 export interface Verdict {
+  /** Why the session must end. */
   readonly refusal?: Refusal | undefined
-  /** The Ingress or route that has taken the place of its own. */
+  /** The Ingress or route that now serves the session in place of its original one. */
   readonly heir?: ObjectRef | undefined
 }
 
-/** Judges a session by the rules of now. */
+/** Decides whether a session may continue under the current rules. */
 export function judgeSession(session: Session, rules: SessionRules): Verdict {
   if (!rules.settings()['end-refused-sessions']) return {}
   const { owner, services } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
   const all = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
+  // nginx would choose the first certain match, or one of the uncertain matches before it.
   const chosenAt = all.findIndex(({ isCertain }) => isCertain)
   const chosen = all[chosenAt] ?? deadEnd
   const possible = chosenAt < 0 ? all : all.slice(0, chosenAt + 1)
@@ -34,16 +39,18 @@ export function judgeSession(session: Session, rules: SessionRules): Verdict {
   const mayHaveMovedOn = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (same.length > 0 && !mayHaveMovedOn) return { refusal: same.at(-1)?.check() }
 
+  // No rule that leads to the same Service decides, so the session depends on its own Ingress or route.
   if (own === undefined) return { refusal: { cause: 'gone', object: owner } }
   if (owner.kind !== 'Ingress' && services.length > 0 && !rules.permits(printOrigin(own.owner ?? owner, services)))
     return { refusal: { cause: 'grant', object: services[0] } }
   return { refusal: (chosen === deadEnd ? own : chosen).check() }
 }
 
-/** In the order of lua/kubewire/route.lua and of the server names. */
+/** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */
 function findRequestRules(session: RequestSession, rules: SessionRules): readonly Candidate[] {
   const port = String(session.port)
-  // A snippet may give the server of an Ingress further ports.
+  // Ingress rules are skipped on a Gateway's own port, except for an Ingress's session: a snippet can make its server
+  // listen on any port.
   if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
   const { candidates, isNamed } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
@@ -51,7 +58,10 @@ function findRequestRules(session: RequestSession, rules: SessionRules): readonl
   return [...named, ...aliased, ...hostless, ...candidates]
 }
 
-/** A request that the default backend took, or a session of a stream ConfigMap. */
+/**
+ * Checks a session that belongs to no Ingress or route: a request to the default backend, or a session of the TCP or
+ * UDP ConfigMap.
+ */
 function checkWithoutOwner(session: Session, rules: SessionRules): Refusal | undefined {
   if (!('uri' in session))
     return rules.isListed(`${session.protocol} ${session.port}`) ? undefined : { cause: 'gone', object: undefined }

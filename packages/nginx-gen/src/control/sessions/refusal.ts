@@ -1,19 +1,23 @@
-// Why an open session would be refused if it began now.
+// The reasons why an open session would be denied if it began now, and the checks of source ranges and authentication
+// that Ingress rules and route rules share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { type Admission, checkAddress, type RangeList, rangesWord } from '../../read/annotations/admission.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
-/** Why a session may end. These are also the values of a metric's label. */
+/** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */
 export const refusalCauses = ['address', 'login', 'certificate', 'gone', 'grant', 'denied'] as const
 
-/** The cause, and the Ingress, route or Service that it is about. */
+/** Why a session is denied, and the object whose rule denies it. */
 export interface Refusal {
   readonly cause: (typeof refusalCauses)[number]
   readonly object: ObjectRef | undefined
 }
 
-/** Checks the client's address and logins against a rule of `object`. */
+/**
+ * Checks the client's address and the authentication that it has passed against the requirements of a rule of `object`.
+ * Returns `undefined` if the rule admits the client.
+ */
 export function checkAdmission(
   admission: Admission,
   session: RequestSession,
@@ -26,12 +30,15 @@ export function checkAdmission(
   return passed.length < admission.logins.length ? { cause: 'login', object } : undefined
 }
 
-/** nginx has let the client past the lists that its worker applied, so only the others can bar it. */
+/**
+ * Checks the client's address against only the lists that have changed. nginx has already admitted it under the lists
+ * that its worker applied.
+ */
 function checkChangedRanges(
   admission: Admission,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
-  // With `satisfy any`, a login may have stood in for the address.
+  // With `satisfy any`, the client may have been admitted by its credentials, without passing the lists.
   const hasLogin = logins.some((login) => login !== 'certificate')
   const hasPassed = !applied.includes('any') || (admission.satisfiesAny && !hasLogin)
   const changed = (list: RangeList): readonly string[] =>
@@ -43,12 +50,12 @@ function checkChangedRanges(
   return address === 'unlisted' && admission.allowed.length > 0 ? 'allowed' : address
 }
 
-/** A sentence for logs and Events. */
+/** Describes a denied session for logs and Events, with its client and host. */
 export function describeRefusal({ client, host, port }: Session, refusal: Refusal): string {
   return `client ${client || 'unknown'} to ${host || `port ${port}`}: ${describeCause(refusal)}`
 }
 
-/** The part of it that many sessions have in common. */
+/** Describes the cause alone, which is the same for many sessions. */
 export function describeCause({ cause, object }: Refusal): string {
   const subject = object === undefined ? 'the ConfigMap' : printRef(object)
   const reasons: Record<Refusal['cause'], string> = {

@@ -1,4 +1,5 @@
-// The rules of HTTPRoutes and GRPCRoutes that match an open request, and whom they admit.
+// Finds the HTTPRoute and GRPCRoute rules that match an open request, such as a gRPC stream, and checks whether each
+// would still admit its client. judge-session.ts uses them to re-authorize the request after a configuration change.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'
@@ -12,7 +13,7 @@ import { type Candidate, hasService, isOwner } from './candidate.ts'
 import { checkAdmission, type Refusal } from './refusal.ts'
 import type { SessionRules } from './session-rules.ts'
 
-/** A rule on a port of a Gateway, with the path of one of its matches. */
+/** A route's rule on one Gateway port, with the path of the match that selected it. */
 interface PlacedRule {
   readonly route: ObjectRef
   readonly rule: ResolvedRule
@@ -20,7 +21,10 @@ interface PlacedRule {
   readonly port: NonNullable<ReturnType<SessionRules['port']>>
 }
 
-/** The rules on a socket, and whether a listener or route names the host. */
+/**
+ * Returns the matching rules on a socket (`http`, `https` or a port number). `isNamed` says whether a listener or route
+ * has a hostname for the host, rather than matching every host.
+ */
 export function findRouteRules(
   session: RequestSession,
   socket: string,
@@ -44,11 +48,11 @@ export function findRouteRules(
 }
 
 /**
- * The matches with the session's path that seem not to fit, although they may: a regex cannot be evaluated here, or a worker
- * of 0.3.0 has told too little.
+ * Returns the matches that have the session's rule path and may apply although they did not match here. That happens if
+ * a regex cannot be evaluated outside nginx, or if a worker of release 0.3.0 reported too few details.
  */
 function findDoubtful({ matches, all, isUncertain }: GatewayMatch, session: RequestSession): readonly MatchEntry[] {
-  // The last variable that a target sets is `$location_path`.
+  // The last variable that a target sets is `$location_path`, which holds the rule's path.
   const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
@@ -61,7 +65,10 @@ function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
   return { kind, namespace, name }
 }
 
-/** The targets with the session's Service decide. If the rule has moved on to others, any one may admit it. */
+/**
+ * Builds the candidate for a rule. It admits the client if any target with the session's Service does. If the rule no
+ * longer has that Service, any of its targets counts.
+ */
 function candidateOf(placed: PlacedRule, isCertain: boolean, session: RequestSession, rules: SessionRules): Candidate {
   const { targets } = placed.rule
   const same = targets.filter((target) => leadsToService(target, session))
@@ -93,7 +100,8 @@ function checkTarget(
   if (plain === undefined || own === undefined || rules.deniesRoutes()) return { cause: 'denied', object: route }
   const context = { features: { '': plain, [key]: own }, policy: port.policy, settings }
   const served = serveTarget(context, route.namespace, rule, target)
-  // A Service that is deleted takes nobody's access away, like one without endpoints.
+  // A target that fails only because its Service was deleted does not end sessions, just as a Service without endpoints
+  // does not.
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const admission = readAdmission(served.features, path, settings)

@@ -1,4 +1,5 @@
-// Remembers which lookups each reader has made, so that a change finds the sessions that it bears on. It caches them too.
+// Records which `SessionRules` lookups each reader has made, and caches their results. After a configuration change,
+// worker-answers.ts re-authorizes only the sessions whose lookups now give a different result.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { SessionRules } from './session-rules.ts'
@@ -10,7 +11,10 @@ interface Read<Reader> {
   readonly readers: Set<Reader>
 }
 
-/** The lookups of all readers. */
+/**
+ * Tracks the lookups of all readers. In the controller, a reader is the set of sessions on one host and port of one
+ * worker.
+ */
 export class RuleReads<Reader> {
   readonly #reads = new Map<string, Read<Reader>>()
   readonly #byReader = new Map<Reader, Set<Read<Reader>>>()
@@ -20,7 +24,10 @@ export class RuleReads<Reader> {
     return this.#reads.size
   }
 
-  /** Moves on to these rules. Returns the readers for which a lookup now gives something else, and forgets them. */
+  /**
+   * Switches to new rules. Returns the readers for which a lookup now gives a different result, and forgets their
+   * lookups.
+   */
   follow(rules: SessionRules): ReadonlySet<Reader> {
     const affected = new Set<Reader>()
     if (rules === this.#rules) return affected
@@ -34,7 +41,7 @@ export class RuleReads<Reader> {
     return affected
   }
 
-  /** The rules of the last `follow`, with every lookup noted for a reader. */
+  /** Returns the rules of the last `follow`, wrapped so that every lookup is recorded for this reader. */
   rulesFor(reader: Reader): SessionRules {
     const own = this.#byReader.get(reader) ?? new Set()
     this.#byReader.set(reader, own)

@@ -1,4 +1,5 @@
-// What an open session is checked against: the rules that the pipeline has now.
+// The view of the current configuration against which open sessions (WebSockets, gRPC streams, TCP connections) are
+// re-authorized. ../pipeline/session-rules.ts implements it.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule } from '@kubewire/kube-model/gateway'
@@ -9,48 +10,53 @@ import type { FeatureValues } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /**
- * Lookups from a text to plain data without endpoints. A verdict depends on nothing else, so it holds for as long as its
- * lookups give equal results.
+ * Lookups that take a string and return plain data without endpoints. The decision on a session depends on nothing
+ * else, so it stays valid as long as its lookups return equal results.
  */
 export interface SessionRules {
   settings(): Settings
-  /** Whether a port of nginx belongs to the address of the Ingresses. */
+  /** Reports whether an nginx port serves Ingresses, rather than a Gateway with its own address. */
   isShared(port: string): boolean
-  /** The server with exactly this host or alias. */
+  /** Returns the server with exactly this host or alias. */
   serverNamed(name: string): SessionServer | undefined
-  /** The servers with a wildcard or regex alias that may take a host, in the order in which nginx tries them. */
+  /**
+   * Returns the servers with a wildcard or regex alias that may match a host, in the order in which nginx tries them.
+   */
   serversAliasing(host: string): readonly { readonly server: SessionServer; readonly isCertain: boolean }[]
-  /** The canary of a backend of Ingresses. */
+  /** Returns the canary of an Ingress backend. */
   canaryOf(backend: string): { readonly name: string; readonly service: ObjectRef | undefined } | undefined
-  /** These two read the routing table. */
+  /** Reports whether the routing table has an entry. `rulesEntry` returns the entry in parsed form. */
   hasEntry(key: string): boolean
   rulesEntry(key: string): RulesEntry | undefined
-  /** By `listenerKey`. */
+  /** Returns the Gateway port of a listener, given its `listenerKey`. */
   port(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
-  /** By `printRef` of the route. */
+  /** Returns the rules of a route, given its `printRef`. */
   rulesOf(route: string): readonly ResolvedRule[]
-  /** The values of the ExtensionRef filters with this `extensionKey`. */
+  /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`. */
   features(key: string): FeatureValues | undefined
-  /** Whether every route denies, because a protection of the ConfigMap cannot be applied. */
+  /** Reports whether every route denies requests, because a protection in the main ConfigMap cannot be applied. */
   deniesRoutes(): boolean
-  /** By `printOrigin`: whether the route may refer to one of the Services, and whether one of them exists. */
+  /**
+   * Takes a route and its Services as printed by `printOrigin`, and reports whether the route may refer to one of them.
+   * `hasService` reports whether one of them exists.
+   */
   permits(origin: string): boolean
   hasService(origin: string): boolean
-  /** By protocol and port, such as `TCP 9000`: whether a stream ConfigMap has it. */
+  /** Reports whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`. */
   isListed(port: string): boolean
-  /** By protocol, port and hostname, such as `TCP 20000 *`. */
+  /** Returns what a stream listener has for a protocol, port and hostname, such as `TCP 20000 *`. */
   streamHost(key: string): StreamHost | undefined
 }
 
-/** What bears on the sessions of a server. */
+/** The parts of an Ingress host's server that affect its sessions. */
 export interface SessionServer extends Pick<Server, 'locations' | 'clientAuth' | 'snippet'> {
   readonly hasCertificate: boolean
   readonly isPassthrough: boolean
-  /** It has only ACME challenges, and leaves the other paths to routes. */
+  /** Whether the server has only ACME challenge paths, and leaves all other paths to Gateway API routes. */
   readonly isSolver: boolean
 }
 
-/** A hostname of a stream listener. */
+/** One hostname of a TLS, TCP or UDP listener, with its route, Services and source ranges. */
 export interface StreamHost extends Pick<GatewayStream, 'gateway'> {
   readonly route: ObjectRef | undefined
   readonly services: readonly ObjectRef[]

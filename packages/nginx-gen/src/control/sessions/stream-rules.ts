@@ -1,4 +1,6 @@
-// The rules of stream listeners and of SSL passthrough that match an open TCP or UDP session, and whom they admit.
+// Finds the rules of TLS, TCP and UDP routes and of SSL passthrough Ingresses that match an open TCP or UDP session,
+// and checks whether each would still admit its client. judge-session.ts uses them to re-authorize the session after a
+// configuration change.
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -9,7 +11,7 @@ import { type Candidate, deadEnd, hasService } from './candidate.ts'
 import type { Refusal } from './refusal.ts'
 import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts'
 
-/** The most specific hostname comes first. */
+/** Returns the matching rules, most specific hostname first. */
 export function findStreamRules(session: StreamSession, rules: SessionRules): readonly Candidate[] {
   const { protocol, port, host } = session
   const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
@@ -38,7 +40,8 @@ function routeCandidate(
     if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
     if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')
       return { cause: 'address', object: gateway }
-    // On an HTTPS port, a worker of 0.3.0 names no Service whose grant could be looked up.
+    // On an HTTPS port, a worker of release 0.3.0 reports no Service, so check the ReferenceGrants of all the route's
+    // targets instead.
     const targets = session.services.length > 0 ? [] : rules.rulesOf(printRef(route)).flatMap((rule) => rule.targets)
     const isUngranted = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
     return isUngranted ? { cause: 'gone', object: route } : undefined

@@ -1,5 +1,9 @@
-// The controller's side of lua/kubewire/session_watch.lua. A worker asks about a session once, and again when it is told that
-// the rules of the session's site have changed. A site is a host on a port. The controller keeps nothing else of a session.
+// Answers nginx workers that ask whether their open sessions are still authorized. This is the controller's side of
+// lua/kubewire/session_watch.lua.
+//
+// Sessions are grouped by *site*: a protocol, port and host. A worker submits each session once, and again when a
+// response says that the rules of its site have changed. The controller keeps state only for each site, not for each
+// session.
 
 import { printOrigin, type Session } from '../../read/model/session.ts'
 import { graceMs, msOf } from './grace.ts'
@@ -9,34 +13,42 @@ import { RuleReads } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
 import type { AskedSession, WorkerQuestion } from './worker-question.ts'
 
-/** What the controller wants of a worker besides. */
+/** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerOrders {
-  /** An old worker is to end all its sessions. */
+  /** Whether an old worker must end all its sessions. */
   readonly stop: boolean
-  /** A refused stream ends its whole HTTP/2 connection, whatever else that carries. */
+  /** Whether a denied HTTP/2 stream ends its whole connection, even if that carries other requests. */
   readonly endsShared: boolean
 }
 
-/** What the worker reads. */
+/** The response that is sent to the worker as JSON. */
 export interface WorkerAnswer extends WorkerOrders {
-  /** For each session, why it would be refused. The worker asks again about those for which there was no time. */
+  /**
+   * For each session, why it is denied, or false. The list is shorter if time ran out, and the worker then submits the
+   * rest again.
+   */
   readonly refusals: readonly (string | false)[]
-  /** For each of them, what the worker is to keep. */
+  /** For each entry of `refusals`, the values that the worker stores with the session. */
   readonly notes: readonly Partial<Record<'site' | 'cause' | 'heir', string | undefined>>[]
-  /** The sites whose earlier verdicts no longer hold. Without this, none does. */
+  /** The sites whose sessions the worker must submit again. `undefined` means all sites. */
   readonly changed: readonly string[] | undefined
-  /** How long a session goes on after it is refused. */
+  /** How long a session continues after it is denied. */
   readonly graceSeconds: number
-  /** `worker-shutdown-timeout`, if it is set. nginx does not enforce it in a worker from before that. */
+  /**
+   * `worker-shutdown-timeout`, if set. The Lua code enforces it, because nginx does not in a worker that started before
+   * it was set.
+   */
   readonly timeoutSeconds?: number
 }
 
-/** An answer, and what to tell the operator. */
+/** The response for a worker, and what the daemon should log about it. */
 export interface AnsweredQuestion {
   readonly answer: WorkerAnswer
-  /** One for each session whose grace period begins. */
+  /** The denial of each session whose grace period begins now. */
   readonly begun: readonly Refusal[]
-  /** Why the stuck sessions are refused. */
+  /**
+   * The reasons of the denied sessions that cannot be ended, because their HTTP/2 connection carries other requests.
+   */
   readonly stuck: readonly string[]
 }
 
@@ -44,7 +56,7 @@ interface Worker {
   sequence: number | undefined
   readonly sites: Map<string, Site>
   readonly changed: string[]
-  /** The `changed` of its last answer. */
+  /** The `changed` list of the last response to this worker. */
   told?: WorkerAnswer['changed']
 }
 
@@ -53,17 +65,17 @@ interface Site {
   readonly worker: Worker
 }
 
-/** Answers the workers. */
+/** Answers the queries of all workers, and tracks which sites each must check again. */
 export class WorkerAnswers {
   readonly #workers = new Map<number, Worker>()
   readonly #reads = new RuleReads<Site>()
 
-  /** How many lookups are remembered. */
+  /** The number of cached rule lookups. */
   get size(): number {
     return this.#reads.size
   }
 
-  /** Judges at least one session, and further ones while `hasTime` holds. */
+  /** Answers one query. It decides on at least one session, and continues while `hasTime` returns true. */
   answer(
     question: WorkerQuestion,
     orders: WorkerOrders,
@@ -71,7 +83,7 @@ export class WorkerAnswers {
     hasTime: () => boolean,
   ): AnsweredQuestion {
     const worker = this.#catchUp(question, rules)
-    // A worker of 0.3.0 asks about every session again and again, and needs all verdicts at once.
+    // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
     const isReleased = question.sequence === undefined
     const refusals: (string | false)[] = []
     const notes: WorkerAnswer['notes'][number][] = []
@@ -98,12 +110,13 @@ export class WorkerAnswers {
     return { answer, begun, stuck: question.stuck.flatMap((one) => whyStuck(one, rules) ?? []) }
   }
 
-  /** Drops what is kept for a worker. */
+  /** Drops the state that is kept for a worker. */
   forget(pid: number): void {
     for (const site of this.#workers.get(pid)?.sites.values() ?? []) this.#reads.forget(site)
     this.#workers.delete(pid)
   }
 
+  // Updates a worker's state for a new query, and works out which changed sites the response must list.
   #catchUp({ pid, sequence, left }: WorkerQuestion, rules: SessionRules): Worker {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
@@ -117,7 +130,8 @@ export class WorkerAnswers {
       this.#reads.forget(site)
       worker.sites.delete(site.name)
     }
-    // Repeating what a worker has missed spares a busy controller from judging all its sessions again.
+    // After a gap in the sequence, repeat the sites of the lost response, so that a busy controller need not check all
+    // sessions again.
     const missed = step === 1 ? [] : worker.told
     const fresh = worker.changed.splice(0)
     worker.told = missed && [...new Set([...missed, ...fresh])]
@@ -145,7 +159,10 @@ interface Judged extends Partial<Record<'site' | 'reason' | 'heir', string | und
   readonly refusal?: Refusal | undefined
 }
 
-/** A worker of 0.3.0 sends the session in place of the reason. */
+/**
+ * Returns why a session that cannot be ended is denied. A worker of release 0.3.0 sends the session instead of the
+ * reason.
+ */
 function whyStuck(stuck: string | Session, rules: SessionRules): string | undefined {
   if (typeof stuck === 'string') return stuck
   const { refusal } = judgeSession(stuck, rules)

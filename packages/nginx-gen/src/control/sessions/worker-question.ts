@@ -1,34 +1,38 @@
-// What lua/kubewire/session_watch.lua sends to the controller. A worker of 0.3.0 sends only `pid`, `sessions` and `stuck`.
+// Decodes the query in which an nginx worker (lua/kubewire/session_watch.lua) asks the controller whether its open
+// sessions are still authorized. A worker of release 0.3.0 sends only `pid`, `sessions` and `stuck`.
 
 import type { Session } from '../../read/model/session.ts'
 import { decodeSession, fieldsOf } from './decode-session.ts'
 import { type Refusal, refusalCauses } from './refusal.ts'
 
-/** A session to judge. One that this release cannot read is `undefined`, and goes on. */
+/** A session to re-authorize. `session` is `undefined` if this release cannot decode it; such a session continues. */
 export interface AskedSession {
   readonly session: Session | undefined
-  /** The same request in the rule that nginx has redirected it to, for example for X-Accel-Redirect. */
+  /** The same request after an internal redirect to another rule, for example by X-Accel-Redirect. */
   readonly redirected: Session | undefined
   readonly wasRefused: boolean
 }
 
-/** What a worker asks and reports. */
+/** One query of a worker: the sessions to check, and its statistics. */
 export interface WorkerQuestion {
   readonly pid: number
-  /** One more than in its last question, unless it has missed the answer. */
+  /** One more than in the worker's last query. A larger step means that the worker missed a response. */
   readonly sequence: number | undefined
   readonly sessions: readonly AskedSession[]
-  /** The sites on which it no longer has a session. */
+  /** The sites (protocol, port and host) on which the worker no longer has a session. */
   readonly left: readonly string[]
-  /** Why sessions are refused whose time is up, and whose HTTP/2 connection carries requests that may go on. */
+  /**
+   * The reasons of denied sessions that are past their grace period, but whose HTTP/2 connection also carries permitted
+   * requests.
+   */
   readonly stuck: readonly (string | Session)[]
-  /** How many of its sessions are refused and still open. */
+  /** The number of the worker's sessions that are denied but still open. */
   readonly refusedCount: number
-  /** How many it has ended since its last question. */
+  /** The number of sessions that the worker has ended since its last query, by cause. */
   readonly ended: readonly (readonly [Refusal['cause'], number])[]
 }
 
-/** Decodes a parsed line of JSON; `undefined` if it has another shape. */
+/** Decodes a parsed line of JSON. Returns `undefined` if it has no numeric `pid`. */
 export function decodeQuestion(value: unknown): WorkerQuestion | undefined {
   const { pid, sequence, sessions, left, stuck, refusedCount, ended } = fieldsOf(value)
   if (typeof pid !== 'number') return undefined
@@ -50,7 +54,7 @@ function decodeAsked(value: unknown): AskedSession {
   return { session: decodeSession(value), redirected: decodeSession(redirected), wasRefused: wasRefused === true }
 }
 
-/** Lua writes an empty list as an object. */
+/** Returns an empty list for anything but an array, because Lua encodes an empty list as an object. */
 function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : []
 }

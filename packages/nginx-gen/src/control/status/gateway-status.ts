@@ -1,4 +1,5 @@
-// The statuses of Gateway API objects for a running nginx: addresses, whether a Gateway is programmed, and features.
+// Plans the status updates of Gateway API objects from what nginx has accepted: each Gateway's addresses, its
+// `Programmed` condition, and the supported features. ingress-ts writes them to the API server.
 
 import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -34,11 +35,12 @@ const sharedNotice: Condition = {
 }
 
 /**
- * The status writes that are due.
+ * Returns the status updates for the objects whose status is out of date.
  *
- * @param running - what nginx has accepted
- * @param sharedAddresses - those of the Ingresses; `undefined` while they are not known
- * @param now - RFC 3339
+ * @param running - the state that nginx has accepted
+ * @param sharedAddresses - the addresses of the Ingresses, which Gateways may share; `undefined` while they are not
+ * known
+ * @param now - the current time in RFC 3339 format
  */
 export function planGatewayStatuses(
   running: Pick<NginxState, 'model' | 'classes' | 'routed'>,
@@ -73,7 +75,8 @@ export function planGatewayStatuses(
       notices: isShared && !options.shared?.length ? [sharedNotice] : lastGoodNotice(resolved, gateway),
     }
   }
-  // In a server block, an Ingress without a host keeps every path of the hosts that nothing names.
+  // If an Ingress without a host is served by a server block, it takes every request for an unlisted host, so routes
+  // without hostnames get none.
   const isCaught = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = isCaught ? withShadowedHosts(gateway.resolution, gateway.ports, model, true) : gateway.resolution
   return gatewayStatusUpdates(resolution, snapshot, {
@@ -96,7 +99,7 @@ function serviceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service
   return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)
 }
 
-/** The addresses of a Gateway's Service, or why there is no such Service. */
+/** Returns the addresses of a Gateway's own Service, or a message that says why it has no such Service. */
 function ownAddresses(
   resolved: ResolvedGateway,
   snapshot: GatewaySnapshot,
@@ -120,6 +123,7 @@ function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']
   return addresses.length > 0 ? undefined : { reason: 'AddressNotAssigned', message: 'the Service has no address yet' }
 }
 
+/** Returns a `Pending` reason while a Gateway's own Service lacks one of its listeners' ports, or has no endpoints. */
 function pendingPorts(
   resolved: ResolvedGateway,
   model: GatewayModel,
@@ -140,7 +144,7 @@ function pendingPorts(
     reason: 'Pending',
     message: `Service ${name} has no endpoints; see --gateway-endpoints-service`,
   }
-  // One port of the Service stands for both the passthrough and the HTTPS port behind it.
+  // One Service port covers two sockets: the TLS passthrough port and the HTTPS port behind it.
   const fronts = (model.passthrough ?? []).filter(({ own }) =>
     open.some(({ localPort }) => localPort === own?.localPort),
   )
@@ -154,7 +158,7 @@ function pendingPorts(
       }
 }
 
-/** The features of the conformance suite that this nginx has. */
+/** Lists the Gateway API conformance features that the controller supports with these options and settings. */
 function supportedGatewayFeatures({ options, settings }: Model): readonly string[] {
   const named = (prefix: string, names: string): readonly string[] => names.split(/\s+/).map((name) => prefix + name)
   const serviceType = options.gateway?.serviceType
@@ -173,7 +177,7 @@ function supportedGatewayFeatures({ options, settings }: Model): readonly string
       RequestTimeout BackendTimeout RetryCodes RetryConnectionError CORS BackendProtocolWebSocket NamedRouteRule
       ParentRefPort DestinationPortMatching`,
     ),
-    // These need HTTP/1.1 and HTTP/2 on one cleartext port.
+    // These features need HTTP/1.1 and HTTP/2 on the same cleartext port.
     ...(settings['use-http2'] && hasHttp2Directive(options)
       ? named('', 'GRPCRoute GRPCRouteNamedRouteRule GRPCRouteRequestHeaderModifier HTTPRouteBackendProtocolH2C')
       : []),

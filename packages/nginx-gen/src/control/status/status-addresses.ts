@@ -1,20 +1,30 @@
-// Which addresses an Ingress shows in its status. Pure. Source: ingress-nginx 1.15 internal/ingress/status/status.go.
+// Computes the addresses that the controller writes to `status.loadBalancer.ingress` of its Ingresses.
+//
+// Source: ingress-nginx 1.15 internal/ingress/status/status.go.
 
 import { compareText, type LoadBalancerIngress, type Node, type Pod, parseIp, type Service } from '@kubewire/kube-model'
 
-/** Where the addresses come from: the first that is given decides. */
+/**
+ * The possible sources of the addresses. The first that is set is used: `published`, then `service`, then the nodes of
+ * `pods`.
+ */
 export interface AddressSources {
-  /** `--publish-status-address`. */
+  /** The comma-separated addresses of `--publish-status-address`, or an empty string. */
   readonly published: string
   /** The Service of `--publish-service`. */
   readonly service: Service | undefined
-  /** Running pods of this controller and the nodes they run on. */
+  /**
+   * The Pods of this controller. Each ready one contributes the addresses of its node, which is looked up in `nodes`.
+   */
   readonly pods: readonly Pod[]
   readonly nodes: readonly Node[]
+  /** Whether to use a node's internal addresses even if it has external ones. */
   readonly usesInternalAddresses: boolean
 }
 
-/** The addresses, sorted by host name, then IP; without duplicates. */
+/**
+ * Returns the addresses for the status of an Ingress, without duplicates, sorted by hostname and then by IP address.
+ */
 export function statusAddresses(sources: AddressSources): readonly LoadBalancerIngress[] {
   const found = addressesOf(sources)
   const unique = new Map(found.map((one) => [`${one.hostname ?? ''} ${one.ip ?? ''}`, one] as const))
