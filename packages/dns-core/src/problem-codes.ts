@@ -1,8 +1,9 @@
-// Codes of the problems that this package reports, with a paragraph for each; `docs/errors.md` is made from it.
+// The codes of the problems that this package reports, with their descriptions. `docs/errors.md` is generated from
+// them.
 
 import type { ModelProblemCode } from '@kubewire/kube-model'
 
-/** Code → what it means and what to do. */
+/** The description of each problem code. */
 export const dnsProblemCodes = {
   DNS_COREFILE_SYNTAX:
     'The Corefile cannot be parsed: a brace, quote, snippet or import is invalid. The message gives the file and line.',
@@ -18,5 +19,5 @@ export const dnsProblemCodes = {
   DNS_NEEDS_NETWORK: '`createResolver` has no network, so it does not forward, and serves one listener.',
 } as const
 
-/** The codes among the `problems` of a resolver. */
+/** The codes that can appear in a resolver's `problems`. */
 export type ResolverProblemCode = keyof typeof dnsProblemCodes | ModelProblemCode

@@ -1,5 +1,5 @@
-// Names outside the cluster's zone for services with external addresses (CoreDNS plugin/k8s_external). The objects are
-// those of the kubernetes plugin of the same block.
+// The `k8s_external` plugin: resolves `SERVICE.NAMESPACE.ZONE` to a Service's external and load balancer addresses
+// (CoreDNS plugin/k8s_external). It reads the index of the kubernetes plugin in the same server block.
 
 import {
   type ConfigureInput,
@@ -78,12 +78,11 @@ function configureExternal(input: ConfigureInput): ExternalConfig {
   }
 }
 
-/** A running k8s_external plugin. */
+/** A running k8s_external plugin. The cache reads its zones to invalidate their entries. */
 export interface ExternalPlugin extends Plugin {
   readonly externalZones: readonly Name[]
 }
 
-/** Whether a plugin is k8s_external. */
 export function isExternal(plugin: Plugin): plugin is ExternalPlugin {
   return 'externalZones' in plugin
 }
@@ -156,7 +155,10 @@ function apexReply(
   return replied(authoritativeReply([nameRecord(zone, rrType.NS, ttlSeconds, server)], glue))
 }
 
-/** `dns.ZONE` exists and is empty, `ns1.dns.ZONE` has the server's addresses, nothing else is there. */
+/**
+ * Answers names at or below `dns.ZONE` (the `apex` label). That name is empty, `ns1.dns.ZONE` has the server's
+ * addresses, and all others get NXDOMAIN.
+ */
 function serverReply(
   config: ExternalConfig,
   query: Query,
@@ -222,7 +224,7 @@ function recordsReply(
   }
 }
 
-/** Asks the server for every name and type, one after the other. */
+/** Resolves every combination of name and type through the server, sequentially. */
 function lookUpAll(
   names: readonly Name[],
   types: readonly number[],
@@ -237,7 +239,10 @@ function lookUpAll(
   )
 }
 
-/** Services that have the address as an external one; their names stand below the first zone. */
+/**
+ * Answers a PTR query with the Services that have the address as an external one. Their names use the plugin's first
+ * zone.
+ */
 function reverseReply(
   { index, options }: ExternalSource,
   config: ExternalConfig,

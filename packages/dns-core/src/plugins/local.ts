@@ -1,4 +1,4 @@
-// Names of the local host and reverse names of its network (RFC 6761, RFC 6303).
+// The `local` plugin: answers `localhost` names and the reverse zones of 0/8, 127/8 and 255/8 (RFC 6761, RFC 6303).
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { foldName, isUnder, type Name } from '../message/name.ts'

@@ -1,11 +1,12 @@
-// Ends the process when queries come back to the server that forwarded them.
+// The `loop` plugin: at startup, sends a query for a random name to this server, and exits the process if forwarding
+// brings it back repeatedly.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { foldName, joinName } from '../message/name.ts'
 import { next } from '../message/outcome.ts'
 import { rrType } from '../message/record-types.ts'
 
-/** The probe is looked for this long after the start; then the plugin sleeps. */
+/** How long after startup the plugin watches for its probe. */
 const watchMs = 30_000
 
 const loopFix =
@@ -22,7 +23,7 @@ export const loop: PluginDefinition<null> = definePlugin({
   configure: () => null,
   create(_config, ports, block) {
     const zone = block.zones[0] ?? '.'
-    // Three queries for this name end the server, so it must not be predictable (CVE-2026-26018).
+    // Three queries for this name stop the server, so it must not be predictable (CVE-2026-26018).
     const label = (): string => String(Math.floor((ports.secureRandom?.() ?? ports.random()) * 2 ** 48))
     const probe = joinName(`${label()}.${label()}`, zone)
     let seen = 0
@@ -34,7 +35,7 @@ export const loop: PluginDefinition<null> = definePlugin({
       isWatching = false
       cancel()
     }
-    // A retry after a silent upstream is not a query that came back.
+    // Reset the count for each attempt, so that retries after an upstream timeout are not mistaken for a loop.
     const onAttempt = (): void => {
       seen = 0
     }
@@ -43,7 +44,7 @@ export const loop: PluginDefinition<null> = definePlugin({
       handle(query) {
         if (!isWatching || query.type !== rrType.HINFO || foldName(query.name) !== probe) return next
         seen++
-        // COMPAT: the third sight of the probe is a loop (CoreDNS plugin/loop).
+        // COMPAT: seeing the probe a third time means a loop (CoreDNS plugin/loop).
         if (seen > 2) {
           const { client, local } = query
           ports.fatal(

@@ -1,4 +1,5 @@
-// Collects labels of other plugins for each query.
+// The `metadata` plugin: collects the labels that other plugins provide for each query, such as
+// `kubernetes/client-namespace`, so that `log`, `rewrite`, `template` and `view` can read them.
 
 import { definePlugin, type MetadataLabels, type Plugin, type PluginDefinition } from '../chain/plugin.ts'
 import { foldName, longestZone, type Name } from '../message/name.ts'

@@ -1,4 +1,4 @@
-// Leaves the authority and additional sections of positive answers out.
+// The `minimal` plugin: removes the authority and additional sections from positive answers.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { replied, whenReady } from '../message/outcome.ts'
@@ -16,7 +16,7 @@ export const minimal: PluginDefinition<null> = definePlugin({
     handle(query, context) {
       return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || sortReply(query, outcome.reply) !== 'success') return outcome
-        // COMPAT: an OPT record that the reply has of its own counts as an additional record.
+        // COMPAT: the reply's own OPT record is an additional record, so it is removed too.
         const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = outcome.reply
         return replied({ ...rest, authority: [], additional: [] })
       })

@@ -1,10 +1,11 @@
-// Sockets for one port, so that several cores read (CoreDNS plugin/multisocket). Here processes share a port instead, told
-// by the daemon's flag `-workers`; the directive is read and checked, so that Corefiles that have it start.
+// The `multisocket` directive is validated and then ignored, so that Corefiles that use it still load. CoreDNS opens
+// several sockets on one port to use more cores (plugin/multisocket). coredns-ts uses several processes instead, set by
+// its `-workers` flag.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { integerProblem } from './shared/zone-arguments.ts'
 
-/** CoreDNS's own limit. */
+/** The limit that CoreDNS enforces. */
 const maxSockets = 1024
 
 export const multisocket: PluginDefinition<null> = definePlugin({

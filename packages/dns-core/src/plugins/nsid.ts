@@ -1,4 +1,4 @@
-// Says which server answered, to clients that ask (RFC 5001).
+// The `nsid` plugin: adds the server's identifier to the reply if the query has the EDNS NSID option (RFC 5001).
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { editReply } from '../message/outcome.ts'

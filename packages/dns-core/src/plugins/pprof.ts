@@ -1,4 +1,5 @@
-// Go's profiling endpoint has no counterpart in Node.js. The directive is accepted, so that Corefiles that have it start.
+// The `pprof` directive is accepted and ignored, so that Corefiles that use it still load. Go's profiling endpoint has
+// no equivalent in Node.js.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 

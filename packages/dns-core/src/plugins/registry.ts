@@ -1,5 +1,5 @@
-// The plugins in the order in which they are asked, whatever the order in the Corefile (CoreDNS plugin.cfg). The
-// order is part of the behaviour: users notice what stands before what.
+// The list of built-in plugins, from which `serverPlans` builds each chain. Plugins run in this order regardless of
+// their order in the Corefile, as with CoreDNS's plugin.cfg. Changing the order changes behaviour.
 
 import type { AnyPluginDefinition, PluginDefinition } from '../chain/plugin.ts'
 import { acl } from './acl.ts'
@@ -48,40 +48,40 @@ export const pluginRegistry: readonly AnyPluginDefinition[] = [
   entry(multisocket),
   entry(reload),
   entry(nsid),
-  entry(bufsize), // before everything that looks at the size of replies
+  entry(bufsize), // before all plugins that depend on the size of replies
   entry(bind),
   entry(debug),
   entry(ready),
   entry(health),
   entry(pprof),
   entry(prometheus),
-  entry(errors), // sees failures of everything below
+  entry(errors), // logs the failures of all later plugins
   entry(log),
   entry(local),
   entry(dns64),
   entry(any),
   entry(chaos),
-  entry(loadbalance), // shuffles after the cache, so every client sees another order
-  entry(rewrite), // before the cache and so part of its keys
+  entry(loadbalance), // before the cache, so that cached replies are shuffled too
+  entry(rewrite), // before the cache, so that cache keys use the rewritten name
   entry(autopath),
   entry(acl),
-  entry(cache), // above template, hosts and kubernetes
+  entry(cache), // caches the replies of template, hosts and kubernetes
   entry(header),
   entry(tls),
   entry(minimal),
   entry(template),
   entry(transfer), // before the plugins that refuse transfers
-  entry(hosts), // sees a name before kubernetes does
-  entry(k8sExternal), // its zones are not the cluster's
+  entry(hosts), // can override names of the kubernetes plugin
+  entry(k8sExternal), // serves zones other than the cluster's
   entry(kubernetes),
-  entry(k8sGateway), // after kubernetes, so that no hostname can take a cluster name
+  entry(k8sGateway), // after kubernetes, so that a hostname cannot shadow a cluster name
   entry(file),
   entry(auto),
   entry(loop),
   entry(forward),
   entry(erratic),
   entry(whoami),
-  entry(view), // only asked which block is meant
+  entry(view), // only selects the server block, and handles no queries
 ]
 
 // biome-ignore format: a list of words

@@ -1,4 +1,5 @@
-// Plugins that only set something for the block or the listener: bind, tls, root, debug, timeouts, cancel and others.
+// The `bind`, `tls`, `root`, `debug` and `timeouts` plugins. They handle no queries, and only hold settings that the
+// daemon or other plugins read.
 
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin.ts'
@@ -11,21 +12,24 @@ export interface BindConfig {
   readonly except: readonly string[]
 }
 
-/** Settings of the tls plugin: files. */
+/** Settings of the tls plugin. `cert`, `key` and `ca` are file paths. */
 export interface TlsConfig {
   readonly cert: string
   readonly key: string
   readonly ca?: string
-  /** Which certificates clients must show (Go crypto/tls, ClientAuthType); absent: none. */
+  /** The policy for client certificates (ClientAuthType in Go's crypto/tls). If absent, none is requested. */
   readonly clientAuth?: ClientAuth
   /** File to which TLS session secrets are appended, for debugging. */
   readonly keyLog?: string
 }
 
-/** Asked for; any; one that `ca` signed, where there is one; one that `ca` signed. */
+/**
+ * The `client_auth` modes. `request` asks for a certificate, and `require` needs one, without verifying it.
+ * `verify_if_given` verifies an optional certificate against `ca`, and `require_and_verify` a mandatory one.
+ */
 export type ClientAuth = 'request' | 'require' | 'verify_if_given' | 'require_and_verify'
 
-/** Settings of the timeouts plugin, milliseconds. */
+/** Settings of the timeouts plugin, in milliseconds. */
 export interface TimeoutsConfig {
   readonly readMs?: number
   readonly writeMs?: number
@@ -187,7 +191,7 @@ function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<
 function timeoutOf(input: ConfigureInput, line: Directive | undefined): number | undefined {
   const text = line?.args[0]?.text
   if (line === undefined || text === undefined) return undefined
-  // A number without a unit counts seconds here (CoreDNS plugin/pkg/durations).
+  // A number without a unit means seconds (CoreDNS plugin/pkg/durations).
   const ms = parseGoDuration(/^[0-9]+$/.test(text) ? `${text}s` : text)
   if (ms === undefined) input.fail(`failed to parse duration '${text}'`, line.end)
   else if (ms < 1000 || ms > 24 * 3_600_000) {

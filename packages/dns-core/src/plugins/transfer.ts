@@ -1,4 +1,5 @@
-// Zone transfers of what the other plugins of the block hold (RFC 5936; CoreDNS plugin/transfer).
+// The `transfer` plugin: serves AXFR and IXFR for the zones of the other plugins in its server block (RFC 5936; CoreDNS
+// plugin/transfer).
 
 import { type ConfigureInput, definePlugin, type Plugin, type PluginDefinition, type Ports } from '../chain/plugin.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -14,11 +15,13 @@ import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 interface TransferRule {
   readonly zones: readonly Name[]
-  /** Addresses that may ask; `*` is everybody. */
+  /** The client addresses that may request a transfer. `*` allows all. */
   readonly to: readonly string[]
 }
 
-/** Bytes of records in one message, below the limit of TCP with room for header and question. */
+/**
+ * The maximum size of the records in one message. It leaves room for the header and question within TCP's 64 KiB limit.
+ */
 const maxMessageBytes = 63_000
 
 const many = Number.POSITIVE_INFINITY
@@ -92,7 +95,8 @@ function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, tak
   if (soa?.data.kind !== 'soa') return failed(rcode.SERVFAIL, 'zone without SOA')
   const { serial } = soa.data
   const { ixfrSerial: held = 0 } = query
-  // COMPAT: whoever holds serial 0 gets everything, also of a zone whose serial is 0.
+  // An up-to-date IXFR client gets only the SOA. COMPAT: a client with serial 0 always gets the full zone, even if the
+  // zone's serial is 0.
   if (query.type === rrType.IXFR && held !== 0 && (held === serial || (takesLaterSerials && held > serial))) {
     ports.log(
       'info',

@@ -1,4 +1,5 @@
-// Reserves a block for questions that fit an expression.
+// The `view` plugin: restricts a server block to the queries that satisfy its expressions. The server calls `admits`
+// when it chooses a block.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import type { Expression } from '../go/expression/parse-expression.ts'

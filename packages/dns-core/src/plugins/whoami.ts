@@ -1,4 +1,4 @@
-// Tells clients their own address, port and protocol.
+// The `whoami` plugin: replies with the client's own address, port and protocol in the additional section.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin.ts'
 import { replied } from '../message/outcome.ts'

@@ -1,5 +1,5 @@
-// Plans → a running set of chains that answers questions. Still no sockets: a listener hands in questions with the
-// facts of their transport and gets bytes or replies back.
+// Starts the plugins of a parsed Corefile, and routes each query to the plugin chain of the matching server block. It
+// opens no sockets: the daemon, `createResolver` or a test passes decoded queries to `Listener.answer`.
 
 import {
   answersQuestions,
@@ -32,7 +32,10 @@ export type Answer =
       readonly plugin: string
       readonly repeat?: Repeat
       readonly condition?: RepeatCondition
-      /** Whether the reply depends on more than the cluster's objects for the query's own name: an alias, or the cache. */
+      /**
+       * Whether the reply depends on more than the cluster objects of the query name, because it follows a CNAME or is
+       * cacheable.
+       */
       readonly hasOtherInputs?: boolean
     }
   | { readonly kind: 'stream'; readonly replies: readonly Reply[]; readonly facts: ServerFacts }
@@ -41,7 +44,7 @@ export type Answer =
 /** A server block with its running plugins. */
 export interface RunningBlock {
   readonly plan: ServerPlan
-  /** Name of the view plugin's view, or empty. */
+  /** The name in the block's `view` directive, or an empty string. */
   readonly view: string
   readonly plugins: readonly NamedPlugin[]
 }
@@ -51,7 +54,7 @@ export interface DnsServer {
   readonly blocks: readonly RunningBlock[]
   /** Listeners, one for each scheme, port and set of bind addresses. */
   readonly listeners: readonly Listener[]
-  /** The names of the plugins that are not ready. */
+  /** Returns the names of the plugins that are not ready. */
   notReady(): readonly string[]
   close(): void
 }
@@ -60,7 +63,7 @@ export interface DnsServer {
 export interface Listener {
   readonly scheme: BlockKey['scheme']
   readonly port: number
-  /** Empty means all addresses. */
+  /** The bind addresses. An empty list means all addresses. */
   readonly bind: readonly string[]
   readonly zones: readonly Name[]
   readonly blocks: readonly RunningBlock[]
@@ -73,12 +76,12 @@ interface ZoneBlock {
   readonly block: RunningBlock
   readonly chain: Chain
   readonly answers: boolean
-  /** Plugins that decide whether the block is meant for a query. */
+  /** The plugins that decide whether this block handles a query. */
   readonly views: readonly NamedPlugin[]
   readonly facts: ServerFacts
 }
 
-/** How deep questions of the server to itself may go. COMPAT: the original goes on until its memory is used up. */
+/** The maximum nesting of internal lookups. COMPAT: CoreDNS has no limit, and recurses until it runs out of memory. */
 const maxDepth = 64
 
 /**
@@ -101,7 +104,7 @@ export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): Dns
   }
 }
 
-/** If a plugin throws, those that were started before it are closed. */
+/** Creates the plugins of all blocks. If one throws, those that were already created are closed. */
 function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[] {
   const started: NamedPlugin[] = []
   const startBlock = (plan: ServerPlan): RunningBlock => {
@@ -123,7 +126,7 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
 function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, ports: Ports): ZoneBlock[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // Where the block depends on the client, no response can be repeated for all clients.
+  // With views, the choice of block depends on the client, so no response may be pre-encoded for all clients.
   const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
@@ -159,7 +162,7 @@ function createListener(
   const longestFirst = entries.toSorted((a, b) => b.zone.length - a.zone.length)
   const dropped: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: dropped, plugin: '' }
-  // COMPAT: classes other than IN reach the chain when any block of the listener has one of these plugins.
+  // COMPAT: queries of classes other than IN are accepted only if some block of the listener has one of these plugins.
   const takesClasses = entries.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
@@ -172,7 +175,7 @@ function createListener(
   ): Eventually<Answer> => {
     if (query.class !== rrClass.IN && !takesClasses) return refused
     if ((query.edns?.version ?? 0) !== 0) {
-      // Not counted, other than the refusals beside it.
+      // Unlike the REFUSED responses here, BADVERS is not counted in metrics.
       const facts = { ...dropped, isMeasured: false }
       return { kind: 'reply', reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 }, facts, plugin: '' }
     }
@@ -189,7 +192,7 @@ function createListener(
     }
     return runGuarded(entry, query, context, boundary)
   }
-  // `lookups` are those that wait for this one. A question that is among them would go round in a circle.
+  // Runs a plugin's internal lookup. `lookups` are the enclosing ones, so a query that is already among them is a loop.
   const lookupAgain = (
     query: Query,
     lookups: readonly Query[],
@@ -225,21 +228,24 @@ function createListener(
   }
 }
 
-/** COMPAT: a code over 15 needs an OPT record; a reply without one is not sent. */
+/** COMPAT: drops a reply whose code is above 15 if it has no OPT record, which such a code needs. */
 function unlessTooLarge(answer: Answer, query: Query): Answer {
   const isUnsayable =
     answer.kind === 'reply' && answer.reply.rcode > 15 && negotiateOpt(query, answer.reply) === undefined
   return isUnsayable ? { kind: 'none', facts: answer.facts } : answer
 }
 
-/** EDNS options that rewrite rules name. */
+/** Returns the codes of the EDNS options that a block's rewrite rules echo. */
 function repeatedCodes({ plan }: RunningBlock): number[] {
   const configs = plan.plugins.filter(({ definition }) => definition.name === 'rewrite').map(({ config }) => config)
   const rules = configs.flatMap((config) => (config as { readonly rules: readonly { repeats?: number }[] }).rules)
   return rules.flatMap(({ repeats }) => (repeats === undefined ? [] : [repeats]))
 }
 
-/** COMPAT: an option that any rule names comes back from everybody (CoreDNS edns.SetSupportedOption). */
+/**
+ * Echoes the query's options that any rewrite rule names. COMPAT: this applies in every server block (CoreDNS
+ * edns.SetSupportedOption).
+ */
 function repeatOptions(answer: Answer, query: Query, repeated: ReadonlySet<number>): Answer {
   if (answer.kind !== 'reply' || answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
   if (answer.reply.rcode === rcode.BADVERS) return answer
@@ -253,9 +259,11 @@ function viewOf(plan: ServerPlan): string {
 }
 
 /**
- * The block of a question: the longest zone, in each zone the first whose plugins admit the question. DS questions
- * belong to the parent: the shortest zone that is not the root, in it the last block that admits them; the root itself
- * has no other parent (CoreDNS core/dnsserver/server.go, ServeDNS).
+ * Chooses the server block for a query: the one with the longest matching zone whose view admits the query.
+ *
+ * DS records belong to the parent zone, so a DS query goes to the last admitting block of the shortest matching zone.
+ * The root zone is used only for the root name, or if nothing else matches (ServeDNS in CoreDNS
+ * core/dnsserver/server.go).
  */
 function chooseBlock(entries: readonly ZoneBlock[], query: Query): ZoneBlock | undefined {
   const name = foldName(query.name)
@@ -267,13 +275,14 @@ function chooseBlock(entries: readonly ZoneBlock[], query: Query): ZoneBlock | u
   return parents[parents.length - 1] ?? fitting[0]
 }
 
-/** Labels of a query in a block, for the choice of the block. */
+/** Collects a block's metadata labels for a query, so that its view can read them. */
 function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
   const labels: MetadataLabels = new Map()
   plugins.find(({ name }) => name === 'metadata')?.plugin.metadata?.(query, labels)
   return labels
 }
 
+/** Runs a block's chain, and turns an exception into SERVFAIL. With the `debug` plugin, the exception is rethrown. */
 function runGuarded(
   entry: ZoneBlock,
   query: Query,

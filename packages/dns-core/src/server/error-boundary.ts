@@ -1,11 +1,12 @@
-// Where unexpected exceptions end: each is counted, at most one a second is logged, and the server keeps running.
+// Catches unexpected exceptions in plugins and in the daemon's callbacks, so that the server keeps running. Each one is
+// counted, and at most one a second is logged.
 
 import type { Ports } from '../chain/plugin.ts'
 
 /** Catches exceptions of callbacks. `where` names the listener, upstream or object in the log line. @beta */
 export interface ErrorBoundary {
   report(where: string, cause: unknown): void
-  /** The same callback, but it never throws. `cleanUp` runs after a failure. */
+  /** Wraps a callback so that its exceptions are reported instead of thrown. `cleanUp` runs after a failure. */
   guard<A extends unknown[]>(where: string, callback: (...args: A) => void, cleanUp?: () => void): (...args: A) => void
 }
 

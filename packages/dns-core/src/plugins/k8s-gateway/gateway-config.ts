@@ -1,5 +1,6 @@
-// The directive of k8s_gateway, with the properties of github.com/k8s-gateway/k8s_gateway 1.8, its later
-// `loadBalancerAddressPreference`, and `controllerService`.
+// Parses the `k8s_gateway` directive for k8s-gateway.ts. It accepts the properties of
+// github.com/k8s-gateway/k8s_gateway 1.8, that project's later `loadBalancerAddressPreference`, and Kubewire's own
+// `controllerService`.
 
 import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
@@ -9,21 +10,24 @@ import { fallthroughZones, integerArgument, zonesOrBlock } from '../shared/zone-
 
 export interface GatewayConfig {
   readonly zones: readonly Name[]
-  /** Kinds in order of precedence, as written. */
+  /** The kinds to answer for, in order of precedence. */
   readonly resources: readonly string[]
-  /** An empty list admits everything, here and in the next two. */
+  /** In this and the next two filters, an empty list matches everything. */
   readonly ingressClasses: readonly string[]
   readonly gatewayClasses: readonly string[]
   readonly serviceSelectors: readonly Selector[]
   readonly nodeAddressType: string
-  /** Whether a load balancer's status entry with both an IP address and a hostname stands for the address. */
+  /** Whether to use the IP address of a load balancer status entry that also has a hostname. */
   readonly prefersIp: boolean
   readonly ttlSeconds: number
-  /** The primary name server and, if there is one, the secondary, relative to each zone. */
+  /** The names of the primary and the optional secondary name server, relative to each zone. */
   readonly nameServers: readonly [string, ...string[]]
   readonly fallthrough: readonly Name[]
   readonly kubeconfig: { readonly file: string; readonly context?: string } | undefined
-  /** The Service, as `namespace/name`, whose ClusterIPs are the addresses of these kinds. */
+  /**
+   * The `controllerService` setting: hostnames of these `kinds` resolve to the cluster IPs of the Service `key`
+   * (`namespace/name`).
+   */
   readonly controller: { readonly key: string; readonly kinds: readonly string[] } | undefined
 }
 
@@ -47,12 +51,14 @@ export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
   controllerService: { min: 1, max: many, syntax: 'NAMESPACE/NAME [KIND...]', summary: 'Answers the hostnames of these kinds, by default `Ingress`, with the ClusterIPs of this Service.' },
 }
 
-/** All directives of a server block. */
+/** The settings of all `k8s_gateway` directives in a server block. */
 export interface GatewayBlock extends Pick<GatewayConfig, 'zones' | 'kubeconfig'> {
   readonly directives: readonly GatewayConfig[]
 }
 
-/** Each directive has its own zones and properties. Those with the same zones count as one. */
+/**
+ * Parses a block's directives. Each has its own zones and properties, and directives with the same zones are merged.
+ */
 export function configureGateway(input: ConfigureInput): GatewayBlock {
   const byZones = new Map<string, readonly Directive[]>()
   for (const directive of input.directives) {

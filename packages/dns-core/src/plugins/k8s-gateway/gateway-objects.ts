@@ -1,4 +1,5 @@
-// What k8s_gateway watches, and the little that it keeps of each object.
+// Defines the watches of the k8s_gateway plugin. Each object is trimmed to the fields that the plugin reads, to save
+// memory.
 
 import { type EndpointSlice, type KubeObject, keyOf, type Service, serviceNameLabel } from '@kubewire/kube-model'
 import type { PluginWatch } from '../../extension/watched-kinds.ts'
@@ -10,7 +11,7 @@ const ownHostname = 'coredns.io/hostname'
 const alphaHostname = 'external-dns.alpha.kubernetes.io/hostname'
 const stableHostname = 'external-dns.kubernetes.io/hostname'
 
-/** The fields to keep; those of a list apply to each item. */
+/** A tree of the fields to keep. `true` keeps the whole value, and the fields of a list apply to each item. */
 type Fields = true | { readonly [name: string]: Fields }
 
 const only = (...names: readonly string[]): { readonly [name: string]: Fields } =>
@@ -36,14 +37,17 @@ const serviceFields: Fields = {
 }
 const dnsEndpoints = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
 
-/** k8s_gateway 1.8 has no permission on EndpointSlices, so they are read only while a Service asks for its endpoints. */
+/**
+ * The RBAC rules of k8s_gateway 1.8 do not cover EndpointSlices, so they are watched only while a Service has the
+ * `resolve-endpoints` annotation.
+ */
 const endpointSlices: PluginWatch = {
   kind: 'EndpointSlice',
   trim: { id: 'k8s_gateway', apply: readyAddresses },
   onlyFor: { kind: 'Service', when: usesEndpoints },
 }
 
-/** The watches of all directives of a server block. */
+/** Returns the watches that a server block's directives need. */
 export function gatewayWatches(configs: readonly GatewayConfig[]): readonly PluginWatch[] {
   const named = configs.flatMap(({ resources }) => resources)
   const isWanted = (kind: string): boolean =>
@@ -62,17 +66,17 @@ export function gatewayWatches(configs: readonly GatewayConfig[]): readonly Plug
   return controllers.length > 0 ? [...watches, services(controllers)] : watches
 }
 
-/** Whether the Service resolves to its endpoints. */
+/** Reports whether a Service is annotated to resolve to its endpoints. */
 export function usesEndpoints({ metadata }: KubeObject): boolean {
   return metadata?.annotations?.[endpointsAnnotation] === 'true'
 }
 
-/** The names of a Service; none unless it is a LoadBalancer or resolves to its endpoints. */
+/** Returns the hostnames of a Service. It has none unless it is a LoadBalancer or resolves to its endpoints. */
 export function serviceHostnames(service: Service): readonly string[] {
   if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
   const { name, namespace, annotations = {} } = service.metadata ?? {}
   const listed = (key: string): readonly string[] | undefined => annotations[key]?.replaceAll(' ', '').split(',')
-  // 1.8 does not know the stable annotation, so that must take no name away.
+  // k8s_gateway 1.8 ignores the stable annotation, so that annotation only adds names and never replaces one.
   return (
     listed(ownHostname) ?? [...(listed(alphaHostname) ?? [`${name}.${namespace}`]), ...(listed(stableHostname) ?? [])]
   )

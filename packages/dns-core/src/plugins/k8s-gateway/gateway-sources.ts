@@ -1,4 +1,5 @@
-// What each kind contributes to k8s_gateway: the hostnames of its objects, and what they resolve to.
+// The *sources* of the k8s_gateway plugin, one for each kind. A source indexes the kind's objects by hostname, and
+// returns the addresses, load balancer hostnames or TXT values that a hostname resolves to.
 
 import {
   type EndpointSlice,
@@ -16,7 +17,7 @@ import type { PluginCluster } from '../../extension/plugin-cluster.ts'
 import { type GatewayConfig, routeKinds } from './gateway-config.ts'
 import { ignoreLabel, serviceHostnames, usesEndpoints } from './gateway-objects.ts'
 
-/** An IP address, a load balancer's hostname or a text. */
+/** What a hostname resolves to: an IP address, a load balancer's hostname or a TXT value. */
 export interface Target {
   readonly kind: 'address' | 'hostname' | 'text'
   readonly value: string
@@ -24,7 +25,7 @@ export interface Target {
   readonly ip?: string | undefined
 }
 
-/** The targets of a hostname, which is in lower case and has no final dot. */
+/** Returns the targets of a hostname, which must be in lower case and have no final dot. */
 export type Source = (hostname: string) => readonly Target[]
 
 type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => Source
@@ -43,7 +44,7 @@ interface DnsEndpoint extends KubeObject {
   }
 }
 
-/** By the names that `resources` takes. */
+/** The constructor of each kind's source, by the name used in `resources`. */
 export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
   ['Ingress', ingressSource],
   ['Service', serviceSource],
@@ -121,7 +122,10 @@ function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, 
   return (hostname) => find(hostname).flatMap((node) => targets('address', addressesOf(node, nodeAddressType)))
 }
 
-/** The ClusterIPs of `controllerService`; undefined if it does not apply to the kind, is absent or is headless. */
+/**
+ * Returns a getter for the cluster IPs of `controllerService`. It yields `undefined` if the setting does not apply to
+ * the kind, or the Service is missing or headless.
+ */
 function controllerTargets(
   cluster: PluginCluster,
   { controller }: GatewayConfig,

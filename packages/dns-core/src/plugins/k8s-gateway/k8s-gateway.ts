@@ -1,5 +1,6 @@
-// Answers the hostnames of Ingresses, routes and LoadBalancer Services, as github.com/k8s-gateway/k8s_gateway does. It
-// has no more access to the server than a plugin of an extension file. docs/dns-ingress-hostnames.md lists the differences.
+// The `k8s_gateway` plugin: answers the hostnames of Ingresses, Gateway API routes and LoadBalancer Services, like
+// github.com/k8s-gateway/k8s_gateway. It is written against the public API for custom plugins.
+// docs/dns-ingress-hostnames.md lists the differences from that project.
 
 import type { PluginDefinition } from '../../chain/plugin.ts'
 import { definePlugin } from '../../extension/define-plugin.ts'
@@ -57,7 +58,7 @@ interface ServedZone {
 
 type Lookup = ServedZone & Resolving
 
-/** Of SOA and NS records and their addresses, whatever `ttl` says. */
+/** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
 const apexTtlSeconds = 60
 const addressTypes: readonly number[] = [rrType.A, rrType.AAAA]
 
@@ -72,7 +73,7 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
   if (isUnder(joinName(primary, zone), name)) return denial(lookup, rcode.NXDOMAIN)
   const targets = targetsOf(lookup, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
-  // COMPAT: every name of the zone has the SOA record, and only A, AAAA and TXT queries get NXDOMAIN.
+  // COMPAT: a SOA query is answered for every name in the zone, and only A, AAAA and TXT queries can get NXDOMAIN.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(lookup)] })
   if (query.type === rrType.NS && name === zone) return nameServers(lookup)
   if (query.type !== rrType.A && query.type !== rrType.AAAA && query.type !== rrType.TXT) return denial(lookup)
@@ -84,12 +85,15 @@ function answerInZone(lookup: Lookup): Eventually<Outcome> {
   )
 }
 
-/** The name itself wins over a wildcard, then the first kind that has a target. Objects may leave the zone out. */
+/**
+ * Returns the targets of a name. An exact match takes precedence over a wildcard, and then the first kind with a target
+ * is used. An object's hostname may omit the zone.
+ */
 function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Target[] {
   const zoneLabels = labelsOf(zone)
   const all = labelsOf(name)
   const labels = all.slice(0, all.length - zoneLabels.length)
-  // COMPAT: a wildcard stands for exactly one label, and `*.ZONE` also for the zone itself.
+  // COMPAT: a wildcard matches exactly one label, and `*.ZONE` also matches the zone itself.
   for (const left of [labels, ['*', ...labels.slice(1)]]) {
     const hostnames = [[...left, ...zoneLabels].join('.'), left.join('.')]
     for (const source of sources) {
@@ -127,7 +131,7 @@ function nameServerAddresses(lookup: Lookup, hostname: string, query: Query): Ev
   )
 }
 
-/** Those of the query's type. */
+/** Returns records for the distinct addresses that match the query's type (A or AAAA). */
 function addressRecords({ name, type }: Query, ttlSeconds: number, texts: readonly string[]): readonly DnsRecord[] {
   const addresses = new Set(texts.flatMap((text) => parseGoIp(text) ?? []))
   return [...addresses]

@@ -1,4 +1,5 @@
-// Turns the hostnames of load balancers into addresses: by the plugin's own objects, this server, and the system's resolver.
+// Resolves the hostnames of load balancers to addresses, for the k8s_gateway plugin. It tries this server first,
+// including the plugin's own zones, and then the system's resolver.
 
 import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
 import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
@@ -8,27 +9,30 @@ import { rcode } from '../../message/record-types.ts'
 import type { Reply } from '../../message/reply.ts'
 import type { Target } from './gateway-sources.ts'
 
-/** An A or AAAA query, and the means to resolve names for it. */
+/** An A or AAAA query, and the functions with which its targets are resolved. */
 export interface Resolving {
   readonly query: Query
   readonly context: PluginContext
   readonly resolveHost: PluginPorts['resolveHost']
-  /** `undefined` for a name outside the plugin's zones. */
+  /** Returns the plugin's own targets for a name, or `undefined` if the name is outside its zones. */
   ownTargets(name: Name): readonly Target[] | undefined
 }
 
 export interface Resolved {
-  /** Of either family. */
+  /** The addresses, which may be of both IP families. */
   readonly addresses: readonly string[]
-  /** Set if no target could be resolved here: a name that the client's own resolver may know. */
+  /**
+   * Set if no target could be resolved: a hostname to return as a CNAME, which the client's resolver may be able to
+   * resolve.
+   */
   readonly alias?: Name
 }
 
-/** A hostname may lead back here, so both the depth and the width of the lookups are limited. */
+/** A hostname may lead back to this plugin, so both the depth and the number of lookups are limited. */
 const maxAliasSteps = 2
 const maxHostnames = 4
 
-/** The addresses of the targets. It is synchronous unless a lookup has to wait. */
+/** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
 export function resolveTargets(resolving: Resolving, targets: readonly Target[]): Eventually<Resolved> {
   const given = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const named = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
@@ -47,22 +51,26 @@ export function resolveTargets(resolving: Resolving, targets: readonly Target[])
   })
 }
 
-/** Like `Promise.all`, but without a promise if no value is one. */
+/** Like `Promise.all`, but returns synchronously if no value is a promise. */
 export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readonly T[]> {
   return values.some((value) => value instanceof Promise) ? Promise.all(values) : (values as readonly T[])
 }
 
-/** `undefined` if the name is not known, and empty if it has no address of the query's type. */
+/**
+ * Resolves one hostname. Returns `undefined` if it is unknown, and an empty list if it has no address of the query's
+ * type.
+ */
 function resolveHostname(resolving: Resolving, name: Name): Eventually<readonly string[] | undefined> {
   const { context, resolveHost, ownTargets } = resolving
-  // RFC 6761 §6.3. Desktop clusters publish this name.
+  // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
   if ((resolving.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
   const query = followingAlias(resolving.query, name)
   const own = ownTargets(name)
   const askLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // Our zone hides the public records of a name that is its own target, or that no object has.
+  // The plugin's zone shadows public DNS. So the later plugins are queried for a name that is its own target, or that
+  // no object has.
   const isOwnTarget = own?.some(({ value }) => foldName(absoluteName(value)) === name)
   const replied = whenReady(isOwnTarget ? undefined : context.lookup(query), (reply) =>
     isOwnTarget || (own?.length === 0 && reply?.rcode === rcode.NXDOMAIN) ? askLaterPlugins() : reply,

@@ -1,4 +1,5 @@
-// Reads the kubernetes directive: every option with the original's refusals (CoreDNS plugin/kubernetes/setup.go).
+// Parses the `kubernetes` directive for kubernetes.ts, and rejects invalid settings with the messages of CoreDNS
+// (plugin/kubernetes/setup.go).
 
 import { parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin.ts'
@@ -78,7 +79,6 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
   },
 }
 
-/** Reads the directive. */
 export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
@@ -134,7 +134,7 @@ function watchedKinds(facts: {
     Namespace: scope(facts.namespaceLabels),
     ...(facts.hasEndpoints ? { EndpointSlice: scope(facts.labels) } : {}),
     ...(facts.podMode === 'verified' ? { Pod: scope(facts.labels, running) } : {}),
-    // COMPAT: imports are filtered by the selector for namespaces, applied to their own labels.
+    // COMPAT: ServiceImports are filtered by applying the `namespace_labels` selector to their own labels.
     ...(facts.isMulticluster ? { ServiceImport: scope(facts.namespaceLabels), ImportedSlice: scope(imported) } : {}),
   }
 }

@@ -1,4 +1,5 @@
-// Metadata labels of the kubernetes plugin, for log formats and rewrites (CoreDNS plugin/kubernetes/metadata.go).
+// The `kubernetes/...` metadata labels, which plugins such as `log` and `rewrite` can read (CoreDNS
+// plugin/kubernetes/metadata.go).
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { ClusterPod } from '../../kube/cluster-objects.ts'
@@ -8,7 +9,7 @@ import { isMulticlusterZone, type ZoneOptions } from '../../kube/zone-options.ts
 import { foldName, longestZone } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 
-/** Adds the labels of a question. */
+/** Adds the labels that describe a query's client Pod and the parts of its name. */
 export function kubernetesMetadata(index: ZoneIndex, options: ZoneOptions, query: Query, labels: MetadataLabels): void {
   const set = (label: string, value: string): void => void labels.set(`kubernetes/${label}`, () => value)
   const pod = options.podMode === 'verified' ? firstPod(index, query.client.address) : undefined

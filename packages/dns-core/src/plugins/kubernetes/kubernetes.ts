@@ -1,5 +1,5 @@
-// The kubernetes plugin: names of Services, endpoints and pods of a cluster. This file reads its directive and joins
-// index, lookup and fallthrough; what names mean stands in `kube/`.
+// The `kubernetes` plugin: answers the names of a cluster's Services, endpoints and Pods. This file connects the index
+// of cluster objects to the lookup, and handles `fallthrough`. The rules for names and records are in `kube/`.
 
 import { definePlugin, type Plugin, type PluginDefinition, type Ports } from '../../chain/plugin.ts'
 import { type LookupResult, lookupZone, type ZoneLookup } from '../../kube/lookup.ts'
@@ -32,7 +32,7 @@ export interface KubernetesPlugin extends Plugin {
   readonly config: KubernetesConfig
 }
 
-/** Whether a plugin is the kubernetes plugin. */
+/** Reports whether a running plugin is the kubernetes plugin, and narrows its type. */
 export function isKubernetes(plugin: Plugin): plugin is KubernetesPlugin {
   return 'index' in plugin && 'config' in plugin
 }
@@ -68,7 +68,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       return []
     },
     transfer(zone) {
-      // COMPAT: a name below a zone is transferred as if it were a zone of its own (CoreDNS plugin/kubernetes/xfr.go).
+      // COMPAT: a name below a zone can be transferred as if it were a zone itself (CoreDNS plugin/kubernetes/xfr.go).
       return longestZone(options.zones, zone) === undefined ? undefined : listZone(index, options, zone, localAddresses)
     },
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
@@ -107,7 +107,7 @@ function outcomeOf(result: LookupResult, at: ZoneLookup, config: KubernetesConfi
   }
 }
 
-/** The last `search` line of a resolv.conf, as absolute names. */
+/** Returns the domains of the last `search` line of a resolv.conf, as absolute names. */
 function searchDomains(resolvConf: string): Name[] {
   const lines = resolvConf.split('\n').map((line) => line.trim().split(/\s+/))
   const last = lines.filter(([word]) => word === 'search').pop() ?? []

@@ -1,5 +1,6 @@
-// The policy `weighted` of loadbalance: one address is drawn by its weight and put first (CoreDNS
-// plugin/loadbalance/weighted.go). Weights come from a file of names, each followed by lines `ADDRESS WEIGHT`.
+// The `weighted` policy of the loadbalance plugin, which picks one address at random by weight and puts it first
+// (CoreDNS plugin/loadbalance/weighted.go). The weight file lists domain names, each followed by lines of the form
+// `ADDRESS WEIGHT`.
 
 import type { ConfigureInput, Ports } from '../../chain/plugin.ts'
 import type { DirectiveToken } from '../../corefile/directive.ts'
@@ -11,17 +12,17 @@ import { FollowedFile } from '../shared/followed-file.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import { durationArgument, pathAtRoot } from '../shared/zone-arguments.ts'
 
-/** Where the weights come from. */
+/** The weight file and its reload interval. */
 export interface WeightedSource {
   readonly path: string
-  /** 0 is never. */
+  /** 0 disables reloading. */
   readonly reloadMs: number
 }
 
 /** Weights by name and address. */
 type WeightTable = ReadonlyMap<Name, ReadonlyMap<string, number>>
 
-/** Weights kept up to date. */
+/** The weights of a file, which are reloaded when it changes. */
 export interface Weights {
   arrange(records: readonly DnsRecord[]): readonly DnsRecord[]
   readonly startError: string | undefined
@@ -30,10 +31,10 @@ export interface Weights {
 
 const defaultReloadMs = 30_000
 
-/** An address that the file does not name. */
+/** The weight of an address that the file does not list. */
 const defaultWeight = 1
 
-/** Reads the words of the directive. */
+/** Builds the settings from the directive's file argument and `reload` value. */
 export function weightedSource(
   input: ConfigureInput,
   file: string,
@@ -44,7 +45,7 @@ export function weightedSource(
   return { path: pathAtRoot(input.block.root, file), reloadMs }
 }
 
-/** Reads the file now and again after each interval; a file that does not parse leaves the weights before it. */
+/** Loads the weight file and polls it for changes. If a changed file is invalid, the previous weights stay active. */
 export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
   let table: WeightTable = new Map()
   const file = new FollowedFile()
@@ -75,7 +76,7 @@ export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports):
   }
 }
 
-/** Reads a file of weights; `#` starts a comment. */
+/** Parses a weight file. `#` starts a comment. */
 function parseWeights(text: string): { readonly table: WeightTable } | { readonly error: string } {
   const table = new Map<Name, Map<string, number>>()
   let current: Map<string, number> | undefined
@@ -99,7 +100,10 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
   return { table }
 }
 
-/** Draws one address of a named owner and puts it in front of the others, which keep their order. */
+/**
+ * Picks one address at random by weight and moves it before the others, which keep their order. Records of a name
+ * without weights are unchanged.
+ */
 function arrangeByWeight(
   records: readonly DnsRecord[],
   table: WeightTable,

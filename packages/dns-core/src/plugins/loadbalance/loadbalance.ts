@@ -1,4 +1,5 @@
-// Shuffles addresses and mail exchangers of replies, so that clients that take the first spread over all.
+// The `loadbalance` plugin: shuffles the A, AAAA and MX records of replies, to spread the load of clients that use the
+// first record.
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin.ts'
@@ -10,7 +11,7 @@ import { createWeights, type WeightedSource, weightedSource } from './loadbalanc
 interface LoadbalanceConfig {
   /** Addresses inside these prefixes come first, in the order of the prefixes. */
   readonly preferred: readonly Cidr[]
-  /** The policy `weighted`. */
+  /** Set if the policy is `weighted`. */
   readonly weighted?: WeightedSource
 }
 
@@ -38,7 +39,8 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     }
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
-      // Weights and preferences are not known to the ready answers, which only rotate.
+      // Pre-encoded responses can only rotate addresses, so they may not bypass the plugin if it has weights or
+      // preferences.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
       isWrapper: true,
@@ -91,7 +93,10 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
   return { preferred, ...(weighted === undefined ? {} : { weighted }) }
 }
 
-/** CNAME, others, addresses, MX; the last two shuffled (CoreDNS plugin/loadbalance/loadbalance.go). */
+/**
+ * Orders records as CNAMEs, other types, addresses and MX, and shuffles the last two groups (CoreDNS
+ * plugin/loadbalance/loadbalance.go).
+ */
 function arrangeRecords(
   records: readonly DnsRecord[],
   preferred: readonly Cidr[],

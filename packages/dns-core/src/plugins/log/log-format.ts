@@ -1,4 +1,5 @@
-// Formats of query log lines (CoreDNS plugin/pkg/replacer).
+// Formats the lines of the `log` plugin, by replacing placeholders such as `{name}` and `{rcode}` (CoreDNS
+// plugin/pkg/replacer).
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
@@ -6,7 +7,7 @@ import { type Query, replyLimit } from '../../message/query.ts'
 import { className, rcodeName, rrClass, typeName } from '../../message/record-types.ts'
 import type { Reply } from '../../message/reply.ts'
 
-/** What a line is made of. `reply` is absent when nothing was sent. */
+/** The data of one log line. `reply` is `undefined` if no response was sent. */
 export interface LogFacts {
   readonly query: Query
   readonly queryBytes: number
@@ -16,16 +17,16 @@ export interface LogFacts {
   readonly metadata: MetadataLabels
 }
 
-/** The default format and its name `{common}`. */
+/** The default format, which `{common}` expands to. */
 export const commonFormat =
   '{remote}:{port} - {>id} "{type} {class} {name} {proto} {size} {>do} {>bufsize}" {rcode} {>rflags} {rsize} {duration}'
 
-/** The format that `{combined}` stands for. */
+/** The format that `{combined}` expands to. */
 export const combinedFormat: string = `${commonFormat} "{>opcode}"`
 
 type Field = (facts: LogFacts) => string | number | boolean
 
-/** Compiles a format. Missing values print as `-`; unknown placeholders stay as they are. */
+/** Compiles a format into a function. A missing value prints as `-`, and an unknown placeholder is left unchanged. */
 export function compileLogFormat(format: string): (facts: LogFacts) => string {
   const parts = format.split(/\{([^{}]*)\}/).map((text, i): string | Field => {
     if (i % 2 === 0) return text
@@ -39,7 +40,7 @@ export function compileLogFormat(format: string): (facts: LogFacts) => string {
   }
 }
 
-/** The fields of a query in a JSON log (CoreDNS plugin/log). */
+/** Returns the fields of a query for a JSON log (CoreDNS plugin/log). */
 export function logFields(facts: LogFacts): { readonly [name: string]: string | number | boolean | null } {
   const { query, reply } = facts
   return {
@@ -66,7 +67,7 @@ const fields = {
   port: ({ query }) => query.client.port,
   local: ({ query }) => bracketed(query.local.address),
   type: ({ query }) => typeName(query.type),
-  // COMPAT: ANY is a type in the first place (miekg/dns Class.String).
+  // COMPAT: class ANY prints as a number, because ANY is also the name of a type (miekg/dns Class.String).
   class: ({ query }) => (query.class === rrClass.ANY ? 'CLASS255' : className(query.class)),
   name: ({ query }) => foldName(query.name),
   proto: ({ query }) => (query.transport === 'udp' ? 'udp' : 'tcp'),

@@ -1,4 +1,5 @@
-// One line for each query after it was answered (CoreDNS plugin/log).
+// The `log` plugin: writes one line for each query after it has been answered (CoreDNS plugin/log). Through
+// `loggerFor`, it also logs queries that get a pre-encoded response and so bypass the plugin chain.
 
 import {
   type ConfigureInput,
@@ -45,7 +46,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         return outcome
       })
     },
-    // Metadata exists only while the chain runs.
+    // A format with metadata (`{/label}`) cannot be bypassed, because metadata exists only while the chain runs.
     ignores: (query) => ruleFor(rules, query)?.format.includes('{/') !== true,
     isWrapper: true,
     acceptsEncoded: true,
@@ -67,7 +68,10 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
   }),
 })
 
-/** COMPAT: one argument alone is a name, whatever it looks like; of several the last is a format when it has a brace. */
+/**
+ * Parses one directive. COMPAT: a single argument is always a name. Of several, the last is the format if it contains a
+ * brace.
+ */
 function ruleOf(input: ConfigureInput, directive: ConfigureInput['directives'][number]): LogRule {
   const words = directive.args.map(({ text }) => text)
   const last = words[words.length - 1] ?? ''
@@ -102,7 +106,10 @@ function logsClass(rule: LogRule, logClass: LogClass): boolean {
 
 const noLabels: Context['metadata'] = new Map()
 
-/** Logs repetitions of a reply, of which only the header and the size without the query name are kept. */
+/**
+ * Returns the logger of a pre-encoded response. It retains only the reply's header, and its size without the query
+ * name.
+ */
 function repeatLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
   return (query) => {
     const queryBytes = query.edns === undefined ? query.sizeBytes : loggedBytes(query, query, replied(reply))
@@ -135,10 +142,10 @@ function writeLine(
   const last = replies.at(-1)
   const asked = context.answeredBy.rewritten ?? query
   const facts = {
-    // COMPAT: the question as rules of rewrite left it, under the name it came with.
+    // COMPAT: log the rewritten query, but with its original name.
     query: asked === query ? query : { ...asked, name: query.name },
     queryBytes: loggedBytes(query, asked, outcome),
-    // The size rules come after this plugin; only their flag shows.
+    // Truncation happens after this plugin, so the log shows the TC flag but the untruncated size.
     reply: last && { ...last, truncated: truncateReply(query, last).truncated },
     replyBytes: replies.reduce((sum, reply) => sum + wholeLength(query, reply), 0),
     durationMs: ports.nowMs() - startMs,
@@ -162,8 +169,8 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
 }
 
 /**
- * Bytes of the question at the end. COMPAT: its OPT record went out with the reply if that had none, and lost the options
- * that nobody repeats on the way (CoreDNS request.SizeAndDo).
+ * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS reuses the query's for
+ * it and strips the options that are not echoed, which shrinks the query (request.SizeAndDo).
  */
 function loggedBytes(query: Query, asked: Query, outcome: Outcome): number {
   const others = query.sizeBytes - questionBytes(query)
@@ -174,7 +181,7 @@ function loggedBytes(query: Query, asked: Query, outcome: Outcome): number {
   return others + questionBytes({ name: asked.name, edns: { ...edns, options } })
 }
 
-/** Bytes of a reply without compression, limit and the OPT record that the server adds. */
+/** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */
 function wholeLength(query: Query, reply: Reply): number {
   const { edns: _edns, ...plain } = query
   const { repeatedOptions: _options, ...own } = reply
@@ -191,12 +198,12 @@ const classes = {
   OTHERERROR: 'error',
 } as const
 
-/** The sort of a reply by the words of the original (CoreDNS plugin/pkg/response). */
+/** Classifies a reply, with the type names of CoreDNS (plugin/pkg/response). */
 function replyType(query: Query, reply: Reply | undefined): keyof typeof classes {
   if (reply === undefined) return 'OTHERERROR'
   if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
   const hasAnswer = hasAnswers(reply)
-  // Encoded records without answers are one SOA record.
+  // A wire-format reply without answers always consists of one SOA record.
   const has = (type: number): boolean =>
     reply.encoded === undefined ? reply.authority.some((record) => record.type === type) : type === rrType.SOA
   switch (reply.rcode) {

@@ -1,4 +1,4 @@
-// Reads rewrite directives into rules (CoreDNS plugin/rewrite).
+// Parses each `rewrite` directive into a `RewriteRule`, which rewrite.ts applies to queries (CoreDNS plugin/rewrite).
 
 import type { ConfigureInput } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
@@ -8,15 +8,15 @@ import { classWord, rcodeWord, typeWord } from '../shared/known-words.ts'
 import { ednsRule, isLabel } from './rewrite-edns.ts'
 import type { ReplyRule, RewriteRule } from './rewrite-rules.ts'
 
-/** Thrown inside this file only, with the text of the problem. */
+/** An invalid rule. `rewriteRule` catches it and reports its message. */
 class RuleError extends Error {}
 
-/** Reads one directive; a rule may stand on the line or, in pieces, in its block. */
+/** Parses one directive. The rule may be written on the directive's line, or spread over the lines of its block. */
 export function rewriteRule(input: ConfigureInput, directive: Directive): RewriteRule {
   const { args, block = [] } = directive
   const words = [args, ...block.map((line) => [line.name, ...line.args])].flat().map((token) => token.text)
   try {
-    // COMPAT: a block behind a whole rule is read as a rule of its own that has no words.
+    // COMPAT: a block after a complete rule is parsed as a second, empty rule, which is an error.
     if (args.length >= 2 && directive.block !== undefined) throw new RuleError('no rule type specified for rewrite')
     return readRule(words)
   } catch (cause) {
@@ -91,14 +91,15 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   }
 }
 
-/** A function from name to new name; `undefined` where the rule does not match. */
+/** Returns a function that maps a name to its replacement, or to `undefined` if the rule does not match. */
 function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Name | undefined {
   const [folded, target] = [foldName(from), foldName(to)]
   switch (kind) {
     case 'exact':
       return (name) => (name === closed(folded) ? closed(target) : undefined)
     case 'prefix':
-      // COMPAT: prefixes and substrings get a final dot like names, so they end at a label (plugin.Name.Normalize).
+      // COMPAT: prefixes and substrings get a final dot, like names, so they match only up to a label boundary
+      // (plugin.Name.Normalize).
       return (name) => (name.startsWith(closed(from)) ? closed(to) + name.slice(closed(from).length) : undefined)
     case 'suffix':
       return (name) => {
@@ -117,7 +118,10 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
   }
 }
 
-/** A regex rule with the word `metadata`: `{1}` is a group, `{kubernetes/namespace}` a label, taken apart beforehand. */
+/**
+ * Like `renamer`, for a regex rule with the `metadata` keyword. In its replacement, `{1}` is a capture group and
+ * `{kubernetes/namespace}` is a metadata label.
+ */
 function metadataRenamer(from: string, to: string): (name: Name, meta: (label: string) => string) => Name | undefined {
   const pattern = patternOf(from, '')
   const parts = normalized(to).split(/(\{[^}]*\}?)/)
@@ -149,6 +153,7 @@ function metadataRenamer(from: string, to: string): (name: Name, meta: (label: s
   }
 }
 
+/** Parses the `answer auto` and `answer name|value FROM TO` options of a name rule. */
 function answerRules(kind: string, words: readonly string[]): { isAuto: boolean; rules: readonly ReplyRule[] } {
   if (words.length === 0) return { isAuto: false, rules: [] }
   if (words.length < 2) throw new RuleError(`invalid arguments for ${kind} rule`)
@@ -186,7 +191,9 @@ function answerRules(kind: string, words: readonly string[]): { isAuto: boolean;
   return { isAuto, rules }
 }
 
-/** Undoes one renaming on owners and names in data, for the name itself and names below it. */
+/**
+ * Returns reply rules that rename `from`, and the names below it, back to `to`, in both owner names and record data.
+ */
 function remapUndo(from: Name, to: Name): readonly ReplyRule[] {
   const rewrite = (name: Name): Name => {
     if (name === from) return to
@@ -247,12 +254,12 @@ function rcodeRule(mode: Mode, args: readonly string[]): RewriteRule {
   return replyRule(mode, args.slice(0, -2), { kind: 'rcode', from, to })
 }
 
-/** A code by name or by a number that has one. */
+/** Parses a response code from its name or from a number up to 23. */
 function rcodeOf(text: string): number | undefined {
   return /^[0-9]+$/.test(text) && Number(text) <= 23 ? Number(text) : rcodeWord(text.toUpperCase())
 }
 
-/** A rule that matches names and changes replies only. */
+/** Returns a rule that leaves the query unchanged, and applies `rule` to the reply if the query name matches. */
 function replyRule(mode: Mode, args: readonly string[], rule: ReplyRule): RewriteRule {
   const kind = args.length === 1 ? 'exact' : (args[0] ?? '').toLowerCase()
   if (!matchKinds.includes(kind))
@@ -310,11 +317,12 @@ function patternOf(from: string, to: string, where = ''): GoRegexp {
   return pattern
 }
 
+/** Converts a name to lower case and ensures that it ends with a dot. */
 function closed(text: string): string {
   return foldName(text.endsWith('.') ? text : `${text}.`)
 }
 
-/** COMPAT: a replacement is made absolute (plugin.Name.Normalize). */
+/** Ensures a final dot. COMPAT: a replacement is always made absolute (plugin.Name.Normalize). */
 function normalized(text: string): string {
   return text.endsWith('.') ? text : `${text}.`
 }

@@ -1,5 +1,5 @@
-// `rewrite edns0 local|nsid|subnet set|append|replace|unset ...`: options of the question for the plugins behind
-// (CoreDNS plugin/rewrite/edns0.go).
+// Implements `rewrite edns0 local|nsid|subnet set|append|replace|unset ...` for rewrite-config.ts. These rules change
+// the EDNS options of a query before later plugins see it (CoreDNS plugin/rewrite/edns0.go).
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { EdnsOption, Query } from '../../message/query.ts'
@@ -8,24 +8,24 @@ import { writeUint16 } from '../../wire/write-record.ts'
 import { goSyntaxError } from '../shared/zone-arguments.ts'
 import type { RewriteRule } from './rewrite-rules.ts'
 
-/** Data of an option for one question; `undefined` where there is none. */
+/** Computes an option's data for a query. `undefined` means that the rule does not apply. */
 type OptionData = (query: Query, metadata: MetadataLabels) => Uint8Array | undefined
 
 /** EDNS option codes (IANA). */
 const nsidCode = 3
 const subnetCode = 8
 
-/** An option and what it says. */
+/** The EDNS option that a rule sets or removes. */
 interface EdnsRule {
   readonly code: number
   readonly data: OptionData
-  /** Whether `append` adds another one of an option that is there. */
+  /** Whether `append` adds the option even if the query already has one with this code. */
   readonly mayRepeat: boolean
-  /** Whether replies repeat the option. */
+  /** Whether this is a `local` option, which replies echo. */
   readonly isLocal: boolean
 }
 
-/** Reads a rule behind the word `edns0`; throws what `fail` makes of a problem. */
+/** Parses the arguments after `edns0`. If they are invalid, it throws the error that `fail` creates. */
 export function ednsRule(
   mode: RewriteRule['mode'],
   args: readonly string[],
@@ -48,7 +48,7 @@ export function ednsRule(
       if (action === 'unset') return { query: withOptions(query, others), replyRules: [] }
       const made = data(query, metadata)
       if (made === undefined) return undefined
-      // COMPAT: a rule that finds nothing to replace leaves an empty OPT record behind.
+      // COMPAT: `replace` adds an OPT record to the query even if there is no option to replace.
       if (action === 'replace' && before === undefined) {
         return { query: withOptions(query, options), replyRules: [], isIgnored: true }
       }
@@ -62,7 +62,7 @@ export function ednsRule(
   }
 }
 
-/** Whether a word names a label of a plugin: `PLUGIN/NAME`. */
+/** Reports whether a text has the form of a metadata label, `PLUGIN/NAME`. */
 export function isLabel(text: string): boolean {
   const slash = text.indexOf('/')
   return slash > 0 && slash < text.length - 1
@@ -105,7 +105,10 @@ function readOption(type: string, words: readonly string[], fail: (text: string)
   }
 }
 
-/** A code in decimal, `0x`, `0o`, `0b` or with a leading zero in octal digits (Go strconv.ParseUint with base 0). */
+/**
+ * Parses an option code in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`), like Go's
+ * strconv.ParseUint with base 0.
+ */
 function codeOf(text: string, fail: (text: string) => Error): number {
   const isNumber = /^(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|[1-9][0-9]*|0)$/.test(text)
   if (!isNumber) throw fail(goSyntaxError('ParseUint', text))
@@ -120,7 +123,10 @@ function bitsOf(text: string, most: number, fail: (text: string) => Error): numb
   return Number(text)
 }
 
-/** Client subnet (RFC 7871 §6): family, length, no scope, as many bytes of the address as the length needs. */
+/**
+ * Encodes a client subnet option (RFC 7871 §6): the family, the prefix length, scope 0, and the address truncated to
+ * the prefix.
+ */
 function subnetData(address: string, bits4: number, bits6: number): Uint8Array {
   const isIpv6 = address.includes(':')
   const bits = isIpv6 ? bits6 : bits4
@@ -141,7 +147,7 @@ const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
   '{server_port}': (query) => number16(query.local.port),
 }
 
-/** `0x…`, a variable, a metadata label in braces, or the text itself. */
+/** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
 function localData(text: string, fail: (text: string) => Error): OptionData {
   if (text.startsWith('0x')) {
     const wrong = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]

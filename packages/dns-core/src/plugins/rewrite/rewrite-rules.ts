@@ -1,4 +1,4 @@
-// Rules of the rewrite plugin: what they match, how they change the question, how they change the reply.
+// The types of parsed `rewrite` rules, and `revertReply`, with which rewrite.ts applies their edits to a reply.
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'
@@ -6,7 +6,7 @@ import type { EdnsOption, Query } from '../../message/query.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import type { Reply } from '../../message/reply.ts'
 
-/** An edit of replies; a record edit runs on every record of every section. */
+/** An edit of a reply. `owner`, `value` and `ttl` edits apply to every record in every section. */
 export type ReplyRule =
   | { readonly kind: 'owner'; readonly rewrite: (name: Name) => Name }
   | { readonly kind: 'value'; readonly rewrite: (name: Name) => Name }
@@ -14,30 +14,33 @@ export type ReplyRule =
   | { readonly kind: 'rcode'; readonly from: number; readonly to: number }
   | { readonly kind: 'cname'; readonly rewrite: (target: Name) => Name | undefined }
 
-/** What a rule did to a question. */
+/** The result of applying a rule: the modified query, and the edits to make to its reply. */
 export interface RuleEffect {
   readonly query: Query
   readonly replyRules: readonly ReplyRule[]
-  /** Whether the rule did not match all the same; then it is not the last one. */
+  /** Set if the rule changed the query but does not count as a match, so that `stop` does not end the processing. */
   readonly isIgnored?: boolean
-  /** An option of the question that replies must not show, and what stood in its place. */
+  /** For `revert`: the EDNS option to remove from the reply, and the query's original option to restore. */
   readonly undoneOption?: { readonly code: number; readonly before: EdnsOption | undefined }
 }
 
-/** One rule. */
+/** A parsed `rewrite` directive. */
 export interface RewriteRule {
   readonly mode: 'stop' | 'continue'
-  /** An EDNS option that replies repeat when the question has it behind this rule. */
+  /** The code of an EDNS option that replies echo if the rewritten query has it. */
   readonly repeats?: number
   /** Whether matching depends on more than name, type and class. */
   readonly dependsOnClient?: boolean
-  /** Every name that the rule matches ends with this text; absent when that is not known. */
+  /** A suffix of every name that the rule can match, if one is known. */
   readonly nameEnding?: string
-  /** `undefined` when the rule does not match. */
+  /** Applies the rule. Returns `undefined` if it does not match. */
   apply(query: Query, metadata: MetadataLabels): RuleEffect | undefined
 }
 
-/** Applies rules to a reply in reverse order (CoreDNS plugin/rewrite/reverter.go); CNAME rules are the plugin's own. */
+/**
+ * Applies reply rules in reverse order (CoreDNS plugin/rewrite/reverter.go). CNAME rules are skipped, because
+ * rewrite.ts handles them.
+ */
 export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
   const reversed = [...rules].reverse()
   const edit = (record: DnsRecord): DnsRecord => reversed.reduce(applyToRecord, record)
@@ -56,7 +59,7 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
   }
 }
 
-/** COMPAT: the DO bit stands in the TTL of an OPT record, so rules for TTLs clear it. */
+/** COMPAT: the DO bit is stored in the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. */
 function clampDnssecOk(says: boolean | undefined, rule: ReplyRule): boolean | undefined {
   if (rule.kind !== 'ttl' || says === undefined) return says
   return (Math.min(rule.max, Math.max(rule.min, says ? 0x8000 : 0)) & 0x8000) !== 0

@@ -1,4 +1,5 @@
-// Rewrites questions on their way in and undoes it in replies.
+// The `rewrite` plugin: rewrites a query before later plugins see it, and edits their reply, for example to restore the
+// original name.
 
 import { type Context, definePlugin, type PluginDefinition } from '../../chain/plugin.ts'
 import { foldName, isValidName } from '../../message/name.ts'
@@ -61,7 +62,7 @@ function rewriteAndAsk(rules: readonly RewriteRule[], query: Query, context: Con
     if (outcome.kind === 'fail' && !isReverting) {
       return repeated === undefined ? outcome : { ...outcome, repeatedOptions: repeated }
     }
-    // A failure becomes a reply here, so that rules for codes see it.
+    // Convert a failure to a reply, so that `rcode` rules apply to it.
     const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, asked, repeated, context)
     return whenReady(rewriteTargets(reply, replyRules, asked, context), (whole) =>
       replied(withOptions(revertReply(whole, replyRules), repeated, query, asked)),
@@ -70,8 +71,9 @@ function rewriteAndAsk(rules: readonly RewriteRule[], query: Query, context: Con
 }
 
 /**
- * Options that rules set and replies show. COMPAT: the original takes the OPT record of the question, as its rules left
- * it, into replies that have none, with the options that some rule named (CoreDNS request.SizeAndDo).
+ * Returns the EDNS options that the reply echoes, or `undefined` if no rule changed the query's OPT record. COMPAT:
+ * CoreDNS copies the rewritten query's OPT record into a reply that has none, keeping only the options that a rule
+ * names (request.SizeAndDo).
  */
 function repeatedOptions(
   rules: readonly RewriteRule[],
@@ -87,7 +89,10 @@ function repeatedOptions(
   return left.filter(({ code }) => rules.some((rule) => rule.repeats === code))
 }
 
-/** COMPAT: an asker without EDNS counts as one that takes the size of the OPT record which a rule made. */
+/**
+ * Attaches the echoed options. COMPAT: a client without EDNS is treated as accepting the UDP size of the OPT record
+ * that a rule added.
+ */
 function withOptions(
   reply: Reply,
   options: readonly EdnsOption[] | undefined,
@@ -99,7 +104,10 @@ function withOptions(
   return { ...reply, repeatedOptions: options, ...size }
 }
 
-/** COMPAT: the reply made of a failure has the OPT record of the question at once, not only on its way out. */
+/**
+ * Converts a failure to a reply. COMPAT: that reply gets the query's OPT record immediately, instead of when it is
+ * sent.
+ */
 function failureOf(
   outcome: Outcome & { readonly kind: 'fail' },
   asked: Query,
@@ -115,7 +123,10 @@ function failureOf(
   return { ...reply, ednsOptions: options, saysDnssecOk: edns.dnssecOk, ednsSize: edns.udpSize }
 }
 
-/** CNAME rules: another target, whose records take the place of the old ones. */
+/**
+ * Applies the first matching `cname` rule: replaces the CNAME's target, resolves it, and substitutes its records for
+ * those of the old target.
+ */
 function rewriteTargets(reply: Reply, rules: readonly ReplyRule[], query: Query, context: Context): Eventually<Reply> {
   for (const rule of rules) {
     if (rule.kind !== 'cname') continue

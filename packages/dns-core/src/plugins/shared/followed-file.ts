@@ -1,17 +1,18 @@
-// A file that a plugin serves, with the files that it includes. A change counts as seen only once all of them were read.
+// Detects changes to a file that a plugin polls (a zone, hosts or weight file), and to the files that it includes. A
+// load is retried until it has read all of them.
 
 import type { Ports } from '../../chain/plugin.ts'
 
-/** Remembers what the last load has read. */
+/** Tracks the size and modification time of each file that the last load read. */
 export class FollowedFile {
   /** Why the last load could not read a file. */
   error: string | undefined
-  /** Whether that load has failed for more than a file that was never there. */
+  /** Whether the last load failed. A missing file is not a failure if no file was ever read. */
   isFailing = false
   #hasExisted = false
   readonly #stamps = new Map<string, string | undefined>()
 
-  /** Begins a load, unless the last one has read every file and none has changed since. */
+  /** Starts a new load and returns true, unless the last load read every file and none has changed since. */
   beginLoad(ports: Ports): boolean {
     const isSame = [...this.#stamps].every(([path, stamp]) => stamp !== undefined && stamp === ports.fileStamp(path))
     if (this.#stamps.size > 0 && this.error === undefined && isSame) return false
@@ -21,7 +22,7 @@ export class FollowedFile {
     return true
   }
 
-  /** The text of one file of this load. */
+  /** Reads a file as part of the current load. On failure, it sets `error` and returns `undefined`. */
   read(ports: Ports, path: string, decode?: (bytes: Uint8Array) => string): string | undefined {
     this.#stamps.set(path, ports.fileStamp(path))
     const bytes = decode && ports.readBytes?.(path)
@@ -36,7 +37,7 @@ export class FollowedFile {
     return undefined
   }
 
-  /** Counts this load as failed. */
+  /** Marks the current load as failed, and counts it once in `coredns_reload_failed_total`. */
   fail(ports: Ports): void {
     if (!this.isFailing) ports.metrics.add('coredns_reload_failed_total', [])
     this.isFailing = true

@@ -1,4 +1,4 @@
-// Periodic checks of files that plugins serve.
+// The timer with which the file, auto, hosts and loadbalance plugins check their files for changes.
 
 import type { Ports } from '../../chain/plugin.ts'
 

@@ -1,4 +1,5 @@
-// What expressions know of a question: the functions that `view` and `template` offer (CoreDNS plugin/pkg/expression).
+// Compiles the expressions of the `view` and `template` plugins, and provides the functions through which they read the
+// query, such as `client_ip()` (CoreDNS plugin/pkg/expression).
 
 import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { MetadataLabels } from '../../chain/plugin.ts'
@@ -10,7 +11,7 @@ import { foldName } from '../../message/name.ts'
 import { type Query, replyLimit } from '../../message/query.ts'
 import { className, typeName } from '../../message/record-types.ts'
 
-/** Functions by name over one question. */
+/** Returns the functions that an expression can call, bound to one query. */
 export function queryFunctions(query: Query, metadata: MetadataLabels): ExpressionScope['functions'] {
   return {
     incidr: inCidr,
@@ -32,13 +33,15 @@ export function queryFunctions(query: Query, metadata: MetadataLabels): Expressi
 }
 
 // biome-ignore format: a list of words
-/** Names of these functions. */
+/** The names of the functions that `queryFunctions` returns. */
 export const queryFunctionNames: ReadonlySet<string> = new Set([
   'incidr', 'metadata', 'type', 'name', 'class', 'proto', 'size', 'client_ip', 'port', 'id', 'opcode', 'do', 'bufsize',
   'server_ip', 'server_port',
 ])
 
-/** Reads an expression over a question; `others` are further names it may use. */
+/**
+ * Parses and type-checks an expression. `others` declares further names that it may use, besides the query functions.
+ */
 export function compileExpression(
   text: string,
   others: NameTypes = new Map(),
@@ -53,7 +56,7 @@ export function compileExpression(
   return { error: `unknown name ${unknown} (1:${text.search(new RegExp(`\\b${unknown}\\b`)) + 1})` }
 }
 
-/** Whether an expression is exactly true of a question; what fails to evaluate is not. */
+/** Reports whether an expression evaluates to `true`. A runtime error counts as false. */
 export function holds(expression: Expression, scope: ExpressionScope): boolean {
   try {
     return evaluate(expression, scope) === true

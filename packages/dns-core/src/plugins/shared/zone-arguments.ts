@@ -1,4 +1,5 @@
-// Reading shared by many plugins: zone arguments, fallthrough, numbers and durations, with the original's messages.
+// Argument parsers that many plugins share: zones, `fallthrough`, paths, integers and durations. Their error messages
+// match those of CoreDNS.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput } from '../../chain/plugin.ts'
@@ -6,32 +7,38 @@ import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { foldName, isUnder, type Name } from '../../message/name.ts'
 
-/** Zones given as arguments, or those of the block when there are none. */
+/** Returns the zones in `args`, or the server block's zones if there are no arguments. */
 export function zonesOrBlock(input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
   return args.length === 0 ? input.block.zones : zoneList(input, args)
 }
 
-/** Zones of a list of arguments. COMPAT: what is no zone is left out without a word (CoreDNS plugin/normalize.go). */
+/** Parses arguments as zones. COMPAT: an invalid zone is silently ignored (CoreDNS plugin/normalize.go). */
 export function zoneList(_input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
   return args.flatMap((arg) => parseZones(arg.text) ?? [])
 }
 
-/** A path of the Corefile; relative ones start in the directory of the `root` plugin, else where the process runs. */
+/**
+ * Resolves a relative path against the `root` directory. If `root` is empty, the path stays relative to the working
+ * directory.
+ */
 export function pathAtRoot(root: string, path: string): string {
   return path.startsWith('/') || root === '' ? path : `${root}/${path}`
 }
 
-/** Zones for which a plugin hands names on that it does not have; empty means never, the root always. */
+/**
+ * Returns the zones of a `fallthrough` line, in which unknown names go to the next plugin. Without arguments, this is
+ * the root zone.
+ */
 export function fallthroughZones(input: ConfigureInput, line: Directive): readonly Name[] {
   return line.args.length === 0 ? ['.'] : zoneList(input, line.args)
 }
 
-/** Whether a folded name falls through. */
+/** Reports whether a name is in one of the `fallthrough` zones. */
 export function fallsThrough(zones: readonly Name[], name: Name): boolean {
   return zones.some((zone) => isUnder(zone, foldName(name)))
 }
 
-/** An integer argument; a text that is none gives Go's message. */
+/** Parses an optional integer argument. An invalid one is reported with Go's error message. */
 export function integerArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const read = integerProblem(token.text, 'Atoi')
@@ -40,12 +47,12 @@ export function integerArgument(input: ConfigureInput, token: DirectiveToken | u
   return undefined
 }
 
-/** `strconv.Atoi: parsing "x": invalid syntax` */
+/** Formats a Go parse error, such as `strconv.Atoi: parsing "x": invalid syntax`. */
 export function goSyntaxError(parser: string, text: string): string {
   return `strconv.${parser}: parsing ${JSON.stringify(text)}: invalid syntax`
 }
 
-/** A duration argument in milliseconds. */
+/** Parses an optional duration argument into milliseconds. An invalid one is reported with Go's error message. */
 export function durationArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const read = durationProblem(token.text)
@@ -54,7 +61,7 @@ export function durationArgument(input: ConfigureInput, token: DirectiveToken | 
   return undefined
 }
 
-/** Like `durationArgument`; COMPAT: some plugins of the original leave the place of the problem out. */
+/** Like `durationArgument`, but reports errors without a file position. COMPAT: some CoreDNS plugins omit it. */
 export function plainDuration(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const read = durationProblem(token.text)
@@ -63,7 +70,10 @@ export function plainDuration(input: ConfigureInput, token: DirectiveToken | und
   return undefined
 }
 
-/** Like `integerArgument`, with the problem at no place. `parser` is the Go function that the message names. */
+/**
+ * Like `integerArgument`, but reports errors without a file position. `parser` is the Go function that the message
+ * names.
+ */
 export function plainInteger(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
@@ -76,7 +86,7 @@ export function plainInteger(
   return undefined
 }
 
-/** A number of at most 32 bits (without a sign for `ParseUint`), or Go's message about it. */
+/** Parses an integer of at most `bits` bits (unsigned for `ParseUint`). Returns the number, or Go's error message. */
 export function integerProblem(text: string, parser: 'Atoi' | 'ParseInt' | 'ParseUint', bits = 64): number | string {
   const pattern = parser === 'ParseUint' ? /^[0-9]+$/ : /^[+-]?[0-9]+$/
   if (!pattern.test(text)) return goSyntaxError(parser, text)
@@ -85,11 +95,11 @@ export function integerProblem(text: string, parser: 'Atoi' | 'ParseInt' | 'Pars
   return Number(text)
 }
 
-/** Milliseconds of a Go duration, or Go's message about it. */
+/** Parses a Go duration. Returns milliseconds, or Go's error message. */
 export function durationProblem(text: string): number | string {
   const ms = parseGoDuration(text)
   if (ms !== undefined) return ms
-  // A number past 63 bits is no number to Go, before it looks for a unit.
+  // Go reports a number that overflows 63 bits as invalid, before it checks for a unit.
   return /^[+-]?[0-9.]+$/.test(text) && Math.abs(Number(text)) < 2 ** 63
     ? `time: missing unit in duration ${JSON.stringify(text)}`
     : `time: invalid duration ${JSON.stringify(text)}`

@@ -1,4 +1,5 @@
-// The lines `var` and `expr` of a template (new in CoreDNS 1.15): values made from the question, and conditions on them.
+// Compiles and evaluates the `var` and `expr` lines of the `template` plugin (new in CoreDNS 1.15). `var` computes a
+// value from the query, and `expr` is a condition that the query must meet.
 
 import type { ConfigureInput, MetadataLabels } from '../../chain/plugin.ts'
 import type { Directive } from '../../corefile/directive.ts'
@@ -10,13 +11,13 @@ import type { TemplateObject } from '../../go/template/go-template-values.ts'
 import type { Query } from '../../message/query.ts'
 import { compileExpression, queryFunctionNames, queryFunctions } from '../shared/query-functions.ts'
 
-/** All `var` lines, then all `expr` lines of a template. */
+/** The compiled `var` and `expr` lines of a directive. All variables are evaluated before the conditions. */
 export interface TemplateConditions {
   readonly variables: readonly { readonly name: string; readonly expression: Expression }[]
   readonly conditions: readonly Expression[]
 }
 
-/** Words that cannot name a variable though they look like names. */
+/** The keywords of the expression language, which cannot be variable names. */
 const reservedWords: readonly string[] = [
   'true',
   'false',
@@ -32,7 +33,7 @@ const reservedWords: readonly string[] = [
   'else',
 ]
 
-/** Reads the lines of one directive; each expression may use the variables of lines before it. */
+/** Compiles the `var` and `expr` lines of a directive. An expression may use the variables of earlier lines. */
 export function conditionsOf(input: ConfigureInput, lines: readonly Directive[]): TemplateConditions {
   const names = new Map<string, ValueType>([['group', 'any']])
   const variables: { name: string; expression: Expression }[] = []
@@ -64,8 +65,8 @@ function nameProblem(name: string): string | undefined {
 }
 
 /**
- * Values of the variables for one question; `false` when a condition does not hold, `failed` when an expression cannot be
- * evaluated.
+ * Evaluates the variables for a query and returns their values. Returns `'false'` if a condition is not met, and
+ * `'failed'` if an expression throws.
  */
 export function variablesOf(
   { variables, conditions }: TemplateConditions,
@@ -81,7 +82,7 @@ export function variablesOf(
     for (const { name, expression } of variables) values[name] = evaluate(expression, scope)
     if (!conditions.every((condition) => evaluate(condition, scope) === true)) return 'false'
   } catch {
-    // The original counts such a name as not matching and never falls through.
+    // CoreDNS treats an evaluation error as a mismatch that never falls through.
     return 'failed'
   }
   return Object.fromEntries(

@@ -1,4 +1,5 @@
-// Answers made from templates.
+// The `template` plugin: answers queries whose name matches a regular expression, with records rendered from Go
+// templates.
 
 import {
   type ConfigureInput,
@@ -27,7 +28,7 @@ interface SectionTemplate {
   readonly run: Template
 }
 
-/** A pattern, and how it stands in the Corefile. */
+/** A compiled `match` pattern and its source text. */
 interface Pattern {
   readonly text: string
   readonly compiled: GoRegexp
@@ -124,7 +125,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   }
 }
 
-/** COMPAT: an unknown property is refused as if the number of its arguments were wrong. */
+/** Validates a property. COMPAT: an unknown one is reported as a wrong argument count. */
 function checkLine(input: ConfigureInput, { name, args, end }: Directive): void {
   const spec = Object.hasOwn(template.properties ?? {}, name.text) ? template.properties?.[name.text] : undefined
   if (spec !== undefined && args.length >= spec.min && args.length <= spec.max) return
@@ -199,7 +200,7 @@ function hasClassAndType(rule: TemplateRule, query: Query): boolean {
   return isClass && (rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type)
 }
 
-/** Whether a rule passes a query on before it looks at anything but name, type and class. */
+/** Reports whether a rule passes a query on based on its name, type and class alone, and so for every client. */
 function skipsQuery(rule: TemplateRule, query: Query): boolean {
   const name = foldName(query.name)
   if (longestZone(rule.zones, name) === undefined || !hasClassAndType(rule, query)) return true
@@ -242,12 +243,12 @@ function templateData(rule: TemplateRule, query: Query, zone: Name, match: Match
   }
 }
 
-/** COMPAT: numbers without a name are no text at all. */
+/** COMPAT: a type or class without a name is rendered as an empty string. */
 function wordOf(name: string): string {
   return /^(?:TYPE|CLASS)[0-9]/.test(name) ? '' : name
 }
 
-/** The question's message, as far as templates are likely to look. */
+/** Returns the value of `.Message`: the fields of the query message that templates are likely to use. */
 function messageData(query: Query, question: TemplateObject): TemplateObject {
   return {
     isStructure: true,
@@ -322,7 +323,7 @@ function renderSection(
   return { records }
 }
 
-/** Completes CNAME answers to address questions by an inner lookup, one after the other. */
+/** For an A or AAAA query, resolves each CNAME in the answer in turn, and inserts the target's records after it. */
 function completeAliases(
   answer: readonly DnsRecord[],
   query: Query,
